@@ -145,10 +145,7 @@ func (s *served) value() queryCoreServer {
 // slow machine. ModeTracepoint mounts tracefs where it needs it and the system has
 // not.
 func OpenStatements(m Mode) (*Statements, error) {
-	s := &Statements{
-		mode: m, proc: procfs{root: "/proc"}, servers: map[string]*served{}, ids: map[uint32]string{},
-		logouts: make(chan Session, maxLogouts), tls: tlsText{attached: map[tlsTarget]*tlsProbes{}},
-	}
+	s := newStatements(m)
 	var open func() error
 	switch m {
 	case ModeFentry:
@@ -165,6 +162,13 @@ func OpenStatements(m Mode) (*Statements, error) {
 		return nil, errors.Join(fmt.Errorf("open statement timer (%s): %w", m, err), s.Close())
 	}
 	return s, nil
+}
+
+func newStatements(m Mode) *Statements {
+	return &Statements{
+		mode: m, proc: procfs{root: "/proc"}, servers: map[string]*served{}, ids: map[uint32]string{},
+		logouts: make(chan Session, maxLogouts), tls: tlsText{attached: map[tlsTarget]*tlsProbes{}},
+	}
 }
 
 // Mode returns how the timer is attached.
@@ -207,7 +211,22 @@ func (s *Statements) openFentry() error {
 	if s.coll, err = newCollection(spec); err != nil {
 		return fmt.Errorf("load core program: %w", err)
 	}
-	return s.attachTracing()
+	return s.attach()
+}
+
+// attach attaches what is loaded. What it has attached when a program is refused is Close's to detach.
+func (s *Statements) attach() error {
+	attach := s.attachTracing
+	if s.syscalls {
+		attach = s.attachTracepoints
+	}
+	if err := attach(); err != nil {
+		return err
+	}
+	if s.mode == ModeTracepoint {
+		s.attachWait()
+	}
+	return nil
 }
 
 // goneProgram has no hook: it is run for connections that were closed unseen.

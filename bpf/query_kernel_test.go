@@ -69,11 +69,7 @@ func testModes(t testing.TB) []Mode {
 
 func openTimer(t testing.TB, mode Mode) *Statements {
 	t.Helper()
-	s, err := OpenStatements(mode)
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, s.Close()) })
-	require.NoError(t, s.Verify(t.Context()))
-	return s
+	return timerOf(t, string(mode), func() (*Statements, error) { return OpenStatements(mode) })
 }
 
 // counts is how often each operation occurred; errors have a "!" behind.

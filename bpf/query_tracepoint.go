@@ -82,11 +82,7 @@ func (s *Statements) openSockets() error {
 	if s.coll, err = newCollection(spec); err != nil {
 		return fmt.Errorf("load socket program: %w", err)
 	}
-	if err := s.attachTracing(); err != nil {
-		return err
-	}
-	s.attachWait()
-	return nil
+	return s.attach()
 }
 
 // attachWait takes a kprobe, which costs nothing but sends that wait. There is nothing else
@@ -122,10 +118,7 @@ func (s *Statements) openSyscalls() error {
 			return fmt.Errorf("chain %s: %w", name, err)
 		}
 	}
-	if err := s.writeSettings(queryCoreQuerySettings{}); err != nil {
-		return err
-	}
-	return s.attachTracepoints()
+	return s.attach()
 }
 
 // loadSyscalls loads the programs that may loop, or where the kernel refuses them those that do not.
@@ -156,9 +149,12 @@ func loadCollection(read func() (*ebpf.CollectionSpec, error)) (*ebpf.Collection
 	return coll, nil
 }
 
-// attachTracepoints attaches all programs. What it has attached when one is
-// refused is Close's to detach.
+// attachTracepoints attaches the programs for system calls and processes, once they know where
+// to find a child in the event of a fork.
 func (s *Statements) attachTracepoints() error {
+	if err := s.writeSettings(queryCoreQuerySettings{}); err != nil {
+		return err
+	}
 	for event, program := range schedHooks() {
 		l, err := link.Tracepoint("sched", event, s.coll.Programs[program], nil)
 		if err != nil {
@@ -171,7 +167,6 @@ func (s *Statements) attachTracepoints() error {
 		return fmt.Errorf("attach %s to raw tracepoint sys_exit: %w", syscallHook, err)
 	}
 	s.links = append(s.links, l)
-	s.attachWait()
 	return nil
 }
 

@@ -51,14 +51,12 @@ func openSyscallTimer(t *testing.T) *Statements { return openSyscalls(t, false) 
 // openSyscalls has the programs for kernels that let none loop if plain is set.
 func openSyscalls(t *testing.T, plain bool) *Statements {
 	t.Helper()
-	s := &Statements{
-		mode: ModeTracepoint, plain: plain, proc: procfs{root: "/proc"}, servers: map[string]*served{}, ids: map[uint32]string{},
-		logouts: make(chan Session, maxLogouts),
-	}
-	t.Cleanup(func() { require.NoError(t, s.Close()) })
-	require.NoError(t, s.openSyscalls())
+	s := timerOf(t, fmt.Sprint("system calls, plain ", plain), func() (*Statements, error) {
+		s := newStatements(ModeTracepoint)
+		s.plain = plain
+		return s, s.openSyscalls()
+	})
 	require.Equal(t, plain, s.plain)
-	require.NoError(t, s.Verify(t.Context()))
 	return s
 }
 
