@@ -4,6 +4,8 @@ KERNEL  ?= 6.1
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 
 export CGO_ENABLED = 0
+# For tests and tools as for what is shipped, or the libraries of Kubernetes are compiled twice.
+export GOFLAGS := $(shell go env GOFLAGS) -trimpath
 # Without gRPC's page of traces, the one thing that runs templates, the linker can leave out
 # methods that nobody calls: a fifth of each binary, and of the memory that it is mapped into.
 TAGS     = grpcnotrace
@@ -28,7 +30,7 @@ help: ## list the targets
 
 build: ## build all binaries into bin/
 	@mkdir -p bin
-	go build -trimpath -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o bin/ ./cmd/mooring-agent ./cmd/mooring-controller ./cmd/mooringctl \
+	go build -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o bin/ ./cmd/mooring-agent ./cmd/mooring-controller ./cmd/mooringctl \
 	  ./cmd/vmtest ./cmd/demo ./cmd/bench ./cmd/e2e ./cmd/e2e/pause ./cmd/scale ./cmd/monitorcheck
 	@ln -sfn mooringctl bin/kubectl-mooring
 	@ln -sfn mooringctl bin/kubectl_complete-mooring

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"testing"
 	"time"
+	_ "time/tzdata" // as the program has it
 
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
