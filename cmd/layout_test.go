@@ -121,7 +121,7 @@ var owners = map[string][]string{
 	"k8s.io/kubelet":                         {"agent/podresources"},
 	"github.com/godbus/dbus/v5":              {"agent/service"},
 	"github.com/jackc/pgx/v5":                {"agent/active"},
-	"github.com/go-sql-driver/mysql":         {"agent/active"},
+	"github.com/go-sql-driver/mysql":         {"agent/active", "cmd/demo"},
 	"go.mongodb.org/mongo-driver/v2":         {"agent/active"},
 	"github.com/xdg-go/scram":                {"agent/active"},
 	"gopkg.in/natefinch/lumberjack.v2":       {"agent/record"},

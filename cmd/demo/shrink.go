@@ -3,17 +3,23 @@ package main
 import (
 	"bufio"
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
+	"math/rand/v2"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"text/tabwriter"
 	"time"
+
+	"github.com/go-sql-driver/mysql"
 )
 
 const (
@@ -25,8 +31,10 @@ const (
 	// fit half of it.
 	wide = 66000
 	hot  = 20000
-	// watched is for how many seconds clients are watched before and after.
-	watched = 20
+	// watched is for how long clients are watched before and after, and fewest how many
+	// statements they have at least in that time.
+	watched = 20 * time.Second
+	fewest  = 1000
 )
 
 const probeLogins = "/run/mooring-logins.json"
@@ -36,10 +44,11 @@ type shrunk struct {
 	way string
 	// took is until the limit was in force.
 	took time.Duration
-	// quiet and after are the p99 of clients in milliseconds, the medians of their seconds;
-	// after is without those in which InnoDB made its pool smaller. worst is the longest.
+	// quiet and after are the p99 of all statements before it was asked for and since, in milliseconds;
+	// after is without those during which InnoDB made its pool smaller. worst is the longest, with those.
 	quiet, after, worst float64
-	failed, killed      float64
+	// failed is how many connections met an error, and were given up.
+	failed, killed float64
 }
 
 // shrink halves the memory of ledger under load: as Mooring does it, and by the limit alone.
@@ -68,13 +77,13 @@ func (d *demo) shrink(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.figures.AtLeast("by the limit alone: killed, or a second many times as slow", alone.killed+alone.worst/alone.quiet/10, "", 1)
+	d.figures.AtLeast("by the limit alone: killed, or a statement many times as slow", alone.killed+alone.worst/alone.quiet/10, "", 1)
 	return printShrunk(ours, alone)
 }
 
 func printShrunk(all ...shrunk) error {
 	t := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "\nHALVED BY\tTOOK\tP99 BEFORE\tP99 AFTERWARDS\tWORST SECOND\tFAILED\tPROCESSES KILLED")
+	fmt.Fprintln(t, "\nHALVED BY\tTOOK\tP99 BEFORE\tP99 AFTERWARDS\tLONGEST\tCONNECTIONS LOST\tPROCESSES KILLED")
 	for _, s := range all {
 		after := fmt.Sprintf("%.1f ms", s.after)
 		if s.killed > 0 {
@@ -127,54 +136,51 @@ func (d *demo) halve(ctx context.Context, way string, by func(context.Context) (
 	s := shrunk{way: way}
 	d.steps = append(d.steps, way)
 	killed := d.ledger.value("memory.events", "oom_kill")
-	cmd, err := command(ctx, "sysbench", d.ledger, "--mysql-db=big", "--threads=2", "--time=600", fmt.Sprintf("--table-size=%d", hot), "--rand-type=uniform",
-		"--report-interval=1", "--percentile=99", "--mysql-ignore-errors=none", "oltp_point_select", "run")
+	clients, err := startReaders(ctx, d.ledger)
 	if err != nil {
 		return s, err
 	}
-	clients, err := watchClients(cmd)
-	if err != nil {
-		return s, err
-	}
-	time.Sleep(watched * time.Second)
+	time.Sleep(watched)
 	began := time.Now()
 	from, to, err := by(ctx)
-	over := time.Now()
+	s.took = time.Since(began)
+	if err == nil {
+		time.Sleep(watched)
+	}
+	all, failures := clients.stop()
 	if err != nil {
-		return s, errors.Join(err, clients.stop())
+		return s, err
 	}
-	time.Sleep(watched * time.Second)
-	s.took = over.Sub(began)
-	s.killed = d.ledger.value("memory.events", "oom_kill") - killed
-	if err := clients.stop(); err != nil && s.killed == 0 {
-		s.failed++
-		d.say("%s: %v", way, err)
-	} else if err != nil {
-		s.failed++
+	s.failed, s.killed = float64(len(failures)), d.ledger.value("memory.events", "oom_kill")-killed
+	for _, err := range failures {
+		d.say("%s: a client gave up: %v", way, err)
 	}
-	var quiet, after []float64
-	for _, second := range clients.seconds {
-		s.failed += second.errors
-		switch {
-		case second.at.Before(began):
-			quiet = append(quiet, second.p99)
+	quiet, after, worst := beside(all, began, from, to)
+	if len(quiet) < fewest || s.killed == 0 && len(after) < fewest {
+		return s, fmt.Errorf("clients had %d answers before and %d after: a p99 takes %d", len(quiet), len(after), fewest)
+	}
+	s.quiet, s.after, s.worst = ms(quiet.p99()), ms(after.p99()), ms(worst)
+	d.say("%s: %d statements before, %d after", way, len(quiet), len(after))
+	return s, nil
+}
+
+// beside returns the times of statements that were over when something began, and of all later ones
+// but those that were under way between from and to. worst is the longest of any that is not quiet.
+func beside(all []wait, began, from, to time.Time) (quiet, after times, worst time.Duration) {
+	for _, w := range all {
+		end := w.began.Add(w.took)
+		if end.Before(began) {
+			quiet = append(quiet, w.took)
 			continue
-		case to.IsZero() || second.at.Before(from) || second.at.After(to.Add(time.Second)):
-			after = append(after, second.p99)
 		}
-		s.worst = max(s.worst, second.p99)
-	}
-	if len(quiet) < watched/2 || s.killed == 0 && len(after) < watched/2 {
-		return s, fmt.Errorf("clients said what they noticed for %d seconds before and %d after: %s", len(quiet), len(after), clients.rest)
+		worst = max(worst, w.took)
+		if end.Before(from) || w.began.After(to) {
+			after = append(after, w.took)
+		}
 	}
 	slices.Sort(quiet)
-	s.quiet = quiet[len(quiet)/2]
-	if len(after) > 0 {
-		slices.Sort(after)
-		s.after = after[len(after)/2]
-	}
-	d.say("%s: %d seconds before, %d after", way, len(quiet), len(after))
-	return s, nil
+	slices.Sort(after)
+	return quiet, after, worst
 }
 
 // resizeWithCache has mooringctl halve the limit with the cache. The pool becomes smaller from
@@ -207,57 +213,60 @@ func (d *demo) resizeWithCache(ctx context.Context) (from, to time.Time, err err
 	return from, to, nil
 }
 
-// clients are a sysbench that says each second what it noticed.
-type clients struct {
-	cmd     *exec.Cmd
-	done    chan struct{}
-	seconds []second
-	rest    string // what else it said last
+// readers are clients that read one row after another, as fast as they can, and time each statement.
+type readers struct {
+	pool *sql.DB
+	end  atomic.Bool
+	done sync.WaitGroup
+
+	mu       sync.Mutex
+	all      []wait
+	failures []error
 }
 
-type second struct {
-	at          time.Time
-	p99, errors float64
-}
-
-var eachSecond = regexp.MustCompile(`lat \(ms,99%\): ([\d.]+) err/s: ([\d.]+)`)
-
-func watchClients(cmd *exec.Cmd) (*clients, error) {
-	c := &clients{cmd: cmd, done: make(chan struct{})}
-	out, err := cmd.StdoutPipe()
+// startReaders begins with two connections, neither of which is ever made anew.
+func startReaders(ctx context.Context, db *database) (*readers, error) {
+	config := mysql.NewConfig()
+	config.Addr, config.User, config.DBName = net.JoinHostPort(db.Address, strconv.Itoa(db.Port)), "root", "big"
+	config.ReadTimeout = time.Minute
+	connector, err := mysql.NewConnector(config)
 	if err != nil {
 		return nil, fmt.Errorf("start clients: %w", err)
 	}
-	cmd.Stderr = cmd.Stdout
-	if err := cmd.Start(); err != nil {
-		return nil, fmt.Errorf("start clients: %w", err)
-	}
-	go func() {
-		defer close(c.done)
-		for lines := bufio.NewScanner(out); lines.Scan(); {
-			if m := eachSecond.FindStringSubmatch(lines.Text()); m != nil {
-				c.seconds = append(c.seconds, second{time.Now(), atof(m[1]), atof(m[2])})
-			} else if lines.Text() != "" {
-				c.rest = lines.Text()
-			}
+	r := &readers{pool: sql.OpenDB(connector)}
+	for range 2 {
+		conn, err := r.pool.Conn(ctx)
+		if err != nil {
+			r.stop()
+			return nil, fmt.Errorf("start clients: %w", err)
 		}
-	}()
-	return c, nil
+		r.done.Go(func() { r.read(ctx, conn) })
+	}
+	return r, nil
 }
 
-// stop ends them. An error says that they had ended by themselves.
-func (c *clients) stop() error {
-	ended := c.cmd.Process.Signal(os.Interrupt) != nil
-	select {
-	case <-c.done:
-	case <-time.After(10 * time.Second):
-		_ = c.cmd.Process.Kill()
-		<-c.done
+// read goes on until the end, or its first statement that fails.
+func (r *readers) read(ctx context.Context, conn *sql.Conn) {
+	defer conn.Close()
+	var err error
+	for err == nil && !r.end.Load() {
+		var c string
+		began := time.Now()
+		err = conn.QueryRowContext(ctx, fmt.Sprintf("SELECT c FROM sbtest1 WHERE id = %d", 1+rand.IntN(hot))).Scan(&c)
+		took := time.Since(began)
+		r.mu.Lock()
+		r.all = append(r.all, wait{began, took})
+		if err != nil {
+			r.failures = append(r.failures, err)
+		}
+		r.mu.Unlock()
 	}
-	err := c.cmd.Wait()
-	var exit *exec.ExitError
-	if ended || errors.As(err, &exit) && exit.Exited() && exit.ExitCode() != 0 {
-		return fmt.Errorf("the clients gave up: %s", c.rest)
-	}
-	return nil
+}
+
+// stop lets the last answers come, and returns all statements and why some failed.
+func (r *readers) stop() ([]wait, []error) {
+	r.end.Store(true)
+	r.done.Wait()
+	_ = r.pool.Close() // its connections are closed
+	return r.all, r.failures
 }
