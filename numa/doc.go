@@ -36,12 +36,17 @@
 // all is free and of no use to instances of usual sizes:
 //
 //	                    CPU    memory   memory on another node
-//	pack with Plan      7.9%   14.2%    0.0%   0.40 moves an instance
-//	pack                9.3%   15.5%    0.0%
+//	single-node, Plan   7.8%   14.1%    0.0%   0.40 moves an instance
+//	single-node         9.2%   15.4%    0.0%   0.13
+//	pack                9.3%   15.5%    0.0%   0.13
 //	best fit by CPU     9.7%   16.0%    6.4%
 //	kubelet, one node   9.8%   16.1%    0.0%
-//	single-node        10.4%   16.6%    0.0%
 //	random             11.9%   18.2%    3.6%
+//
+// On other shapes, with 200 machines, single-node stranded less than best fit by CPU where nodes have 16 or
+// 32 CPUs, and as much within a tenth of a point where they have 24 or 48; that way has memory
+// wherever there is some. To take the fullest node, and nothing else, stranded 0.5 to 1.5 points more
+// of the CPUs than best fit on all of them.
 //
 // In the first row each machine makes the best move of Plan once a day. No agent does that by
 // itself: for a NodePool it moves instances off a node that is above a yellow line (package

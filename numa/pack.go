@@ -1,15 +1,12 @@
 package numa
 
-// pack looks at what is lost to others: a node on which CPUs would be left
-// without memory, or memory without CPUs, goes last.
+// pack is singleNode for whoever wants some nodes full and others empty: it takes the fuller node
+// also where an emptier one has too much of just what the instance needs.
 var pack = Policy{
 	Name: "pack",
-	Help: "on one node, where it takes the least room from instances of usual sizes",
+	Help: "on the fullest of the nodes where it takes the least room from instances of usual sizes",
 	why:  "as that leaves the most room for instances of usual sizes",
 	rank: func(l *Ledger, node int, w *Workload) rank {
-		a := &l.accounts[node]
-		free := a.memoryFor(w, 1)
-		lost := usable(a.cpu, free) - usable(a.cpu-w.CPUMillicores, free-w.MemoryBytes)
-		return rank{l.toMove(node, w), l.aboveBlue(node, w, 1), l.far(node, w), lost, l.freeAfter(node, w)}
+		return rank{l.toMove(node, w), l.aboveBlue(node, w, 1), l.far(node, w), l.lost(node, w), l.freeAfter(node, w)}
 	},
 }

@@ -23,6 +23,13 @@ func usable(cpu, memory int64) int64 {
 	return sum
 }
 
+// lost is how much less usable node i would be with w on it.
+func (l *Ledger) lost(i int, w *Workload) int64 {
+	a := &l.accounts[i]
+	free := a.memoryFor(w, 1)
+	return usable(a.cpu, free) - usable(a.cpu-w.CPUMillicores, free-w.MemoryBytes)
+}
+
 // Stranded returns what is free on one node and yet of no use: what is left over
 // when the node is filled up with instances of one size, as a mean over the usual
 // sizes of 2, 4, 8 and 16 CPUs with 4 GiB of memory for each CPU.

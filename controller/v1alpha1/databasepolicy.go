@@ -21,7 +21,7 @@ const (
 	NUMANone NUMAPolicy = "None"
 	// NUMASingleNode confines an instance to one NUMA node, the one that it fits best.
 	NUMASingleNode NUMAPolicy = "SingleNode"
-	// NUMAPack confines an instance to the one NUMA node where it takes the least room
+	// NUMAPack confines an instance to the fullest of the NUMA nodes where it takes the least room
 	// from instances of usual sizes.
 	NUMAPack NUMAPolicy = "Pack"
 	// NUMASpread confines an instance to one NUMA node, apart from its cluster's
@@ -145,7 +145,7 @@ type DatabasePolicySpec struct {
 	// +kubebuilder:default=Steady
 	Access AccessPattern `json:"access,omitempty"`
 	// numa is where the instances' CPUs and memory are to be: anywhere (None) or on one NUMA
-	// node, that which fits best (SingleNode), leaves the most room for others (Pack), or is
+	// node, that which fits best (SingleNode), is the fullest of those that fit well (Pack), or is
 	// without the cluster's instances of the same role, if there is one (Spread). Apart takes
 	// one without any of the cluster, or none. MinimalNodes takes several if none has room. An
 	// instance that is on one already stays.

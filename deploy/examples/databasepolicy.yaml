@@ -20,7 +20,7 @@ spec:
   # Keeps each on one NUMA node. Running servers are confined to its CPUs and their memory is
   # moved there as soon as this is applied, and to take it out again frees none before its
   # container is restarted. Or Spread, which keeps primaries of one cluster apart, or Pack, which
-  # keeps room for large instances.
+  # fills one NUMA node before the next.
   # numa: SingleNode
   # How much a business depends on it; MooringConfig says what may be broken of which grade.
   grade: Important

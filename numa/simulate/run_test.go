@@ -10,22 +10,27 @@ import (
 
 var small = Config{Machines: 60, Nodes: 4, CPUs: 32, MemoryBytes: 128 << 30, Days: 30, Fill: 75, Seed: 1}
 
+// What an agent reaches by itself counts, under the policy that it has unless it is given another.
 func TestMooringStrandsLessThanOthersAndMovesLittle(t *testing.T) {
-	trace := Generate(small)
-	var results []Result
+	c := small
+	c.Machines = 200
+	trace := Generate(c)
+	results := map[string]Result{}
 	for _, way := range Ways() {
-		r, err := Run(t.Context(), small, trace, way)
+		r, err := Run(t.Context(), c, trace, way)
 		require.NoError(t, err)
-		results = append(results, r)
+		results[way.Name] = r
 	}
-	ours := results[0]
-	require.Equal(t, "mooring", ours.Way)
-	require.Less(t, ours.MovesPerMonth, 0.5)
-	require.Zero(t, ours.Remote)
-	for _, other := range results[1:] {
-		require.Less(t, ours.StrandedCPU, other.StrandedCPU, other.Way)
-		require.Less(t, ours.StrandedMemory, other.StrandedMemory, other.Way)
-		require.InDelta(t, ours.Instances, other.Instances, 1, "not the same instances")
+	others := []string{"best fit by CPU", "kubelet", "random"}
+	for name, worse := range map[string][]string{"single-node": others, "pack": others, "mooring": {"single-node", "pack"}} {
+		ours := results[name]
+		require.Less(t, ours.MovesPerMonth, 0.5, name)
+		require.Zero(t, ours.Remote, name)
+		for _, way := range worse {
+			require.Less(t, ours.StrandedCPU, results[way].StrandedCPU, "%s against %s", name, way)
+			require.Less(t, ours.StrandedMemory, results[way].StrandedMemory, "%s against %s", name, way)
+			require.InDelta(t, ours.Instances, results[way].Instances, 1, "not the same instances")
+		}
 	}
 }
 

@@ -192,7 +192,7 @@ spec:
                 default: None
                 description: |-
                   numa is where the instances' CPUs and memory are to be: anywhere (None) or on one NUMA
-                  node, that which fits best (SingleNode), leaves the most room for others (Pack), or is
+                  node, that which fits best (SingleNode), is the fullest of those that fit well (Pack), or is
                   without the cluster's instances of the same role, if there is one (Spread). Apart takes
                   one without any of the cluster, or none. MinimalNodes takes several if none has room. An
                   instance that is on one already stays.
