@@ -118,6 +118,7 @@ var owners = map[string][]string{
 	"github.com/coreos/go-systemd/v22":       {"agent/service"},
 	"github.com/containerd/nri":              {"agent/cri"},
 	"k8s.io/cri-api":                         {"agent/cri"},
+	"k8s.io/kube-scheduler":                  {"controller"},
 	"k8s.io/kubelet":                         {"agent/podresources"},
 	"github.com/godbus/dbus/v5":              {"agent/service"},
 	"github.com/jackc/pgx/v5":                {"agent/active"},

@@ -40,7 +40,8 @@ func cacheOptions() cache.Options {
 
 // strip leaves of a pod what this package reads of many: who it is, where, and whether it
 // is or was ready. Its containers, with their limits, are read from the API server where a pod
-// is resized. It is given what came from the API server and may return it changed.
+// is resized; only one that is not ready keeps their sizes, since its agent may not know it yet. It is
+// given what came from the API server and may return it changed.
 func strip(o any) (any, error) {
 	pod, ok := o.(*corev1.Pod)
 	if !ok {
@@ -52,12 +53,20 @@ func strip(o any) (any, error) {
 			Labels: pod.Labels, CreationTimestamp: pod.CreationTimestamp, DeletionTimestamp: pod.DeletionTimestamp,
 			OwnerReferences: pod.OwnerReferences,
 		},
-		Spec:   corev1.PodSpec{NodeName: pod.Spec.NodeName, HostNetwork: pod.Spec.HostNetwork},
-		Status: corev1.PodStatus{Phase: pod.Status.Phase, PodIP: pod.Status.PodIP, PodIPs: pod.Status.PodIPs, StartTime: pod.Status.StartTime},
+		Spec: corev1.PodSpec{NodeName: pod.Spec.NodeName, HostNetwork: pod.Spec.HostNetwork},
+		Status: corev1.PodStatus{
+			Phase: pod.Status.Phase, PodIP: pod.Status.PodIP, PodIPs: pod.Status.PodIPs, StartTime: pod.Status.StartTime,
+			NominatedNodeName: pod.Status.NominatedNodeName,
+		},
 	}
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodReady {
 			out.Status.Conditions = []corev1.PodCondition{{Type: c.Type, Status: c.Status, LastTransitionTime: c.LastTransitionTime}}
+		}
+	}
+	if len(out.Status.Conditions) == 0 || out.Status.Conditions[0].Status != corev1.ConditionTrue {
+		for _, c := range pod.Spec.Containers {
+			out.Spec.Containers = append(out.Spec.Containers, corev1.Container{Name: c.Name, Resources: c.Resources})
 		}
 	}
 	return out, nil

@@ -56,6 +56,8 @@ type Options struct {
 	Page net.Listener
 	// Webhook is where the API server asks, nil for nowhere; see ListenWebhook.
 	Webhook net.Listener
+	// Extender is where the scheduler asks, nil for nowhere; see ListenExtender.
+	Extender net.Listener
 	// Prometheus answers the queries of experiments, where there is one.
 	Prometheus Prometheus
 	// Reports is where the reports of experiments are kept as files as well, empty for
@@ -111,7 +113,7 @@ func New(o Options) (*Controller, error) {
 	c.fleet = fleet.New(fleet.Options{TLSDir: o.TLSDir, ServerName: o.AgentName, OnChange: func(node string) { c.source.agent(node) }, Log: o.Log})
 	c.r = &reconciler{
 		endpoints: c.fleet.Set, agents: c.fleet, metrics: c.metrics, log: o.Log, now: time.Now, renewed: map[string]time.Time{}, watched: map[types.UID]*vigil{}, rollout: newRollout(),
-		place: agentPlace{namespace: o.Namespace, selector: selector, port: o.AgentPort},
+		place: agentPlace{namespace: o.Namespace, selector: selector, port: o.AgentPort}, identity: o.Identity,
 	}
 	if c.r.prometheus, err = newAsker(o.Prometheus); err != nil {
 		return nil, err
@@ -125,15 +127,27 @@ func New(o Options) (*Controller, error) {
 		c.r.topologies = &topologies{}
 	}
 	if o.Webhook != nil {
-		address, ok := o.Webhook.Addr().(*net.TCPAddr)
-		if !ok {
-			return nil, fmt.Errorf("the webhook listens on %s, which is no TCP port", o.Webhook.Addr())
+		c.r.webhook = &webhookPlace{}
+		if c.r.webhook.port, err = tcpPort(o.Webhook); err != nil {
+			return nil, fmt.Errorf("webhook: %w", err)
 		}
-		c.r.webhook, c.r.identity = &webhookPlace{port: int32(address.Port)}, o.Identity
+	}
+	if o.Extender != nil {
+		if c.r.extenderPort, err = tcpPort(o.Extender); err != nil {
+			return nil, fmt.Errorf("extender: %w", err)
+		}
 	}
 	c.source = &source{r: c.r, add: c.lanes}
 	c.registry.MustRegister(newGauges(c.cached, c.lanes.Len, c.fleet.Count, c.fleet.Without, c.fleet.CertificateExpires))
 	return c, nil
+}
+
+func tcpPort(l net.Listener) (int32, error) {
+	address, ok := l.Addr().(*net.TCPAddr)
+	if !ok {
+		return 0, fmt.Errorf("%s is no TCP port, to which a Service could lead", l.Addr())
+	}
+	return int32(address.Port), nil
 }
 
 func (c *Controller) wait(what string) { c.waits.Store(&what) }
@@ -177,8 +191,16 @@ func (c *Controller) Run(ctx context.Context, l net.Listener) error {
 	if c.opts.Webhook != nil {
 		wg.Go(func() {
 			h := &webhook{r: c.r, may: c.r.may, path: c.r.webhook.secret, busy: make(chan struct{}, atOnceReviews)}
-			if err := h.serve(ctx, c.r.webhook.listener(c.opts.Webhook)); err != nil {
+			if err := serveOn(ctx, c.r.webhook.listener(c.opts.Webhook), h); err != nil {
 				cancel(fmt.Errorf("serve the webhook: %w", err))
+			}
+		})
+	}
+	if c.opts.Extender != nil {
+		wg.Go(func() {
+			x := &extender{r: c.r, ready: func() bool { return c.cached() != nil }}
+			if err := x.serve(ctx, c.opts.Extender); err != nil {
+				cancel(fmt.Errorf("serve the extender: %w", err))
 			}
 		})
 	}
@@ -252,6 +274,9 @@ func (c *Controller) subscribe(ctx context.Context, cl cluster.Cluster) bool {
 	return c.retry(ctx, "set up the cache", func() error {
 		if !indexed {
 			if err := cl.GetFieldIndexer().IndexField(ctx, &corev1.Pod{}, byNode, nodeOf); err != nil {
+				return err
+			}
+			if err := cl.GetFieldIndexer().IndexField(ctx, &corev1.Pod{}, byGoal, goalOf); err != nil {
 				return err
 			}
 			indexed = true

@@ -92,6 +92,13 @@
 // the whole cluster. Objects that somebody else writes are left alone, and one of a node
 // that nothing is heard of any more is deleted.
 //
+// # The scheduler
+//
+// On request the controller that leads is an extender of kube-scheduler (extender.go). It takes
+// away the nodes that an instance would bring above their blue lines, and those of pools that do
+// not admit it (newcomer.go). Only a new instance is ever left without a node for that. It chooses
+// none, remembers nothing, and the scheduler goes on without an answer.
+//
 // # The page
 //
 // On request the controller that leads shows people what it has in memory: the fleet, nodes,

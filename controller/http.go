@@ -15,18 +15,21 @@ import (
 	"github.com/mooring-dev/mooring/agent/crowd"
 )
 
-// mostClients is how many connections there may be to the port of the metrics, and to that of the
-// webhook, which every pod can reach; mostScrapes is how many scrapes are answered at once.
+// mostClients is how many connections there may be to the port of the metrics, and to those of
+// webhook and extender, which every pod can reach; mostScrapes is how many scrapes are answered at once.
 const mostClients, mostScrapes = 64, 8
 
 // serveHTTP serves /metrics, /healthz and /readyz until ctx ends. Liveness does
 // not depend on the API server: a restart would not bring that back.
 func (c *Controller) serveHTTP(ctx context.Context, l net.Listener) error {
-	srv := &http.Server{
-		Handler: c.handler(), ReadHeaderTimeout: 10 * time.Second, WriteTimeout: time.Minute, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10,
-	}
-	defer context.AfterFunc(ctx, func() { srv.Close() })()
-	if err := srv.Serve(crowd.New(l, mostClients)); !errors.Is(err, http.ErrServerClosed) {
+	return serveOn(ctx, crowd.New(l, mostClients), c.handler())
+}
+
+// serveOn answers short requests on l until ctx ends.
+func serveOn(ctx context.Context, l net.Listener, h http.Handler) error {
+	s := &http.Server{Handler: h, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 30 * time.Second, WriteTimeout: time.Minute, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10}
+	defer context.AfterFunc(ctx, func() { s.Close() })()
+	if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
 	return nil

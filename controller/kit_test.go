@@ -63,7 +63,7 @@ func newWorld(t *testing.T) *world {
 	}
 	w.kube = fake.NewClientBuilder().WithScheme(newScheme()).
 		WithStatusSubresource(&v1alpha1.DatabasePolicy{}, &v1alpha1.ChaosExperiment{}, &v1alpha1.InstanceResize{}, &v1alpha1.ChaosSchedule{}, &v1alpha1.ChaosWorkflow{}, &v1alpha1.MooringConfig{}, &v1alpha1.NodePool{}).
-		WithIndex(&corev1.Pod{}, byNode, nodeOf).WithObjects(objects...).
+		WithIndex(&corev1.Pod{}, byNode, nodeOf).WithIndex(&corev1.Pod{}, byGoal, goalOf).WithObjects(objects...).
 		WithInterceptorFuncs(interceptor.Funcs{
 			SubResourcePatch: func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
 				if err := statusTaken(o); sub == "status" && err != nil {

@@ -21,6 +21,7 @@ type metrics struct {
 	leader     prometheus.Gauge
 	topologies *prometheus.GaugeVec
 	reviews    *prometheus.CounterVec
+	scheduled  *prometheus.CounterVec
 	unwritten  prometheus.Counter
 	moves      *prometheus.CounterVec
 }
@@ -54,6 +55,10 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 			Name: "mooring_controller_webhook_reviews_total",
 			Help: "Objects that the API server asked about, by kind and result: allowed, warned, refused or unknown.",
 		}, []string{"kind", "result"}),
+		scheduled: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "mooring_controller_extender_answers_total",
+			Help: "Times that the scheduler asked for the nodes of a pod, by result: undeclared (no instance), open (some may have it), stopped (none may), let_in (none may, but it is not new) or unknown.",
+		}, []string{"result"}),
 		unwritten: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "mooring_controller_report_write_errors_total",
 			Help: "Reports that could not be written to where --reports says, each time that it was tried.",
@@ -63,7 +68,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 			Help: "Instances that were to change their NUMA node for a NodePool, by result: begun, refused (by the agent), moved or failed.",
 		}, []string{"result"}),
 	}
-	reg.MustRegister(m.reconciles, m.errors, m.duration, m.started, m.epoch, m.leader, m.topologies, m.reviews, m.unwritten, m.moves)
+	reg.MustRegister(m.reconciles, m.errors, m.duration, m.started, m.epoch, m.leader, m.topologies, m.reviews, m.scheduled, m.unwritten, m.moves)
 	return m
 }
 

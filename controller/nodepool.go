@@ -17,7 +17,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -53,8 +52,17 @@ func inPool(p *v1alpha1.NodePool, of map[string]string) bool {
 
 // linesOf are the lines of a node, nil where no pool selects it, or several do.
 func (r *reconciler) linesOf(ctx context.Context, node string) (*agentpb.Lines, error) {
+	pool, err := r.poolOf(ctx, node)
+	if pool == nil {
+		return nil, err
+	}
+	return poolLines(pool), nil
+}
+
+// poolOf is the pool of a node, nil where none selects it, or several do. It is the cache's own.
+func (r *reconciler) poolOf(ctx context.Context, node string) (*v1alpha1.NodePool, error) {
 	var pools v1alpha1.NodePoolList
-	if err := r.kube.List(ctx, &pools); err != nil {
+	if err := r.kube.List(ctx, &pools, lent); err != nil {
 		return nil, fmt.Errorf("list node pools: %w", err)
 	}
 	if len(pools.Items) == 0 {
@@ -75,10 +83,7 @@ func (r *reconciler) linesOf(ctx context.Context, node string) (*agentpb.Lines, 
 			one = p
 		}
 	}
-	if one == nil {
-		return nil, nil
-	}
-	return poolLines(one), nil
+	return one, nil
 }
 
 // poolLines are a pool's lines in the agents' words.
@@ -213,35 +218,42 @@ func (t *census) count(ctx context.Context, node string) error {
 
 // guests notes the instances of a node that the pool does not admit.
 func (t *census) guests(ctx context.Context, node string, s *agentpb.StatusReply) error {
-	a := t.p.Spec.Admits
-	if a == nil {
+	if t.p.Spec.Admits == nil {
 		return nil
-	}
-	admitted := labels.Everything()
-	if a.PodSelector != nil {
-		var err error
-		if admitted, err = metav1.LabelSelectorAsSelector(a.PodSelector); err != nil {
-			return nil // conclude says what is wrong with it
-		}
 	}
 	for _, in := range s.GetInstances() {
 		if in.GetPod() == "" {
 			continue
 		}
-		if len(a.Engines) > 0 && !slices.Contains(a.Engines, v1alpha1.Engine(in.GetEngine())) {
-			t.strangers = append(t.strangers, fmt.Sprintf("%s/%s (%s) on %q", in.GetNamespace(), in.GetPod(), in.GetEngine(), node))
-			continue
-		}
-		var pod corev1.Pod
-		err := t.kube.Get(ctx, types.NamespacedName{Namespace: in.GetNamespace(), Name: in.GetPod()}, &pod)
-		if client.IgnoreNotFound(err) != nil {
+		pod := &corev1.Pod{}
+		if err := t.kube.Get(ctx, types.NamespacedName{Namespace: in.GetNamespace(), Name: in.GetPod()}, pod); apierrors.IsNotFound(err) {
+			pod = nil
+		} else if err != nil {
 			return fmt.Errorf("read pod %q: %w", in.GetPod(), err)
 		}
-		if err == nil && !admitted.Matches(labels.Set(pod.Labels)) {
-			t.strangers = append(t.strangers, fmt.Sprintf("%s/%s (by its labels) on %q", in.GetNamespace(), in.GetPod(), node))
+		if why := notAdmitted(t.p.Spec.Admits, v1alpha1.Engine(in.GetEngine()), pod); why != "" {
+			t.strangers = append(t.strangers, fmt.Sprintf("%s/%s (%s) on %q", in.GetNamespace(), in.GetPod(), why, node))
 		}
 	}
 	return nil
+}
+
+// notAdmitted says in a word or three why an instance does not belong in a pool, "" where it does. A pod
+// that is nil, and a selector that cannot be used, are held against nobody.
+func notAdmitted(a *v1alpha1.PoolAdmission, engine v1alpha1.Engine, pod *corev1.Pod) string {
+	if a == nil {
+		return ""
+	}
+	if len(a.Engines) > 0 && !slices.Contains(a.Engines, engine) {
+		return string(engine)
+	}
+	if a.PodSelector == nil || pod == nil {
+		return ""
+	}
+	if admitted, err := metav1.LabelSelectorAsSelector(a.PodSelector); err == nil && !admitted.Matches(labels.Set(pod.Labels)) {
+		return "by its labels"
+	}
+	return ""
 }
 
 // conclude sets the figures and the conditions.

@@ -52,6 +52,8 @@ type reconciler struct {
 	// controller's pod.
 	webhook  *webhookPlace
 	identity string
+	// extenderPort is where the scheduler asks, 0 where it does not.
+	extenderPort int32
 
 	// admission is held from the moment other experiments or resizes are counted
 	// until one's own share is written.
@@ -156,6 +158,8 @@ func (r *reconciler) reconcile(ctx context.Context, k key) (time.Duration, error
 		return r.topology(ctx)
 	case kindWebhook:
 		return r.placeWebhook(ctx)
+	case kindExtender:
+		return r.placeExtender(ctx)
 	case kindAgents:
 		return 0, r.findAgents(ctx)
 	}

@@ -276,6 +276,9 @@ func (s *source) everything(ctx context.Context) error {
 	if s.r.webhook != nil {
 		s.add.Add(key{kind: kindWebhook})
 	}
+	if s.r.extenderPort != 0 {
+		s.add.Add(key{kind: kindExtender})
+	}
 	var policies v1alpha1.DatabasePolicyList
 	var experiments v1alpha1.ChaosExperimentList
 	var resizes v1alpha1.InstanceResizeList

@@ -5,9 +5,7 @@ import (
 	"context"
 	"crypto/subtle"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"reflect"
 	"slices"
@@ -43,16 +41,6 @@ type webhook struct {
 	busy chan struct{}
 	// may says whether a user may do something in a namespace.
 	may func(ctx context.Context, s authorizationv1.SubjectAccessReviewSpec) (bool, error)
-}
-
-// serve answers on l until ctx ends.
-func (h *webhook) serve(ctx context.Context, l net.Listener) error {
-	s := &http.Server{Handler: h, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 30 * time.Second, WriteTimeout: time.Minute, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10}
-	defer context.AfterFunc(ctx, func() { s.Close() })()
-	if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-		return err
-	}
-	return nil
 }
 
 // ServeHTTP answers one AdmissionReview.

@@ -28,7 +28,7 @@ const (
 	// webhookName is that of the Service and of the ValidatingWebhookConfiguration, which are
 	// part of the manifests, and of the EndpointSlice that is made here.
 	webhookName = "mooring-webhook"
-	// placeAgain is how often it is looked whether the API server still finds the webhook.
+	// placeAgain is how often it is looked whether webhook and extender are still found.
 	placeAgain = 30 * time.Second
 	// certificateFor is how long a certificate is used; it is valid for a year.
 	certificateFor = 90 * 24 * time.Hour
@@ -100,14 +100,8 @@ func (r *reconciler) placeWebhook(ctx context.Context) (time.Duration, error) {
 	if r.webhook == nil {
 		return 0, nil
 	}
-	var own corev1.Pod
-	if err := r.kube.Get(ctx, types.NamespacedName{Namespace: r.place.namespace, Name: r.identity}, &own); err != nil {
-		return 0, fmt.Errorf("place the webhook: read this controller's own pod, whose name --identity must be: %w", err)
-	}
-	if own.Status.PodIP == "" {
-		return 0, fmt.Errorf("place the webhook: this controller's pod %q has no address yet", r.identity)
-	}
-	if err := r.placeEndpoint(ctx, own.Status.PodIP); err != nil {
+	address, err := r.leadHere(ctx, webhookName, r.webhook.port)
+	if err != nil {
 		return 0, err
 	}
 	trusted, path, err := r.webhook.trusted(fmt.Sprintf("%s.%s.svc", webhookName, r.place.namespace), r.now())
@@ -132,20 +126,28 @@ func (r *reconciler) placeWebhook(ctx context.Context) (time.Duration, error) {
 	if err := r.kube.Patch(ctx, after, client.StrategicMergeFrom(&c)); err != nil {
 		return 0, fmt.Errorf("have the webhook trusted: %w", err)
 	}
-	r.log.Info("webhook placed", "component", "webhook", "address", own.Status.PodIP, "port", r.webhook.port)
+	r.log.Info("webhook placed", "component", "webhook", "address", address, "port", r.webhook.port)
 	return placeAgain, nil
 }
 
-// placeEndpoint has the Service, which selects nobody, lead to one address.
-func (r *reconciler) placeEndpoint(ctx context.Context, ip string) error {
+// leadHere has a Service, which selects nobody, lead to a port of this controller, and returns its address.
+func (r *reconciler) leadHere(ctx context.Context, service string, port int32) (string, error) {
+	var own corev1.Pod
+	if err := r.kube.Get(ctx, types.NamespacedName{Namespace: r.place.namespace, Name: r.identity}, &own); err != nil {
+		return "", fmt.Errorf("lead Service %q here: read this controller's own pod, whose name --identity must be: %w", service, err)
+	}
+	ip := own.Status.PodIP
+	if ip == "" {
+		return "", fmt.Errorf("lead Service %q here: this controller's pod %q has no address yet", service, r.identity)
+	}
 	family := discoveryv1.AddressTypeIPv4
 	if net.ParseIP(ip).To4() == nil {
 		family = discoveryv1.AddressTypeIPv6
 	}
-	port, name, protocol, ready := r.webhook.port, "https", corev1.ProtocolTCP, true
+	name, protocol, ready := "https", corev1.ProtocolTCP, true
 	want := &discoveryv1.EndpointSlice{
-		ObjectMeta: metav1.ObjectMeta{Namespace: r.place.namespace, Name: webhookName, Labels: map[string]string{
-			discoveryv1.LabelServiceName: webhookName, discoveryv1.LabelManagedBy: "mooring-controller", "app.kubernetes.io/part-of": "mooring",
+		ObjectMeta: metav1.ObjectMeta{Namespace: r.place.namespace, Name: service, Labels: map[string]string{
+			discoveryv1.LabelServiceName: service, discoveryv1.LabelManagedBy: "mooring-controller", "app.kubernetes.io/part-of": "mooring",
 		}},
 		AddressType: family,
 		Endpoints:   []discoveryv1.Endpoint{{Addresses: []string{ip}, Conditions: discoveryv1.EndpointConditions{Ready: &ready}}},
@@ -164,7 +166,7 @@ func (r *reconciler) placeEndpoint(ctx context.Context, ip string) error {
 		err = r.kube.Patch(ctx, after, client.MergeFrom(&is))
 	}
 	if err != nil {
-		return fmt.Errorf("lead the API server to the webhook: %w", err)
+		return "", fmt.Errorf("lead Service %q here: %w", service, err)
 	}
-	return nil
+	return ip, nil
 }

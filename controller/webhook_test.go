@@ -312,7 +312,7 @@ func TestTheAPIServerFindsTheWebhookOfWhoLeads(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	h := &webhook{r: w.r, path: w.r.webhook.secret, busy: make(chan struct{}, 1)}
-	go func() { ended <- h.serve(ctx, w.r.webhook.listener(l)) }()
+	go func() { ended <- serveOn(ctx, w.r.webhook.listener(l), h) }()
 	call := func() error {
 		var c admissionregistrationv1.ValidatingWebhookConfiguration
 		require.NoError(t, w.kube.Get(t.Context(), types.NamespacedName{Name: webhookName}, &c))

@@ -67,6 +67,8 @@ type settings struct {
 	pageTLS    string
 	webhook    string
 	logJSON    bool
+
+	extender, extenderTLS string
 }
 
 func root(stderr io.Writer) *cobra.Command {
@@ -102,6 +104,8 @@ func root(stderr io.Writer) *cobra.Command {
 	f.StringVar(&s.page, "page", "", "TCP address of the page for people, such as 127.0.0.1:9753 for kubectl port-forward; none by default")
 	f.StringVar(&s.pageTLS, "page-tls-dir", "", "directory of tls.crt and tls.key for the page; needed where it is not on the loopback interface")
 	f.StringVar(&s.webhook, "webhook", "", "TCP address at which the API server asks before it takes experiments, resizes and policies, such as :9754; needs the manifests of deploy/components/webhook; none by default")
+	f.StringVar(&s.extender, "extender", "", "TCP address at which kube-scheduler asks which nodes may have a database, such as :9755: new ones stop at the blue line of a NodePool; needs the manifests of deploy/components/extender; none by default")
+	f.StringVar(&s.extenderTLS, "extender-tls-dir", "", "directory of tls.crt and tls.key for the extender, and of the ca.crt that the scheduler's certificate has to be of")
 	f.StringVar(&s.Prometheus.URL, "prometheus", "", "URL of the cluster's Prometheus, for experiments with metrics; none by default")
 	f.StringVar(&s.Prometheus.TokenFile, "prometheus-token-file", "", "file with a bearer token for it; read for each request")
 	f.StringVar(&s.Prometheus.CAFile, "prometheus-ca-file", "", "file with the authorities that its certificate may be of (default: the system's)")
@@ -130,6 +134,12 @@ func start(ctx context.Context, s settings, log *slog.Logger) error {
 			return &runError{err}
 		}
 		defer s.Webhook.Close()
+	}
+	if s.extender != "" {
+		if s.Extender, err = controller.ListenExtender(s.extender, s.extenderTLS); err != nil {
+			return &runError{err}
+		}
+		defer s.Extender.Close()
 	}
 	c, err := controller.New(s.Options)
 	if err != nil {

@@ -17,6 +17,10 @@ const (
 	PoolBelowYellow = "BelowYellow"
 )
 
+// LetInAnnotation, with the value "true" on a pod, lets a new instance onto a node above its blue line,
+// or of a pool that does not admit it, where the scheduler has no other for it.
+const LetInAnnotation = "mooring.dev/let-in"
+
 // Density says how densely nodes are filled.
 // +kubebuilder:validation:Enum=Dedicated;Standard;Dense
 type Density string
@@ -89,8 +93,8 @@ type NodePoolSpec struct {
 	// +optional
 	// +kubebuilder:default={blue: 70, yellow: 80, red: 88}
 	Memory PoolLines `json:"memory,omitempty"`
-	// admits says whose instances belong on these nodes. Nobody is moved or kept away by it:
-	// that is the work of taints and affinities, and Separated says whether they do.
+	// admits says whose instances belong on these nodes. A scheduler that asks Mooring's
+	// extender keeps others away. Nobody is moved, and Separated says who is there all the same.
 	// +optional
 	Admits *PoolAdmission `json:"admits,omitempty"`
 	// rebalance says what becomes of an instance that could go to another NUMA node of its

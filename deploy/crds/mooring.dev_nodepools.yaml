@@ -73,8 +73,8 @@ spec:
             properties:
               admits:
                 description: |-
-                  admits says whose instances belong on these nodes. Nobody is moved or kept away by it:
-                  that is the work of taints and affinities, and Separated says whether they do.
+                  admits says whose instances belong on these nodes. A scheduler that asks Mooring's
+                  extender keeps others away. Nobody is moved, and Separated says who is there all the same.
                 minProperties: 1
                 properties:
                   engines:

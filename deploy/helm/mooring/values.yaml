@@ -76,6 +76,9 @@ controller:
   page: false
   # Have the API server ask the controller before it takes experiments, resizes and policies.
   webhook: false
+  # Answer kube-scheduler as its extender, so that new databases stop at the blue line of a
+  # NodePool; needs the Secret mooring-extender-tls, and a scheduler that is told to ask.
+  extender: false
   # Namespaces whose pods the controller may delete, for experiments with podKill.
   podKillNamespaces: []
   nodeSelector:

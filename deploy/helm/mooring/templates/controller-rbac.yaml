@@ -90,6 +90,12 @@ rules:
   resources: [subjectaccessreviews]
   verbs: [create]
 {{- end }}
+{{- if .Values.controller.extender }}
+# Whether a database that no node may have is new: it is while its claims have no volumes.
+- apiGroups: [""]
+  resources: [persistentvolumeclaims]
+  verbs: [get]
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -133,6 +139,16 @@ rules:
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
   resourceNames: [mooring-webhook]
+  verbs: [get, patch]
+{{- end }}
+{{- if .Values.controller.extender }}
+# Where the scheduler finds the extender.
+- apiGroups: [discovery.k8s.io]
+  resources: [endpointslices]
+  verbs: [create]
+- apiGroups: [discovery.k8s.io]
+  resources: [endpointslices]
+  resourceNames: [mooring-extender]
   verbs: [get, patch]
 {{- end }}
 ---

@@ -97,6 +97,10 @@ spec:
         {{- if .Values.controller.webhook }}
         - --webhook=:9754
         {{- end }}
+        {{- if .Values.controller.extender }}
+        - --extender=:9755
+        - --extender-tls-dir=/etc/mooring/extender
+        {{- end }}
         env:
         - name: POD_NAME
           valueFrom:
@@ -144,6 +148,11 @@ spec:
         - name: reports
           mountPath: /reports
         {{- end }}
+        {{- if .Values.controller.extender }}
+        - name: extender
+          mountPath: /etc/mooring/extender
+          readOnly: true
+        {{- end }}
       volumes:
       - name: tls
         secret:
@@ -153,6 +162,12 @@ spec:
       - name: reports
         persistentVolumeClaim:
           claimName: {{ . }}
+      {{- end }}
+      {{- if .Values.controller.extender }}
+      - name: extender
+        secret:
+          secretName: mooring-extender-tls
+          defaultMode: 0440
       {{- end }}
 ---
 apiVersion: policy/v1

@@ -23,6 +23,10 @@ spec:
     - port: 9754
       protocol: TCP
     {{- end }}
+    {{- if .Values.controller.extender }}
+    - port: 9755
+      protocol: TCP
+    {{- end }}
   egress:
   # No addresses: those of the API server and of the nodes differ from cluster to
   # cluster. Narrow these in an overlay where they are known.

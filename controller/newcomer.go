@@ -1,0 +1,155 @@
+package controller
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+// closedTo returns those of some nodes to which their pools let a pod not go, each with why. A new
+// instance is kept from all of them. Any other is kept from none if that would leave it no node: it
+// has data, and somebody waits for it. What is not known closes nothing. result is for the metric.
+func (r *reconciler) closedTo(ctx context.Context, pod *corev1.Pod, nodes []string) (closed map[string]string, result string, err error) {
+	policy, err := r.policyFor(ctx, pod)
+	if policy == nil {
+		return nil, "undeclared", err
+	}
+	closed = map[string]string{}
+	for _, node := range nodes {
+		why, err := r.whyClosed(ctx, node, pod, policy)
+		if err != nil {
+			return nil, "", err
+		}
+		if why != "" {
+			closed[node] = why
+		}
+	}
+	if len(closed) == 0 || len(closed) < len(nodes) {
+		return closed, "open", nil
+	}
+	if isNew, err := r.isNew(ctx, pod); !isNew {
+		return nil, "let_in", err
+	}
+	return closed, "stopped", nil
+}
+
+// policyFor returns the one policy that declares a pod, nil where none does. It is the cache's own.
+func (r *reconciler) policyFor(ctx context.Context, pod *corev1.Pod) (*v1alpha1.DatabasePolicy, error) {
+	all, err := r.policiesOf(ctx, pod.Namespace, lent)
+	return declaredBy(all, pod), err
+}
+
+// whyClosed is "" for a node that may have a pod. The scheduler counts the nodes for which it is
+// told the same, so that no node's own figures are in it.
+func (r *reconciler) whyClosed(ctx context.Context, node string, pod *corev1.Pod, policy *v1alpha1.DatabasePolicy) (string, error) {
+	pool, err := r.poolOf(ctx, node)
+	if pool == nil {
+		return "", err
+	}
+	if why := notAdmitted(pool.Spec.Admits, policy.Spec.Engine, pod); why != "" {
+		return fmt.Sprintf("node(s) of NodePool %s do not admit it (%s)", pool.Name, why), nil
+	}
+	s, _ := r.agents.Status(node)
+	h := hostOf(node, s.Reply)
+	if h == nil || s.Reply.GetPool().GetNodePool() != pool.Name {
+		return "", nil
+	}
+	more, err := r.onTheirWay(ctx, h, pod)
+	if err != nil {
+		return "", err
+	}
+	size := countsFor(pod, policy)
+	for i, resource := range []string{"CPU", "memory"} {
+		if blue := h.places[i].GetBlue(); h.share(i, more[i]+size[i]) > blue {
+			return fmt.Sprintf("node(s) of NodePool %s would be above the blue line of %s (%.0f %%): add nodes, or annotate the pod with %s=true",
+				pool.Name, resource, 100*blue, v1alpha1.LetInAnnotation), nil
+		}
+	}
+	return "", nil
+}
+
+// byGoal is the index of pods that are not ready, by the node that they have or are about to have.
+const byGoal = "goal"
+
+// goalOf is that index. A node is nominated while pods are evicted from it, and since Kubernetes
+// 1.35 while volumes are made there.
+func goalOf(o client.Object) []string {
+	pod, ok := o.(*corev1.Pod)
+	if !ok || len(pod.Spec.Containers) == 0 { // see strip
+		return nil
+	}
+	if node := cmp.Or(pod.Spec.NodeName, pod.Status.NominatedNodeName); node != "" {
+		return []string{node}
+	}
+	return nil
+}
+
+// onTheirWay adds up the instances but one that were sent to a node and that its agent has not found
+// yet: an image can take minutes.
+func (r *reconciler) onTheirWay(ctx context.Context, h *host, but *corev1.Pod) (all [2]int64, err error) {
+	var pods corev1.PodList
+	if err := r.kube.List(ctx, &pods, client.MatchingFields{byGoal: h.node}, lent); err != nil {
+		return all, fmt.Errorf("list pods of node %q: %w", h.node, err)
+	}
+	for i := range pods.Items {
+		pod := &pods.Items[i]
+		if pod.UID == but.UID || slices.ContainsFunc(h.instances, func(in *agentpb.Instance) bool { return in.GetPodUid() == string(pod.UID) }) {
+			continue
+		}
+		policy, err := r.policyFor(ctx, pod)
+		if err != nil {
+			return all, err
+		}
+		if policy != nil {
+			size := countsFor(pod, policy)
+			all[0], all[1] = all[0]+size[0], all[1]+size[1]
+		}
+	}
+	return all, nil
+}
+
+// countsFor is what a pod's instance will count for, in millicores and bytes: the limits of its
+// container, or its requests where it has none. Where the policy names no container, which one has the
+// server shows only when it runs: the largest is taken for it.
+func countsFor(pod *corev1.Pod, policy *v1alpha1.DatabasePolicy) (size [2]int64) {
+	for i := range pod.Spec.Containers {
+		c := &pod.Spec.Containers[i]
+		if policy.Spec.Container == "" || policy.Spec.Container == c.Name {
+			limits, requests := &c.Resources.Limits, &c.Resources.Requests
+			size[0] = max(size[0], limits.Cpu().MilliValue(), requests.Cpu().MilliValue())
+			size[1] = max(size[1], limits.Memory().Value(), requests.Memory().Value())
+		}
+	}
+	return size
+}
+
+// isNew says that a pod has claims, and for none of them a volume yet or something to restore it from,
+// and that nobody has asked to let it in. One without claims may be coming back as well as not.
+func (r *reconciler) isNew(ctx context.Context, pod *corev1.Pod) (bool, error) {
+	if pod.Annotations[v1alpha1.LetInAnnotation] == "true" {
+		return false, nil
+	}
+	claims := false
+	for _, v := range pod.Spec.Volumes {
+		if v.PersistentVolumeClaim == nil {
+			continue
+		}
+		var claim corev1.PersistentVolumeClaim
+		if err := r.live.Get(ctx, types.NamespacedName{Namespace: pod.Namespace, Name: v.PersistentVolumeClaim.ClaimName}, &claim); err != nil {
+			return false, fmt.Errorf("read claim %q of pod %q: %w", v.PersistentVolumeClaim.ClaimName, pod.Name, err)
+		}
+		if claim.Spec.VolumeName != "" || claim.Spec.DataSourceRef != nil { // the API server copies dataSource there
+			return false, nil
+		}
+		claims = true
+	}
+	return claims, nil
+}

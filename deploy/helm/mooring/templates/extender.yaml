@@ -1,0 +1,17 @@
+{{- if .Values.controller.extender }}
+# It selects nobody: the controller that leads makes it lead to itself, since it alone is
+# connected to the agents.
+apiVersion: v1
+kind: Service
+metadata:
+  name: mooring-extender
+  namespace: {{ .Release.Namespace }}
+  labels:
+    app.kubernetes.io/name: mooring-controller
+    app.kubernetes.io/part-of: mooring
+spec:
+  ports:
+  - name: https
+    port: 443
+    targetPort: 9755
+{{- end }}
