@@ -21,7 +21,7 @@ KERNEL_TESTS = ^($(shell grep -rlE '^//go:build kernel( \|\| kernelv1)?$$' --inc
 GOTESTSUM = go run gotest.tools/gotestsum@v1.13.0 --format standard-quiet --rerun-fails=1 --rerun-fails-max-failures=3 --rerun-fails-run-root-test
 
 .DEFAULT_GOAL := help
-.PHONY: help build generate fmt lint verify unit test test-vm test-vm-v1 test-crash soak accuracy shrink move monitoring monitoring-test report-test engines-test servers-test matrix demo e2e bench bench-scale run fuzz tools clean
+.PHONY: help build generate fmt lint verify unit test test-vm test-vm-v1 test-crash soak accuracy shrink move monitoring monitoring-test report-test engines-test servers-test scheduler-test matrix demo e2e bench bench-scale run fuzz tools clean
 
 ##@ Everyday
 
@@ -124,6 +124,10 @@ servers-test: ## the statement timer on servers of three Debian releases and on 
 	@$(SETUP) vm
 	@$(SETUP) servers
 	MOORING_TEST_MODES=tracepoint go test -tags kernel,servers -count 1 -timeout 20m -run '^TestStatementsOf(Releases|AServerInGo|FerretDB)$$' ./bpf
+
+scheduler-test: tools build ## a real kube-scheduler asks the controller which nodes may have a database
+	@$(SETUP) kube
+	go test -tags kube -count 1 -run '^TestARealScheduler' ./cmd/scale
 
 matrix: ## kernel tests on every kernel of the matrix
 	@for k in 5.10 6.1 6.12; do $(MAKE) test-vm KERNEL=$$k || exit 1; done

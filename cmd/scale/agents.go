@@ -166,6 +166,7 @@ type node struct {
 	mu        sync.Mutex
 	epoch     uint64
 	digest    string
+	lines     *agentpb.Lines
 	instances []*agentpb.Instance
 	faults    []*agentpb.Fault
 	// sizes are the millicores of pods that were resized, by uid.
@@ -190,12 +191,28 @@ func (n *node) status() (*agentpb.StatusReply, <-chan struct{}) {
 	defer n.mu.Unlock()
 	r := &agentpb.StatusReply{
 		ProtocolVersion: 2, NodeName: n.name, Version: "pretended", Time: timestamppb.Now(), Epoch: n.epoch, PolicyDigest: n.digest,
-		Capabilities: n.capabilities, Instances: n.instances, LimitsWriter: "kubelet",
+		Capabilities: n.capabilities, Instances: n.instances, LimitsWriter: "kubelet", Pool: n.pool(),
 	}
 	for _, f := range n.faults {
 		r.Faults = append(r.Faults, proto.Clone(f).(*agentpb.Fault))
 	}
 	return r, n.news
+}
+
+// pool measures the instances against the lines, if there are any. The caller holds mu.
+func (n *node) pool() *agentpb.Pool {
+	if n.lines == nil {
+		return nil
+	}
+	place := func(resource string, capacity int64, lines []float64) *agentpb.PoolPlace {
+		return &agentpb.PoolPlace{Resource: resource, Capacity: capacity, Blue: lines[0], Yellow: lines[1], Red: lines[2]}
+	}
+	cpu, memory := place("cpu", 1000*nodeCPUs, n.lines.GetCpu()), place("memory", nodeMemory, n.lines.GetMemory())
+	for _, in := range n.instances {
+		cpu.Committed += in.GetResources().GetCpuMillicores()
+		memory.Committed += in.GetResources().GetMemoryLimitBytes()
+	}
+	return &agentpb.Pool{NodePool: n.lines.GetNodePool(), Class: n.lines.GetClass(), Places: []*agentpb.PoolPlace{cpu, memory}}
 }
 
 func (n *node) apply(r *agentpb.ApplyRequest) (*agentpb.ApplyReply, error) {
@@ -222,10 +239,13 @@ func (n *node) apply(r *agentpb.ApplyRequest) (*agentpb.ApplyReply, error) {
 	return nil, status.Error(codes.Unimplemented, "a pretended agent does not do that")
 }
 
-// follow takes a policy as an agent that finds a server in every declared pod.
+// follow takes a policy as an agent that finds a server in every declared pod that runs.
 func (n *node) follow(p *agentpb.Policy) {
-	n.digest, n.instances = p.GetDigest(), nil
+	n.digest, n.lines, n.instances = p.GetDigest(), p.GetLines(), nil
 	for _, d := range p.GetInstances() {
+		if !slices.ContainsFunc(n.pods, func(p *corev1.Pod) bool { return p.Namespace == d.GetNamespace() && p.Name == d.GetPod() }) {
+			continue
+		}
 		n.instances = append(n.instances, &agentpb.Instance{
 			Id: d.GetNamespace() + "/" + d.GetPod() + "/server", Name: d.GetPod(), Namespace: d.GetNamespace(), Pod: d.GetPod(), PodUid: d.GetPodUid(),
 			Container: "server", Engine: d.GetEngine(), Cluster: d.GetCluster(), Role: d.GetRole(), Policy: d.GetPolicy(), Numa: d.GetNuma(),

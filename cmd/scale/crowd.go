@@ -31,6 +31,8 @@ const (
 	clusterSize = 5
 	// cpus is the CPU limit of each.
 	cpus = 4
+	// nodeCPUs and nodeMemory, in bytes, are what a node has.
+	nodeCPUs, nodeMemory = 64, 512 << 30
 	// perPolicy is about how many instances one policy declares.
 	perPolicy = 250
 	// writers is how many objects are written at once.
@@ -135,7 +137,10 @@ func (c *crowd) settle(ctx context.Context) error {
 		byName[n.name] = n
 	}
 	// The API server resizes no pod beyond what its node has.
-	room := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("64"), corev1.ResourceMemory: resource.MustParse("512Gi")}
+	room := corev1.ResourceList{
+		corev1.ResourceCPU: *resource.NewQuantity(nodeCPUs, resource.DecimalSI), corev1.ResourceMemory: *resource.NewQuantity(nodeMemory, resource.BinarySI),
+		corev1.ResourcePods: resource.MustParse("110"),
+	}
 	if err := c.write(ctx, len(c.nodes), func(i int) error {
 		return c.kube.Create(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: c.nodes[i].name}, Status: corev1.NodeStatus{Capacity: room, Allocatable: room}})
 	}); err != nil {
