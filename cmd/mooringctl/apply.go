@@ -167,7 +167,7 @@ func (c *client) resizeCommand() *cobra.Command {
 				return err
 			}
 			if atOnce && !cache && soak == nil {
-				return c.apply(cmd.Context(), r)
+				return c.resize(cmd.Context(), r)
 			}
 			z := &agentpb.Resize{Size: s, Cache: cache, AtOnce: atOnce}
 			r.Desired = &agentpb.ApplyRequest_Resize{Resize: z}

@@ -1,16 +1,22 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"time"
 
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/peer"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
+	"github.com/mooring-dev/mooring/controller/guard"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -46,10 +52,16 @@ func watchedBy(r *agentpb.Resize, soak *v1alpha1.Soak) error {
 // resize asks for a resize, and shows how far it is where the agent carries it on by itself.
 func (c *client) resize(ctx context.Context, r *agentpb.ApplyRequest) error {
 	var reply *agentpb.ApplyReply
-	if err := c.once(ctx, func(ctx context.Context, a agentpb.AgentClient) (err error) {
-		reply, err = a.Apply(ctx, r)
+	var reached peer.Peer // which has no address where nothing was sent
+	err := c.once(ctx, func(ctx context.Context, a agentpb.AgentClient) (err error) {
+		reply, err = a.Apply(ctx, r, grpc.Peer(&reached))
 		return err
-	}); err != nil {
+	})
+	var lost *agentError
+	if errors.As(err, &lost) && lost.code == codes.Unavailable && reached.Addr != nil && !r.GetDryRun() {
+		return c.unanswered(ctx, r)
+	}
+	if err != nil {
 		return err
 	}
 	if z := reply.GetResizing(); z != nil {
@@ -58,22 +70,87 @@ func (c *client) resize(ctx context.Context, r *agentpb.ApplyRequest) error {
 	return c.answer(r, reply)
 }
 
-// takeUp shows how far the last resize of an instance is.
-func (c *client) takeUp(ctx context.Context, ref string) error {
-	var s *agentpb.StatusReply
-	if err := c.once(ctx, func(ctx context.Context, a agentpb.AgentClient) (err error) {
-		s, err = a.Status(ctx, &agentpb.StatusRequest{})
-		return err
-	}); err != nil {
+// unanswered finds out from the next agent what came of a request over which one has ended. It is
+// not sent again: a resize that is over at once leaves no uid by which it would be known.
+func (c *client) unanswered(ctx context.Context, r *agentpb.ApplyRequest) error {
+	if c.format != "json" {
+		fmt.Fprintf(c.out, "the agent has ended before it answered; waiting up to %v for the next one\n", c.timeout)
+	}
+	in, err := c.awaitInstance(ctx, r.GetInstance())
+	if err != nil {
 		return err
 	}
-	var found []*agentpb.Instance
-	for _, in := range s.GetInstances() {
-		if in.GetId() == ref || in.GetName() == ref {
-			found = append(found, in)
+	id, z, asked := in.GetId(), in.GetResizing(), r.GetResize()
+	state, open := v1alpha1.ResizeState(z.GetState()), z != nil && z.GetEnded() == nil
+	switch {
+	case z.GetUid() == r.GetUid():
+		return c.followResize(ctx, id, z.GetUid(), false)
+	case asked.GetAbort() && (state == v1alpha1.TargetRollingBack || state == v1alpha1.TargetRolledBack):
+		return c.followResize(ctx, id, z.GetUid(), true)
+	case asked.GetAbort() && open:
+		return &localError{fmt.Errorf("the resize of %s was not aborted, and goes on: ask again", id)}
+	case asked.GetAbort():
+		return &localError{fmt.Errorf("nothing was taken back, and no resize of %s is under way", id)}
+	case open:
+		return &localError{fmt.Errorf("another resize of %s is under way: `mooringctl resize %[1]s` shows how far it is", id)}
+	}
+	// What takes no steps is not on record: the next agent has kept all of it, or put all back.
+	has := in.GetResources()
+	if asked.GetCache() || asked.GetSoak() != nil || !hasSize(has, cmp.Or(asked.GetSize(), r.GetSize())) {
+		return &localError{fmt.Errorf("the resize of %s has not come about, and it has CPU %s and memory %s: ask again",
+			id, cpu(has.GetCpuMillicores()), limit(has.GetMemoryLimitBytes()))}
+	}
+	if c.format == "json" {
+		return c.json(&agentpb.ApplyReply{Instance: id, Resources: has})
+	}
+	c.printResources(id, has)
+	return nil
+}
+
+// hasSize says that limits are those that were asked for. The kernel keeps memory in whole pages.
+func hasSize(has *agentpb.Resources, want *agentpb.Size) bool {
+	page := int64(os.Getpagesize())
+	return (want.CpuMillicores == nil || guard.SameCPU(has.GetCpuMillicores(), *want.CpuMillicores)) &&
+		(want.MemoryBytes == nil || has.GetMemoryLimitBytes() == *want.MemoryBytes/page*page)
+}
+
+// awaitInstance waits for an agent that knows an instance, for the timeout at most.
+func (c *client) awaitInstance(ctx context.Context, ref string) (*agentpb.Instance, error) {
+	waiting, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	for {
+		if found, _ := c.named(waiting, ref); len(found) == 1 { // an error is of an agent that is not there yet
+			return found[0], nil
+		}
+		select {
+		case <-waiting.Done():
+			return nil, &localError{fmt.Errorf("the agent has ended before it answered, and no other has told of %s since: "+
+				"the next one goes on with a resize that has begun, which `mooringctl resize %[1]s` shows", ref)}
+		case <-time.After(lookEvery):
 		}
 	}
+}
+
+// named asks for the instances that have an id or a name.
+func (c *client) named(ctx context.Context, ref string) (found []*agentpb.Instance, err error) {
+	err = c.once(ctx, func(ctx context.Context, a agentpb.AgentClient) error {
+		s, err := a.Status(ctx, &agentpb.StatusRequest{})
+		for _, in := range s.GetInstances() {
+			if in.GetId() == ref || in.GetName() == ref {
+				found = append(found, in)
+			}
+		}
+		return err
+	})
+	return found, err
+}
+
+// takeUp shows how far the last resize of an instance is.
+func (c *client) takeUp(ctx context.Context, ref string) error {
+	found, err := c.named(ctx, ref)
 	switch {
+	case err != nil:
+		return err
 	case len(found) == 0:
 		return fmt.Errorf("there is no instance %q on this node: `mooringctl instances` lists them", ref)
 	case len(found) > 1:

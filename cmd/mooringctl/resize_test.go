@@ -4,12 +4,16 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"net"
+	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -129,4 +133,112 @@ func TestWhoStopsWatchingIsToldThatTheAgentGoesOn(t *testing.T) {
 	cmd.SetArgs(strings.Fields("orders --cpu 500m"))
 	err := cmd.ExecuteContext(ctx)
 	require.ErrorContains(t, err, "no longer watching, the agent goes on: `mooringctl resize /db/orders` shows how far it is")
+}
+
+// mortal is an agent that is killed over the first request, before it answers, and the next one.
+type mortal struct {
+	agentpb.UnimplementedAgentServer
+	// left is what the next one knows of the instance, nil where there is no next one.
+	left    func(uid string) *agentpb.Instance
+	asked   chan struct{}
+	uid     atomic.Value
+	applied atomic.Int32
+	looks   atomic.Int32
+}
+
+func (a *mortal) Apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.ApplyReply, error) {
+	if a.applied.Add(1) > 1 {
+		return &agentpb.ApplyReply{}, nil
+	}
+	a.uid.Store(r.GetUid())
+	close(a.asked)
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func (a *mortal) Status(context.Context, *agentpb.StatusRequest) (*agentpb.StatusReply, error) {
+	if a.looks.Add(1) == 1 {
+		return &agentpb.StatusReply{}, nil // it has not found the instance yet
+	}
+	in := a.left(a.uid.Load().(string))
+	in.Id, in.Name = "/db/orders", "orders"
+	return &agentpb.StatusReply{Time: timestamppb.Now(), Instances: []*agentpb.Instance{in}}, nil
+}
+
+// ctl runs a command line, and kills the agent over it.
+func (a *mortal) ctl(t *testing.T, line string) (code int, stdout, stderr string) {
+	socket := filepath.Join(t.TempDir(), "s")
+	start := func() *grpc.Server {
+		l, err := net.Listen("unix", socket)
+		require.NoError(t, err)
+		g := grpc.NewServer()
+		agentpb.RegisterAgentServer(g, a)
+		go func() { _ = g.Serve(l) }()
+		t.Cleanup(g.Stop)
+		return g
+	}
+	a.asked = make(chan struct{})
+	first, ended := start(), make(chan struct{})
+	go func() {
+		defer close(ended)
+		code, stdout, stderr = ctl(socket, strings.Fields(line)...)
+	}()
+	<-a.asked
+	first.Stop()
+	if a.left != nil {
+		start()
+	}
+	<-ended
+	require.EqualValues(t, 1, a.applied.Load(), "nothing is asked for twice")
+	return code, stdout, stderr
+}
+
+func TestTheNextAgentTellsWhatCameOfAResizeThatWasNotAnswered(t *testing.T) {
+	over := timestamppb.New(time.Now().Add(-time.Second))
+	has := func(millicores int64, z *agentpb.Resizing) func(string) *agentpb.Instance {
+		return func(uid string) *agentpb.Instance {
+			if z != nil && z.Uid == "" {
+				z.Uid = uid
+			}
+			return &agentpb.Instance{Resources: &agentpb.Resources{CpuMillicores: millicores, MemoryLimitBytes: 1 << 30}, Resizing: z}
+		}
+	}
+	for name, c := range map[string]struct {
+		flags string
+		left  func(uid string) *agentpb.Instance
+		code  int
+		says  string
+	}{
+		"carried on":        {"--cpu 500m", has(500, &agentpb.Resizing{State: "Verified", Done: []string{"CPU 500m is borne"}, Ended: over}), 0, "CPU 500m is borne\n/db/orders: CPU 500m"},
+		"taken back":        {"--cpu 500m", has(1000, &agentpb.Resizing{State: "RolledBack", Step: "it does not bear that", Ended: over}), 1, "mooringctl: it does not bear that"},
+		"not begun":         {"--cpu 500m", has(1000, &agentpb.Resizing{Uid: "earlier", State: "Verified", Ended: over}), 1, "has not come about, and it has CPU 1 and memory 1024Mi"},
+		"written":           {"--cpu 2 --memory 1073741900", has(2000, nil), 0, "/db/orders: CPU 2,"},
+		"written at once":   {"--cpu 500m --at-once", has(500, nil), 0, "/db/orders: CPU 500m"},
+		"put back":          {"--memory 2Gi", has(1000, nil), 1, "has not come about"},
+		"without its cache": {"--memory 1Gi --cache", has(1000, nil), 1, "has not come about"},
+		"another one":       {"--cpu 500m", has(500, &agentpb.Resizing{Uid: "other", State: "Soaking"}), 1, "another resize of /db/orders is under way"},
+		"aborted":           {"--abort", has(1000, &agentpb.Resizing{Uid: "earlier", State: "RolledBack", Step: "it was aborted", Ended: over}), 0, "it was aborted\n"},
+		"not aborted":       {"--abort", has(800, &agentpb.Resizing{Uid: "earlier", State: "Soaking"}), 1, "was not aborted, and goes on"},
+		"no next agent":     {"--cpu 500m --timeout 3s", nil, 1, "no other has told of orders since"},
+		"a dry run":         {"--cpu 500m --dry-run", nil, 1, "does not answer"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			code, out, stderr := (&mortal{left: c.left}).ctl(t, "resize orders "+c.flags)
+			require.Equal(t, c.code, code, stderr)
+			require.Contains(t, out+stderr, c.says)
+		})
+	}
+}
+
+func TestNoAgentIsWaitedForThatWasNeverAsked(t *testing.T) {
+	socket := filepath.Join(t.TempDir(), "s")
+	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: socket})
+	require.NoError(t, err)
+	l.SetUnlinkOnClose(false) // as one that was killed leaves it
+	require.NoError(t, l.Close())
+	code, out, stderr := ctl(socket, "resize", "orders", "--cpu", "500m", "--timeout", "5s")
+	require.Equal(t, 1, code)
+	require.Empty(t, out)
+	require.Contains(t, stderr, "does not answer")
 }
