@@ -69,6 +69,9 @@ type LoadRule struct {
 	// Reads are held up.
 	Major uint32 `json:"major,omitempty"`
 	Minor uint32 `json:"minor,omitempty"`
+	// Directory is the data directory on it, as the instance sees it, where that is not
+	// the one in which its main process works.
+	Directory string `json:"directory,omitempty"`
 	// Before is what was free of Memory or Space; Prepare fills it.
 	Before int64 `json:"before,omitempty"`
 	// Deadline is CLOCK_BOOTTIME at which the process ends.

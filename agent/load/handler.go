@@ -282,7 +282,7 @@ func (h *Handler) release(r change.LoadRule, p *held) error {
 	if r.Resource != change.Space || p.ended() {
 		return p.stop()
 	}
-	dir, err := unix.Open(h.dataDir(r), unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	dir, err := h.openDataDir(r, unix.O_PATH)
 	if err != nil {
 		return p.stop() // the instance is gone, and nobody can look any more
 	}

@@ -440,3 +440,20 @@ func TestOnlyFileSystemsThatGiveAllBackAreFilled(t *testing.T) {
 	db.kill()
 	require.ErrorContains(t, h.Prepare(&change.Change{Class: change.Load, Load: &r}), "open data directory")
 }
+
+func TestADataDirectoryMayBeAnotherThanTheWorkingOne(t *testing.T) {
+	h := New("/proc")
+	var st unix.Stat_t
+	require.NoError(t, unix.Stat("/dev/shm", &st))
+	r := change.LoadRule{Resource: change.Space, PID: os.Getpid(), Major: unix.Major(st.Dev), Minor: unix.Minor(st.Dev), Directory: "/dev/shm"}
+	_, err := h.openSpace(&r)
+	require.ErrorContains(t, err, "only ext4 and XFS", "which is said of the right device alone")
+	volume, err := h.findVolume(r)
+	require.NoError(t, err)
+	require.NoError(t, volume.Close())
+
+	r.Directory = filepath.Join(t.TempDir(), "data")
+	require.NoError(t, os.Symlink("/dev/shm", r.Directory))
+	_, err = h.findVolume(r)
+	require.ErrorIs(t, err, unix.ELOOP)
+}

@@ -146,10 +146,11 @@ func (h *Handler) openVolume(r change.LoadRule) (*os.File, error) {
 // not on a mount of its own: programs and libraries would be held up with the data.
 func (h *Handler) findVolume(r change.LoadRule) (*os.File, error) {
 	path := h.dataDir(r)
-	dir, err := os.OpenFile(path, unix.O_PATH|unix.O_DIRECTORY, 0)
+	fd, err := h.openDataDir(r, unix.O_PATH)
 	if err != nil {
 		return nil, fmt.Errorf("open data directory %s: %w", path, err)
 	}
+	dir := os.NewFile(uintptr(fd), path)
 	err = func() error {
 		var st unix.Stat_t
 		if err := unix.Fstat(int(dir.Fd()), &st); err != nil {

@@ -87,20 +87,36 @@ const (
 // FS_XFLAG_PROJINHERIT in include/uapi/linux/fs.h.
 const inheritProject = 0x200
 
-// dataDir is the working directory of the instance's main process, which for all
-// engines is its data directory. The kernel resolves it itself: no link inside the
-// container can lead elsewhere.
+// dataDir names the instance's data directory: the working directory of its main process,
+// unless the rule has another.
 func (h *Handler) dataDir(r change.LoadRule) string {
+	if r.Directory != "" {
+		return fmt.Sprintf("%s/%d/root%s", h.procRoot, r.PID, r.Directory)
+	}
 	return fmt.Sprintf("%s/%d/cwd", h.procRoot, r.PID)
+}
+
+// openDataDir opens it so that no link inside the container can lead elsewhere. The kernel
+// resolves a working directory itself, and the path of another came from it without any.
+func (h *Handler) openDataDir(r change.LoadRule, flags int) (int, error) {
+	flags |= unix.O_DIRECTORY | unix.O_CLOEXEC
+	if r.Directory == "" {
+		return unix.Open(h.dataDir(r), flags, 0)
+	}
+	root, err := unix.Open(fmt.Sprintf("%s/%d/root", h.procRoot, r.PID), unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return -1, err
+	}
+	defer unix.Close(root)
+	return unix.Openat2(root, r.Directory, &unix.OpenHow{Flags: uint64(flags), Resolve: unix.RESOLVE_IN_ROOT | unix.RESOLVE_NO_SYMLINKS})
 }
 
 // openSpace makes the file without a name that takes the space, checks that its file
 // system can be filled, and fills Before.
 func (h *Handler) openSpace(r *change.LoadRule) (*os.File, error) {
-	path := h.dataDir(*r)
-	dir, err := unix.Open(path, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	dir, err := h.openDataDir(*r, unix.O_RDONLY)
 	if err != nil {
-		return nil, fmt.Errorf("open data directory %s: %w", path, err)
+		return nil, fmt.Errorf("open data directory %s: %w", h.dataDir(*r), err)
 	}
 	defer unix.Close(dir)
 	if err := fillable(dir, r); err != nil {
