@@ -33,6 +33,7 @@ func planDiskFill(p *params) build {
 			FreeBytes: free,
 			Major:     t.Instance.DataDevice.Major,
 			Minor:     t.Instance.DataDevice.Minor,
+			Directory: dataElsewhere(t.Instance),
 			Deadline:  deadline,
 		}}}, nil
 	}

@@ -96,6 +96,7 @@ func fixtures() map[string]Target {
 			t.Instance.Cgroup.Paths["freezer"] = "/"
 		}),
 		"redis":        pod(func(t *Target) { t.Instance.Engine = state.Redis }),
+		"tikv":         pod(func(t *Target) { t.Instance.Engine = state.TiKV }),
 		"unknown":      pod(func(t *Target) { t.Instance.Engine = "oracle" }),
 		"sealed":       pod(func(t *Target) { t.Sealed = func() bool { return true } }),
 		"host-network": pod(func(t *Target) { t.Instance.HostNetwork = true }),

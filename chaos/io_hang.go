@@ -36,7 +36,7 @@ func planIOHang(*params) build {
 		return []change.Change{{Class: change.Load, Load: &change.LoadRule{
 			Resource: change.Reads,
 			PID:      in.MainPID, Life: in.MainPID,
-			Major: in.DataDevice.Major, Minor: in.DataDevice.Minor,
+			Major: in.DataDevice.Major, Minor: in.DataDevice.Minor, Directory: dataElsewhere(in),
 			Deadline: deadline,
 		}}}, nil
 	}

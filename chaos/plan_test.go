@@ -103,3 +103,14 @@ func planned(t *testing.T, words []string) string {
 	}
 	return out.String()
 }
+
+func TestLoadsAreToldOfADataDirectoryInWhichTheServerDoesNotWork(t *testing.T) {
+	for kind, plan := range map[string]build{"disk-fill": planDiskFill(&params{values: map[string]string{"free": "0"}}), "io-hang": planIOHang(nil)} {
+		for name, elsewhere := range map[string]bool{"pod": false, "tikv": true} {
+			target := fixtures()[name]
+			changes, err := plan(target, time.Hour)
+			require.NoError(t, err, kind)
+			require.Equal(t, elsewhere, changes[0].Load.Directory == target.Instance.DataDir, "%s on %s", kind, name)
+		}
+	}
+}

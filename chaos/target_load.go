@@ -77,11 +77,22 @@ func fitsPod(t Target) error {
 
 // fitsLogin wants a server to which we may log in.
 func fitsLogin(t Target) error {
+	if in := t.Instance; in.Engine.Wire() == "" {
+		return fmt.Errorf("instance %q is %s, whose protocol Mooring does not speak, and this fault needs a session there: choose a fault of its network, disk or process", in.ID, in.Engine)
+	}
 	if !t.Login {
 		return fmt.Errorf("nobody has let Mooring log in to instance %q, and this fault needs a session there: give its policy a spec.probe with a secret "+
 			"(outside Kubernetes the agent a file of --probe-logins); it is for PostgreSQL, MySQL, MariaDB, Percona, Redis and Valkey", t.Instance.ID)
 	}
 	return nil
+}
+
+// dataElsewhere is the data directory of a server that does not work in it, else "".
+func dataElsewhere(in state.Instance) string {
+	if in.Engine.DataLock() == "" {
+		return ""
+	}
+	return in.DataDir
 }
 
 // fitsDisk wants a file system that can be filled and that nobody else needs.

@@ -79,7 +79,7 @@ var arrows = map[string][]string{
 	"cmd":                     {},
 	"cmd/mooring-controller":  {"cmd/internal/calm", "controller"},
 	"cmd/mooring-agent":       {"agent", "agent/crowd", "agent/keeper", "agent/load", "agent/pool", "cmd/internal/calm", "exporter"},
-	"cmd/mooringctl":          {"agent/agentpb", "agent/explain", "agent/profile", "agent/trend", "chaos", "cmd/mooringctl/certs", "cmd/mooringctl/kube", "cmd/mooringctl/screen", "controller/fleet", "controller/guard", "controller/v1alpha1", "numa", "numa/simulate"},
+	"cmd/mooringctl":          {"agent/agentpb", "agent/explain", "agent/profile", "agent/state", "agent/trend", "chaos", "cmd/mooringctl/certs", "cmd/mooringctl/kube", "cmd/mooringctl/screen", "controller/fleet", "controller/guard", "controller/v1alpha1", "numa", "numa/simulate"},
 	"cmd/mooringctl/screen":   {"agent/agentpb", "agent/explain", "agent/profile", "agent/trend"},
 	"cmd/mooringctl/certs":    {},
 	"cmd/mooringctl/foreign":  {"chaos", "controller/v1alpha1"},

@@ -219,7 +219,7 @@ func (r *reconciler) reach(ctx context.Context, pod *corev1.Pod, port uint32, as
 func usualPort(e v1alpha1.Engine) uint32 {
 	return map[v1alpha1.Engine]uint32{
 		"postgresql": 5432, "opengauss": 5432, "kingbase": 54321, "mysql": 3306, "mariadb": 3306, "percona": 3306, "tidb": 4000, "oceanbase": 2881,
-		"redis": 6379, "valkey": 6379, "mongodb": 27017, "ferretdb": 27017,
+		"redis": 6379, "valkey": 6379, "mongodb": 27017, "ferretdb": 27017, "tikv": 20160,
 	}[e]
 }
 

@@ -332,6 +332,7 @@ func TestWhereEnginesTellOfTheirLocks(t *testing.T) {
 		switch as, ok := same[f.Engine]; {
 		case ok:
 			require.Equal(t, lockQuery(string(as)), lockQuery(string(f.Engine)), f.Engine)
+		case f.Wire == "": // it has no statements that could be seen to wait
 		case state.Engine(f.Wire) == f.Engine:
 			require.NotEqual(t, general, lockQuery(string(f.Engine)), f.Engine)
 		default:

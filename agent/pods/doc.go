@@ -85,6 +85,7 @@
 //	                                            certified
 //	mongodb     mongod                          certified
 //	ferretdb    ferretdb                        protocol-compatible, not certified
+//	tikv        tikv-server                     not certified
 //
 // # Adding an engine
 //

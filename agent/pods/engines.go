@@ -49,6 +49,7 @@ func engines() []engine {
 		{name: state.Valkey, executables: []string{"valkey-server", "valkey-check-rdb"}, declared: redis, notServer: isSentinel},
 		{name: state.MongoDB, executables: []string{"mongod"}},
 		{name: state.FerretDB, executables: []string{"ferretdb"}},
+		{name: state.TiKV, executables: []string{"tikv-server"}},
 	}
 }
 

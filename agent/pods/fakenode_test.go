@@ -37,6 +37,8 @@ type fakeProcess struct {
 	mounts string
 	// plain is a number of descriptors that are no sockets.
 	plain int
+	// files are those that it has open besides.
+	files []string
 }
 
 // fakeNode writes a /proc and a cgroup tree.
@@ -176,6 +178,9 @@ func (n *fakeNode) buildProcess(p fakeProcess) {
 	next("/dev/null")
 	for range p.plain {
 		next("/dev/null")
+	}
+	for _, name := range p.files {
+		next(name)
 	}
 	next("socket:[77]") // not a listener
 	for inode := range p.tcp {

@@ -50,8 +50,9 @@ func podRules() []podRule {
 		// Oracle's operator. Its routers carry the cluster label too.
 		{state.MySQL, map[string]string{"mysql.oracle.com/cluster": "", "component": "mysqld"}},
 		{state.MySQL, map[string]string{"mysql.oracle.com/cluster": "", componentLabel: "database"}},
-		// TiDB's operator. Its storage and placement servers carry the name too.
+		// TiDB's operator. Its placement servers and TiFlash carry the name too.
 		{state.TiDB, map[string]string{nameLabel: "tidb-cluster", componentLabel: "tidb"}},
+		{state.TiKV, map[string]string{nameLabel: "tidb-cluster", componentLabel: "tikv"}},
 		// Percona's operator for MongoDB. Its routers are another component.
 		{state.MongoDB, map[string]string{nameLabel: "percona-server-mongodb", componentLabel: "mongod"}},
 		{state.MongoDB, map[string]string{nameLabel: "percona-server-mongodb", componentLabel: "cfg"}},

@@ -57,8 +57,11 @@ func (p procFS) args(pid int) ([]string, error) {
 // dataDir returns the working directory and the device that holds it. The link
 // is followed by the kernel into the process's mount namespace. The device is
 // asked for without synchronising, so that a network file system whose server
-// is away does not hang the scan.
-func (p procFS) dataDir(ctx context.Context, pid int) (string, state.Device, error) {
+// is away does not hang the scan. With the name of a lock it is lockedDir.
+func (p procFS) dataDir(ctx context.Context, pid int, lock string) (string, state.Device, error) {
+	if lock != "" {
+		return p.lockedDir(pid, lock)
+	}
 	one := process.Process{Pid: int32(pid)}
 	dir, err := one.CwdWithContext(ctx)
 	if err != nil {
@@ -70,6 +73,44 @@ func (p procFS) dataDir(ctx context.Context, pid int) (string, state.Device, err
 		return "", state.Device{}, fmt.Errorf("stat working directory %q: %w", dir, err)
 	}
 	return dir, state.Device{Major: st.Dev_major, Minor: st.Dev_minor}, nil
+}
+
+const (
+	// lockedWithin is among how many of its first descriptors a server has its locks, which it
+	// takes before it opens its data, and maxLocks how many of these are looked at.
+	lockedWithin = 1024
+	maxLocks     = 16
+)
+
+// lockedDir returns the directory in which a process holds a lock file, and its device; nothing
+// where there is none. The stores of a server have locks of the same name, some of them on other
+// volumes: the data directory is the one that has another below it.
+func (p procFS) lockedDir(pid int, lock string) (string, state.Device, error) {
+	held := map[string]string{} // descriptors by directory
+	for fd := 0; fd < lockedWithin && len(held) < maxLocks; fd++ {
+		link := p.path(pid, "fd/"+strconv.Itoa(fd))
+		name, err := os.Readlink(link)
+		if err != nil || filepath.Base(name) != lock {
+			continue
+		}
+		found := filepath.Dir(name)
+		for other := range held {
+			dir := min(found, other)
+			if found == other || !isAtOrBelow(max(found, other), dir) {
+				continue
+			}
+			if dir == other {
+				link = held[other]
+			}
+			var st unix.Statx_t
+			if err := unix.Statx(unix.AT_FDCWD, link, unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE, &st); err != nil {
+				return "", state.Device{}, fmt.Errorf("stat the lock of %q: %w", dir, err)
+			}
+			return dir, state.Device{Major: st.Dev_major, Minor: st.Dev_minor}, nil
+		}
+		held[found] = link
+	}
+	return "", state.Device{}, nil
 }
 
 // procStat is what is needed of /proc/PID/stat.

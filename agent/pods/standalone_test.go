@@ -90,6 +90,7 @@ func TestEveryEngineIsKnownByItsExecutable(t *testing.T) {
 		"/usr/bin/valkey-check-rdb":                     state.Valkey,
 		"/usr/bin/mongod":                               state.MongoDB,
 		"/usr/local/bin/ferretdb":                       state.FerretDB,
+		"/tikv-server":                                  state.TiKV,
 		"/tidb-server":                                  state.TiDB,
 		"/home/admin/oceanbase/bin/observer":            state.OceanBase,
 		"/opt/opengauss/bin/gaussdb":                    state.OpenGauss,
@@ -100,6 +101,35 @@ func TestEveryEngineIsKnownByItsExecutable(t *testing.T) {
 			p := postgres(100, 1, unit, 1234)
 			p.exe = exe
 			require.Equal(t, engine, only(t, instances(t, newFakeNode(t, "v2").add(p))).Engine)
+		})
+	}
+}
+
+func TestTheDataOfTiKVIsWhereItHoldsItsLock(t *testing.T) {
+	for name, c := range map[string]struct {
+		open []string
+		want string
+	}{
+		"as it starts":         {[]string{"tikv.log", "store/LOCK", "store/raft-engine/LOCK", "store/db/LOCK"}, "store"},
+		"its log elsewhere":    {[]string{"raft/LOCK", "store/LOCK", "store/db/LOCK"}, "store"},
+		"numbers used again":   {[]string{"store/db/LOCK", "store/raft-engine/LOCK", "store/LOCK"}, "store"},
+		"nothing that says so": {[]string{"store/LOCK", "store2/LOCK", "store/db/000012.sst"}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n, p := newFakeNode(t, "v2"), postgres(100, 1, unit, 20160)
+			p.exe = "/tikv-server"
+			for _, name := range c.open {
+				n.write(name, "")
+				p.files = append(p.files, n.dir+"/"+name)
+			}
+			in := only(t, instances(t, n.add(p)))
+			if c.want == "" {
+				require.Empty(t, in.DataDir, "not the working directory, which may be the root")
+				require.Zero(t, in.DataDevice)
+				return
+			}
+			require.Equal(t, n.dir+"/"+c.want, in.DataDir)
+			require.NotZero(t, in.DataDevice)
 		})
 	}
 }

@@ -23,6 +23,8 @@ const (
 	Valkey   Engine = "valkey"
 	MongoDB  Engine = "mongodb"
 	FerretDB Engine = "ferretdb"
+	// TiKV stores what TiDB serves. It speaks gRPC, which is none of the wire protocols.
+	TiKV Engine = "tikv"
 )
 
 // Wire is a protocol that servers and clients speak, named after its first
@@ -48,6 +50,8 @@ const (
 	// the statement timer in tests; the servers themselves were not tried, save that
 	// the timer was on FerretDB.
 	Compatible Support = "protocol-compatible, not certified"
+	// Untried engines are not at hand either, and have none of the wire protocols.
+	Untried Support = "not certified"
 )
 
 // EngineFacts is one row of the table of engines.
@@ -74,6 +78,7 @@ var engineTable = []EngineFacts{
 	{Valkey, WireRedis, Certified},
 	{MongoDB, WireMongoDB, Certified},
 	{FerretDB, WireMongoDB, Compatible},
+	{TiKV, "", Untried},
 }
 
 // Engines lists the engines this release knows, by family.
@@ -96,6 +101,15 @@ func (e Engine) LogFolders() []string {
 	return nil
 }
 
+// DataLock names the file that a server keeps open in its data directory, where it does not work
+// in that; "" where it does.
+func (e Engine) DataLock() string {
+	if e == TiKV {
+		return "LOCK" // init_fs in components/server there
+	}
+	return ""
+}
+
 // Facts returns the row of an engine, and false for one nobody knows.
 func (e Engine) Facts() (EngineFacts, bool) {
 	for _, f := range engineTable {
@@ -106,7 +120,7 @@ func (e Engine) Facts() (EngineFacts, bool) {
 	return EngineFacts{}, false
 }
 
-// Wire returns the protocol of an engine; "" for one nobody knows.
+// Wire returns the protocol of an engine; "" for one that has none of them, or that nobody knows.
 func (e Engine) Wire() Wire {
 	f, _ := e.Facts()
 	return f.Wire

@@ -6,13 +6,17 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestEveryEngineHasOneRowWithAProtocol(t *testing.T) {
+func TestEveryEngineHasOneRow(t *testing.T) {
 	seen := map[Engine]bool{}
 	for _, f := range Engines() {
 		require.False(t, seen[f.Engine], "%s has two rows", f.Engine)
 		seen[f.Engine] = true
-		require.Contains(t, []Wire{WirePostgreSQL, WireMySQL, WireRedis, WireMongoDB}, f.Wire, f.Engine)
-		require.Contains(t, []Support{Certified, Compatible}, f.Support, f.Engine)
+		if f.Support == Untried {
+			require.Empty(t, f.Wire, f.Engine)
+		} else {
+			require.Contains(t, []Wire{WirePostgreSQL, WireMySQL, WireRedis, WireMongoDB}, f.Wire, f.Engine)
+			require.Contains(t, []Support{Certified, Compatible}, f.Support, f.Engine)
+		}
 		require.Equal(t, f.Wire, f.Engine.Wire())
 		got, ok := f.Engine.Facts()
 		require.True(t, ok)

@@ -62,8 +62,8 @@ type Instance struct {
 	PIDs []int `json:"pids"`
 	// Ports are the TCP ports the server listens on, ascending.
 	Ports []uint16 `json:"ports"`
-	// DataDir is the server's working directory as seen inside its mount
-	// namespace; all engines known here work in their data directory.
+	// DataDir is the server's data directory as seen inside its mount namespace:
+	// the one in which it works, or that of its Engine.DataLock.
 	DataDir string `json:"dataDir,omitempty"`
 	// DataDevice is the device that holds DataDir.
 	DataDevice Device `json:"dataDevice"`

@@ -230,3 +230,10 @@ func TestOutputIsATableOrJSON(t *testing.T) {
 		})
 	}
 }
+
+func TestAnEngineWithoutStatementsDoesNotLookIdle(t *testing.T) {
+	var out bytes.Buffer
+	require.NoError(t, (&client{out: &out}).printInstances([]*agentpb.Instance{{Name: "store", Engine: "tikv"}, {Name: "orders", Engine: "mysql"}}))
+	require.Regexp(t, `store .* - +- +statements of its engine are neither timed nor audited\n`, out.String())
+	require.Regexp(t, `orders .* 0 +- +-\n`, out.String())
+}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
 
@@ -193,8 +195,12 @@ func (c *client) printInstances(in []*agentpb.Instance) error {
 		if x := i.GetTlsText(); note == "" && x != nil && x.GetState() != "on" {
 			note = "text inside TLS is not read: " + x.GetDetail()
 		}
+		statements := fmt.Sprint(n)
+		if f, known := state.Engine(i.GetEngine()).Facts(); known && f.Wire == "" {
+			statements, note = "-", cmp.Or(note, "statements of its engine are neither timed nor audited")
+		}
 		row(t, i.GetName(), i.GetId(), i.GetEngine(), strings.Trim(fmt.Sprint(i.GetPorts()), "[]"), cpu(r.GetCpuMillicores()),
-			limit(r.GetMemoryLimitBytes()), size(r.GetMemoryInUseBytes()), numaNode(i), share(i), n, mean, note)
+			limit(r.GetMemoryLimitBytes()), size(r.GetMemoryInUseBytes()), numaNode(i), share(i), statements, mean, note)
 	}
 	return t.Flush()
 }

@@ -8,7 +8,7 @@ import (
 // Engine is a database engine, by the name the agent uses for it. Those of one
 // executable, such as mysql, percona, goldendb and tdsql, are told apart by this
 // declaration alone.
-// +kubebuilder:validation:Enum=postgresql;opengauss;kingbase;tdsql-pg;mysql;mariadb;percona;tidb;oceanbase;goldendb;tdsql;redis;valkey;mongodb;ferretdb
+// +kubebuilder:validation:Enum=postgresql;opengauss;kingbase;tdsql-pg;mysql;mariadb;percona;tidb;oceanbase;goldendb;tdsql;redis;valkey;mongodb;ferretdb;tikv
 type Engine string
 
 // NUMAPolicy says where an instance's CPUs and memory are to be.
@@ -109,6 +109,7 @@ type DatabasePolicy struct {
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.probe) || !has(self.probe.write) || self.probe.write.mode != 'Replicated' || !(self.engine in ['redis', 'valkey', 'mongodb', 'goldendb'])",message="the heartbeat of probe.write is not for redis, valkey, mongodb and goldendb"
 // +kubebuilder:validation:XValidation:rule="!has(self.probe) || self.engine != 'ferretdb'",message="probe is not for ferretdb"
+// +kubebuilder:validation:XValidation:rule="self.engine != 'tikv' || !has(self.probe) && !has(self.statements)",message="probe is not for tikv, nor is statements: agents do not speak its protocol"
 // +kubebuilder:validation:XValidation:rule="!has(self.probe) || !has(self.probe.socketUser) || self.engine in ['postgresql', 'mysql', 'mariadb', 'percona']",message="probe.socketUser is for postgresql, mysql, mariadb and percona"
 // +kubebuilder:validation:XValidation:rule="!has(self.statements) || !has(self.statements.tlsText) || !self.statements.tlsText || !(self.engine in ['mongodb', 'ferretdb', 'tidb'])",message="statements.tlsText is not for mongodb, ferretdb and tidb, which have no libssl that can be followed"
 // +kubebuilder:validation:XValidation:rule="!has(self.cores) || self.cores == 'Shared' || (has(self.numa) && self.numa in ['SingleNode', 'Pack', 'Spread', 'Apart'])",message="cores of their own are for instances on one NUMA node: numa has to be SingleNode, Pack, Spread or Apart"
@@ -177,7 +178,7 @@ type DatabasePolicySpec struct {
 	Resize *ResizeDefaults `json:"resize,omitempty"`
 	// probe lets the agents log in to the instances and ask for their role and
 	// replication delay; without it no agent ever logs in to a database. It is for
-	// all engines but ferretdb; deploy/databases.md says what each of them tells.
+	// all engines but ferretdb and tikv; deploy/databases.md says what each of them tells.
 	// +optional
 	Probe *ActiveProbe `json:"probe,omitempty"`
 }

@@ -365,6 +365,9 @@ DatabasePolicy:
 - is: a probe for ferretdb
   says: probe is not for ferretdb
   spec: {selector: {}, engine: ferretdb, probe: {secretRef: {name: a}}}
+- is: an audit of tikv
+  says: probe is not for tikv, nor is statements
+  spec: {selector: {}, engine: tikv, statements: {audit: [ddl]}}
 - is: a probe too seldom
   says: from 1s to 1h
   spec: {selector: {}, engine: mysql, probe: {secretRef: {name: a}, read: {period: 2h}}}

@@ -164,7 +164,7 @@ func (d *draft) bladeStop(m fields) {
 
 // servers are how the programs of databases are called.
 func servers() []string {
-	return []string{"postgres", "postmaster", "gaussdb", "kingbase", "mysqld", "mariadbd", "tidb-server", "observer", "redis-server", "valkey-server", "mongod", "ferretdb"}
+	return []string{"postgres", "postmaster", "gaussdb", "kingbase", "mysqld", "mariadbd", "tidb-server", "tikv-server", "observer", "redis-server", "valkey-server", "mongod", "ferretdb"}
 }
 
 // bladeProcess makes sure that it is the database server that is meant, and says what happens

@@ -177,6 +177,7 @@ spec:
                 - valkey
                 - mongodb
                 - ferretdb
+                - tikv
                 type: string
               grade:
                 description: |-
@@ -208,7 +209,7 @@ spec:
                 description: |-
                   probe lets the agents log in to the instances and ask for their role and
                   replication delay; without it no agent ever logs in to a database. It is for
-                  all engines but ferretdb; deploy/databases.md says what each of them tells.
+                  all engines but ferretdb and tikv; deploy/databases.md says what each of them tells.
                 properties:
                   database:
                     description: |-
@@ -562,6 +563,9 @@ spec:
                 ''goldendb''])'
             - message: probe is not for ferretdb
               rule: '!has(self.probe) || self.engine != ''ferretdb'''
+            - message: 'probe is not for tikv, nor is statements: agents do not speak
+                its protocol'
+              rule: self.engine != 'tikv' || !has(self.probe) && !has(self.statements)
             - message: probe.socketUser is for postgresql, mysql, mariadb and percona
               rule: '!has(self.probe) || !has(self.probe.socketUser) || self.engine
                 in [''postgresql'', ''mysql'', ''mariadb'', ''percona'']'

@@ -100,6 +100,7 @@ spec:
                       - valkey
                       - mongodb
                       - ferretdb
+                      - tikv
                       type: string
                     maxItems: 32
                     minItems: 1
