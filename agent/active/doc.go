@@ -53,6 +53,9 @@
 // password. One that is refused all the same counts as the probe's. The login goes
 // through a pipe to the process that needs it, and nowhere else (lend.go).
 //
+// TiKV has no probe and no login. Its cache is read and sized at its status port, by plain HTTP
+// (status.go).
+//
 // # Which server is spoken to
 //
 // The listening unix socket that the server's process holds (socket.go), opened

@@ -147,7 +147,8 @@ func Receive(r io.Reader) (*Loan, error) {
 
 // asker is a session that can be asked anything.
 type asker interface {
-	session
+	// Close says goodbye to the server.
+	Close()
 	// ask returns the rows of the answer as texts. NULL is the empty text.
 	ask(words ...string) ([][]string, error)
 }
@@ -167,17 +168,28 @@ const letIn = 20 * time.Second
 // to let us in, up to 20 seconds or until ctx ends, which the session outlives. Errors of
 // the server are a *Failure.
 func (l *Loan) Open(ctx context.Context) (*Session, error) {
+	return open(ctx, Dialer(l.ProcRoot), l.Target, func(conn *guarded) (asker, error) {
+		s, err := engines()[l.Target.Engine].login(conn, l.Target, &l.Login)
+		if err != nil {
+			return nil, err
+		}
+		return s.(asker), nil
+	})
+}
+
+// open connects, and has begin say the first words.
+func open(ctx context.Context, dial Dial, t Target, begin func(*guarded) (asker, error)) (*Session, error) {
 	dialling, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	c, err := Dialer(l.ProcRoot)(dialling, l.Target)
+	c, err := dial(dialling, t)
 	if err != nil {
 		return nil, asFailure(err)
 	}
 	conn := guard(c)
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() }) // which ends the login, whatever it waits for
-	var s session
+	var s asker
 	if err = conn.SetDeadline(time.Now().Add(letIn)); err == nil {
-		s, err = engines()[l.Target.Engine].login(conn, l.Target, &l.Login)
+		s, err = begin(conn)
 	}
 	if err == nil {
 		err = conn.SetDeadline(time.Time{})
@@ -189,7 +201,7 @@ func (l *Loan) Open(ctx context.Context) (*Session, error) {
 		_ = conn.Close() // the first error is the one to tell
 		return nil, asFailure(err)
 	}
-	return &Session{conn, s.(asker)}, nil
+	return &Session{conn, s}, nil
 }
 
 // Ask has the server carry out one statement, or one command of Redis in words, and
