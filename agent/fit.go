@@ -247,8 +247,16 @@ func (a *Agent) login(ctx context.Context, in *state.Instance) (*active.Session,
 	return a.session(ctx, in)
 }
 
-// session logs in to an instance as its active probe does.
+// asks says whether there is a way to a session with an instance.
+func (a *Agent) asks(in *state.Instance) bool {
+	return active.HasStatusPort(in.Engine) || a.prober != nil && a.prober.Asks(in.MainPID)
+}
+
+// session logs in to an instance as its active probe does, or connects to its status port.
 func (a *Agent) session(ctx context.Context, in *state.Instance) (*active.Session, error) {
+	if active.HasStatusPort(in.Engine) {
+		return active.OpenStatus(ctx, a.cfg.ProcRoot, active.Target{PID: in.MainPID, Ports: in.Ports})
+	}
 	if a.prober == nil {
 		return nil, errors.New("this agent logs in to no database")
 	}

@@ -193,16 +193,18 @@ func (a *Agent) answers(ctx context.Context, in *state.Instance, s cgroup.Stat, 
 		cache, used, _ = pages.SharedSize(a.cfg.ProcRoot, in.MainPID)
 		full = inUse + max(0, cache-used)
 	}
-	if a.prober == nil || !a.prober.Asks(in.MainPID) {
+	if !a.asks(in) {
 		return mayFill(limit, cache, full)
 	}
 	server, err := a.session(ctx, in)
+	unread := err // why its cache is not known
 	if err == nil {
 		if in.Engine.Wire() == state.WireRedis { // which lets anybody in while it loads
 			_, err = server.Ask("PING")
 		}
 		if err == nil && limit > 0 {
-			if c, err := servercache.Read(server, in.Engine); err == nil {
+			var c servercache.Cache
+			if c, unread = servercache.Read(server, in.Engine); unread == nil {
 				if huge, _ := a.inStatus(in.MainPID, "HugetlbPages:"); huge == 0 { // which no memory limit counts
 					cache, full = c.Bytes, c.Full(inUse, c.Bytes)
 				}
@@ -217,6 +219,9 @@ func (a *Agent) answers(ctx context.Context, in *state.Instance, s cgroup.Stat, 
 		return "", refused(fmt.Errorf("its server does not serve now, and may need all its memory for that: %w", err))
 	case f.Reason == active.ReasonAuth && limit > 0 && servercache.Able(in.Engine) == nil:
 		return "", refused(fmt.Errorf("its server's cache may not fit %d MiB, and cannot be asked for its size: %w, or use --force", limit>>20, err))
+	}
+	if unread != nil && limit > 0 && servercache.Able(in.Engine) == nil {
+		return notKnown(unread), nil
 	}
 	return mayFill(limit, cache, full)
 }
@@ -243,13 +248,17 @@ func (a *Agent) cacheUnknown(in *state.Instance) string {
 		return "" // it shows in its shared memory
 	}
 	err := servercache.Able(in.Engine)
-	if err == nil && (a.prober == nil || !a.prober.Asks(in.MainPID)) {
+	if err == nil && !a.asks(in) {
 		err = errors.New("the agent has no login")
 	}
 	if err == nil {
 		return ""
 	}
-	return fmt.Sprintf("; how large the server's own cache may still grow is not known: %v", err)
+	return "; " + notKnown(err)
+}
+
+func notKnown(why error) string {
+	return fmt.Sprintf("how large the server's own cache may still grow is not known: %v", why)
 }
 
 // reclaimWithin is how long the kernel may look for page cache ahead of a limit.

@@ -12,7 +12,8 @@ import (
 // Server is a session with a server.
 type Server interface {
 	// Ask has it carry out one statement, or one command of Redis in words, and returns the
-	// rows of its answer; a list of Redis' is one row.
+	// rows of its answer; a list of Redis' is one row. TiKV is asked by a method of HTTP, a
+	// path, and the body or what the lines that are wanted begin with; its row is status and body.
 	Ask(words ...string) ([][]string, error)
 	// Within gives it so long to answer what it is asked from then on.
 	Within(limit time.Duration) error
@@ -66,7 +67,7 @@ func levers() map[state.Engine]lever {
 	return map[state.Engine]lever{
 		state.MySQL: innodb, state.MariaDB: innodb, state.Percona: innodb,
 		state.Redis: redis, state.Valkey: redis, state.MongoDB: wiredTiger,
-		state.OceanBase: {readOceanBase, setOceanBase},
+		state.OceanBase: {readOceanBase, setOceanBase}, state.TiKV: {readTiKV, setTiKV},
 	}
 }
 

@@ -1,5 +1,5 @@
 // Package servercache sizes the cache that a database server keeps in its own memory
-// while it serves: InnoDB's buffer pool, WiredTiger's cache and what Redis
+// while it serves: InnoDB's buffer pool, WiredTiger's cache, TiKV's block cache and what Redis
 // may hold, and all that OceanBase may take.
 //
 // A memory limit alone does not make a database smaller or faster. A server that is
@@ -10,8 +10,7 @@
 // Each engine has a file of its own and a line in levers. PostgreSQL has none:
 // shared_buffers is set when it starts. Nor has TiDB: its setting is one for all servers of
 // a cluster, and as a percentage, which is its default, it goes by the memory limit that each
-// server reads anew every minute (pkg/util/memory/meminfo.go there). TiKV, whose block cache could
-// be sized, is no engine that the agent knows.
+// server reads anew every minute (pkg/util/memory/meminfo.go there).
 //
 // Nothing here logs in: the caller brings a session, and keeps the size that was there
 // for the way back. Sizes are bytes. A Server is used by one goroutine at a time, and calls block

@@ -180,7 +180,7 @@ func (c *client) resizeCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&cpuFlag, "cpu", "", "CPU limit in cores, such as 2 or 1500m")
 	f.StringVar(&memoryFlag, "memory", "", "memory limit, such as 4Gi or 512Mi")
-	f.BoolVar(&cache, "cache", false, "keep the share that the server's own cache has of the memory limit; takes a login (--probe-logins of the agent, or the policy's spec.probe)")
+	f.BoolVar(&cache, "cache", false, "keep the share that the server's own cache has of the memory limit; but for TiKV it takes a login (--probe-logins of the agent, or the policy's spec.probe)")
 	f.DurationVar(&length, "soak", 0, "watch it this long at its new size; takes --guard")
 	f.StringArrayVar(&guards, "guard", nil, "with --soak: what it has to bear, or else it gets back what it had, such as max-p99=300%, min-rate=50% or max-memory-stall=10%; may be repeated")
 	f.BoolVar(&atOnce, "at-once", false, "take CPU and memory away in one step, and watch nothing unless --soak says so")

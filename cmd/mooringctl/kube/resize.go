@@ -57,7 +57,7 @@ func (c *command) resizeCommand() *cobra.Command {
 	fs.StringSliceVar(&f.pods, "pods", nil, "only these pods")
 	fs.StringVar(&f.cpu, "cpu", "", "CPU limit in cores, such as 2 or 1500m")
 	fs.StringVar(&f.memory, "memory", "", "memory limit, such as 4Gi or 512Mi")
-	fs.BoolVar(&f.cache, "cache", false, "keep the share that the server's own cache has of the memory limit; takes a login (the policy's spec.probe)")
+	fs.BoolVar(&f.cache, "cache", false, "keep the share that the server's own cache has of the memory limit; but for TiKV it takes a login (the policy's spec.probe)")
 	fs.BoolVar(&f.aboveRed, "above-red", false, "also where that takes a node above the red line of its NodePool")
 	fs.DurationVar(&f.soak, "soak", 0, "watch each instance this long at its new size before the next one's turn comes; takes --guard")
 	fs.StringArrayVar(&f.guards, "guard", nil, "with --soak: what it has to bear, or else all is taken back, such as max-p99=300%, min-rate=50% or max-memory-stall=10%; may be repeated")

@@ -1,0 +1,99 @@
+package servercache
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+)
+
+// tikvSize is a size in TiKV's configuration: a number of bytes, or a text such as "3686MiB"
+// (ReadableSize in components/tikv_util/src/config.rs there). One that is not set is 0.
+type tikvSize int64
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (s *tikvSize) UnmarshalJSON(b []byte) error {
+	text := strings.Trim(string(b), `"`)
+	if text == "null" {
+		return nil
+	}
+	digits := strings.TrimRight(text, "KMGTPiB")
+	shift, known := map[string]int{"": 0, "K": 10, "M": 20, "G": 30, "T": 40, "P": 50}[strings.TrimRight(text[len(digits):], "iB")]
+	n, err := strconv.ParseInt(digits, 10, 64)
+	if err != nil || !known || n < 0 || n > math.MaxInt64>>shift {
+		return fmt.Errorf("%.40q is no size", text)
+	}
+	*s = tikvSize(n << shift)
+	return nil
+}
+
+// askTiKV returns the body of an answer, also of one that is an error.
+func askTiKV(s Server, method, path, with string) (string, error) {
+	rows, err := s.Ask(method, path, with)
+	if err != nil {
+		return "", err
+	}
+	code, body := rows[0][0], strings.TrimSpace(rows[0][1])
+	if code != "200" {
+		err = fmt.Errorf("the server answers %s %s with status %s: %.300q", method, path, code, body)
+	}
+	return body, err
+}
+
+// readTiKV reads the block cache that all stores of a server have in common.
+func readTiKV(s Server) (Cache, error) {
+	body, err := askTiKV(s, "GET", "/config", "")
+	if err != nil {
+		return Cache{}, err
+	}
+	var config struct {
+		Limit   tikvSize `json:"memory-usage-limit"`
+		Storage struct {
+			Cache struct {
+				Shared   *bool    `json:"shared"`
+				Capacity tikvSize `json:"capacity"`
+			} `json:"block-cache"`
+		} `json:"storage"`
+	}
+	if err := json.Unmarshal([]byte(body), &config); err != nil {
+		return Cache{}, fmt.Errorf("decode the server's configuration: %w", err)
+	}
+	cache := config.Storage.Cache
+	if cache.Capacity == 0 || cache.Shared != nil && !*cache.Shared {
+		return Cache{}, errors.New("the server does not have one block cache of a size that it tells: set storage.block-cache.capacity, and leave shared on")
+	}
+	c := Cache{Bytes: int64(cache.Capacity), Unit: 1}
+	if config.Limit > 0 {
+		// That is set when it starts. With nine tenths of it in use (memory-usage-high-water) it takes
+		// itself to be short of memory, whatever its cgroup has, and may refuse messages of Raft.
+		c.MaxBytes = max(c.Bytes, int64(config.Limit)/10*9)
+	}
+	if body, err = askTiKV(s, "GET", "/metrics", "tikv_engine_block_cache_size_bytes{"); err != nil {
+		return Cache{}, err
+	}
+	// Each of its databases tells of the same cache, and none before its metrics are first collected.
+	for line := range strings.Lines(body) {
+		_, value, _ := strings.Cut(line, "} ")
+		used, err := strconv.ParseFloat(strings.TrimSpace(value), 64)
+		if err != nil || !(used >= 0 && used < 1<<62) {
+			return Cache{}, errors.New("what the block cache holds is no number")
+		}
+		c.UsedBytes = max(c.UsedBytes, int64(used))
+	}
+	// What else it has in use is no room for the cache, also where that is empty.
+	c.TouchedBytes = max(1, min(c.UsedBytes, c.Bytes))
+	return c, nil
+}
+
+// setTiKV sets the size until the server restarts. One that does not know of persist
+// (https://github.com/tikv/tikv/pull/15587) writes it into its configuration file, and has the size
+// all the same where it cannot, as in a pod (update_config in src/server/status_server/mod.rs there).
+func setTiKV(s Server, bytes int64) error {
+	body, err := askTiKV(s, "POST", "/config?persist=false", fmt.Sprintf(`{"storage.block-cache.capacity": "%dB"}`, bytes))
+	if strings.HasPrefix(body, "config changed, but failed to persist") {
+		return nil
+	}
+	return err
+}
