@@ -94,6 +94,9 @@ test-vm: tools build ## kernel tests in the virtual machine (KERNEL=5.10, 6.1 or
 	@echo "a node with two cores on each NUMA node:"
 	VMTEST_KERNEL=$(KERNEL) VMTEST_CPUS=4 \
 	  go test -tags kernel,cores -count 1 -timeout 20m -exec $(CURDIR)/bin/vmtest -run '^TestCoresOfOnesOwn$$' ./agent
+	@echo "a node with one NUMA node:"
+	VMTEST_KERNEL=$(KERNEL) VMTEST_CMDLINE=numa=off \
+	  go test -tags kernel,cores -count 1 -timeout 20m -exec $(CURDIR)/bin/vmtest -run '^TestCoresOfOnesOwnOnOneNode$$' ./agent
 	@echo "a node without the LSM of BPF:"
 	VMTEST_KERNEL=$(KERNEL) VMTEST_CMDLINE=lsm=lockdown,landlock,yama,apparmor \
 	  go test -tags kernel -count 1 -timeout 20m -exec $(CURDIR)/bin/vmtest -run '^TestIOFaults$$' ./bpf

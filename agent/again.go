@@ -63,7 +63,7 @@ func (a *Agent) pinAgain(snap *state.Snapshot) {
 	for i := range snap.Instances {
 		in := &snap.Instances[i]
 		known[in.ID] = in.Cgroup.ID
-		if a.holder.known[in.ID] == in.Cgroup.ID || in.Declared.Placed() {
+		if a.holder.known[in.ID] == in.Cgroup.ID || in.Declared.Placed() && len(snap.Nodes) != 1 {
 			continue
 		}
 		on, byHand, cores := a.formerly(&in.Instance)
@@ -84,6 +84,9 @@ func (a *Agent) pinAgain(snap *state.Snapshot) {
 // wantAgain has an instance that was on some nodes be on the same one again, or where it needs several, on
 // those that are best for it by now. From then on it counts as being there, for whoever looks for room next.
 func (a *Agent) wantAgain(snap *state.Snapshot, in *state.InstanceStatus, on numa.CPUSet) error {
+	if len(snap.Nodes) == 1 {
+		return a.noteAgain(&in.Instance, numa.NewCPUSet(snap.Nodes[0].ID))
+	}
 	a.settings.Lock()
 	defer a.settings.Unlock()
 	policy, node := numa.SingleNode, new(on.First())

@@ -341,7 +341,7 @@ func (a *Agent) measure(nodes []state.Node, s *state.InstanceStatus) error {
 		return err
 	}
 	s.Placement = a.placement(nodes, s)
-	a.describeCores(nodes, s)
+	a.describeCores(s)
 	s.Resources.PodOOMKills, err = podOOMKills(g, &s.Instance)
 	return err
 }

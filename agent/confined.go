@@ -122,8 +122,11 @@ func fewest(nodes []state.Node, w numa.Workload) int {
 // on one node of several, or when its policy or somebody by hand has confined it to some of them:
 // others do that, too, and not to place it. What is reported is what the kernel holds it to. Only
 // a policy can say that all nodes are a place. Whom a policy had on several is there still when
-// that changes: nothing is unpinned.
+// that changes: nothing is unpinned. The only node of a machine is a place while its CPUs are divided.
 func (a *Agent) placement(nodes []state.Node, in *state.InstanceStatus) *state.Placement {
+	if len(nodes) == 1 && a.moves.coresOf(in.Cgroup.ID).divided {
+		return &state.Placement{Policy: placementPolicy(in), Node: nodes[0].ID}
+	}
 	if len(nodes) < 2 {
 		return nil
 	}
@@ -152,4 +155,13 @@ func placementOn(nodes numa.CPUSet) *state.Placement {
 		p.Policy, p.Others = state.NUMAMinimalNodes, nodes.List()[1:]
 	}
 	return p
+}
+
+// placementPolicy is how the NUMA node of an instance that is to have one is chosen. One
+// without a declaration is there since a pin by hand was not finished.
+func placementPolicy(in *state.InstanceStatus) string {
+	if in.Declared.Placed() {
+		return in.Declared.NUMA
+	}
+	return numa.SingleNode
 }

@@ -25,7 +25,13 @@ type ownCores struct {
 	cpus numa.CPUSet
 	// why says why it shares although it is not to.
 	why string
+	// divided says on a machine with one NUMA node that its list of CPUs was written for cores that it
+	// or another has alone, and is to be given back after that.
+	divided bool
 }
+
+// othersList is why an instance shares whose CPUs are not the agent's to choose.
+const othersList = "somebody else wrote its list of CPUs, which is left as it is"
 
 func (s *moves) coresOf(cgroupID uint64) ownCores {
 	s.mu.Lock()
@@ -37,7 +43,7 @@ func (s *moves) setCores(cgroupID uint64, c ownCores) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.cores, cgroupID)
-	if c.asked != numa.SharedCores || c.cpus.Len() > 0 || c.why != "" {
+	if c.asked != numa.SharedCores || c.cpus.Len() > 0 || c.why != "" || c.divided {
 		s.cores[cgroupID] = c
 	}
 }
@@ -68,7 +74,7 @@ func (a *Agent) asksFor(in *state.InstanceStatus, cores string) numa.Cores {
 
 // noteCores records how an instance has its cores, before that is written. The caller holds settings.
 func (a *Agent) noteCores(in *state.Instance, c ownCores) error {
-	if was := a.moves.coresOf(in.Cgroup.ID); was.asked == c.asked && was.cpus.Equal(c.cpus) {
+	if was := a.moves.coresOf(in.Cgroup.ID); was.asked == c.asked && was.cpus.Equal(c.cpus) && was.divided == c.divided {
 		a.moves.setCores(in.Cgroup.ID, c)
 		return nil
 	}
@@ -76,7 +82,7 @@ func (a *Agent) noteCores(in *state.Instance, c ownCores) error {
 	if err != nil {
 		return err
 	}
-	pins[i].Cores, pins[i].Own = c.asked, c.cpus.List()
+	pins[i].Cores, pins[i].Own, pins[i].Divided = c.asked, c.cpus.List(), c.divided
 	if err := a.writePins(pins); err != nil {
 		return err
 	}
@@ -85,13 +91,11 @@ func (a *Agent) noteCores(in *state.Instance, c ownCores) error {
 }
 
 // describeCores notes in a snapshot how an instance has its cores.
-func (a *Agent) describeCores(nodes []state.Node, in *state.InstanceStatus) {
+func (a *Agent) describeCores(in *state.InstanceStatus) {
 	c := a.moves.coresOf(in.Cgroup.ID)
 	in.Cores, in.OwnCPUs = wantedCores(in, c.asked), c.cpus.String()
 	switch {
 	case in.Cores == "" || in.OwnCPUs != "":
-	case len(nodes) < 2:
-		in.CoresErr = "this machine has one NUMA node, so that nobody is placed who could be kept off its cores"
 	case c.why != "":
 		in.CoresErr = c.why
 	default:
@@ -132,7 +136,7 @@ func (a *Agent) coresOfOthers(in *state.InstanceStatus) (ownCores, error) {
 	if err == nil && m.static && a.inPod(&in.Instance) && has.Intersect(m.shared).Len() == 0 {
 		c.cpus = has
 	} else {
-		c.why = "somebody else wrote its list of CPUs, which is left as it is"
+		c.why = othersList
 	}
 	return c, err
 }
@@ -156,15 +160,20 @@ func (a *Agent) whoStaysPut(snap *state.Snapshot, placed []numa.Workload) {
 func (a *Agent) divide(snap *state.Snapshot, in *state.InstanceStatus, t *numa.Topology, on numa.CPUSet) (numa.CPUSet, ownCores) {
 	now := a.moves.coresOf(in.Cgroup.ID)
 	c := ownCores{asked: now.asked}
-	others := slices.DeleteFunc(a.confined(snap.Instances), func(w numa.Workload) bool { return w.ID == in.ID })
 	w := workload(in)
 	w.Nodes, w.Cores, w.CPUs = on, numa.Cores(in.Cores), now.cpus
 	if w.Cores != numa.SharedCores {
 		if c.why = a.mustShare(snap, in); c.why != "" {
 			w.Cores = numa.SharedCores
 		}
+	}
+	var others []numa.Workload
+	if len(snap.Nodes) == 1 {
+		others = a.onOnlyNode(snap, t, w.Cores)
+	} else if others = a.confined(snap.Instances); in.Cores != "" {
 		a.whoStaysPut(snap, others)
 	}
+	others = slices.DeleteFunc(others, func(w numa.Workload) bool { return w.ID == in.ID })
 	cpus, missing := numa.NewLedger(t, others...).CPUs(&w)
 	var lacks []string
 	for _, m := range missing {
@@ -218,6 +227,9 @@ func (a *Agent) division(snap *state.Snapshot) string {
 	}
 	if !own {
 		return ""
+	}
+	if len(snap.Nodes) == 1 {
+		b.WriteString(a.divisionOfOne(snap))
 	}
 	return b.String()
 }

@@ -53,3 +53,29 @@ func TestCoresOfOnesOwn(t *testing.T) {
 	require.NoError(t, err)
 	require.Eventually(t, func() bool { return cpus(&alone).Len() == 1 }, time.Minute, 50*time.Millisecond)
 }
+
+// TestCoresOfOnesOwnOnOneNode is on a machine with two cores and one NUMA node.
+func TestCoresOfOnesOwnOnOneNode(t *testing.T) {
+	require.Equal(t, "0", valueOf(t, "/sys/devices/system/node/online"))
+	alone, other := holding(t, "alone", 8), holding(t, "other", 8)
+	for _, in := range []state.Instance{alone, other} {
+		require.NoError(t, os.WriteFile(filepath.Join(in.ID, "cpu.max"), []byte("100000 100000"), 0))
+	}
+	other.Declared = &state.Declared{Namespace: "db", Pod: "other", Policy: "db/postgres", NUMA: state.NUMASingleNode}
+	a := pinner(t, pinConfig(t), alone, other)
+	atWork(t, a)
+	runOn := func(first, second string) {
+		t.Helper()
+		require.Eventually(t, func() bool {
+			return valueOf(t, filepath.Join(alone.ID, "cpuset.cpus.effective")) == first && valueOf(t, filepath.Join(other.ID, "cpuset.cpus.effective")) == second
+		}, time.Minute, 50*time.Millisecond)
+	}
+	_, err := a.Place(t.Context(), "alone", "", nil, PlaceOptions{Cores: "own"})
+	require.NoError(t, err)
+	runOn("0", "1")
+	require.NoError(t, os.WriteFile(filepath.Join(other.ID, "cpuset.cpus"), []byte("0-1"), 0))
+	runOn("0", "1")
+	_, err = a.Place(t.Context(), "alone", "", nil, PlaceOptions{Everywhere: true})
+	require.NoError(t, err)
+	runOn("0-1", "0-1")
+}

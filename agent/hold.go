@@ -67,7 +67,9 @@ type held struct {
 	division string
 	// lacks is why it could not have all of them then, and cpus are those that it has.
 	lacks, cpus string
-	err         string
+	// share are the CPUs that it was last given of a machine with one NUMA node.
+	share numa.CPUSet
+	err   string
 	// watched says that it is noticed who else writes its cpuset.
 	watched bool
 	// work is what goes on in the background; it gives what is to be done after it.
@@ -114,6 +116,10 @@ func (a *Agent) hold(ctx context.Context, snap *state.Snapshot) {
 		if ctx.Err() != nil {
 			continue
 		}
+		if len(snap.Nodes) == 1 {
+			wanted[in.ID] = a.holdCores(ctx, snap, in)
+			continue
+		}
 		if !a.wantsPlace(snap.Nodes, in) {
 			wanted[in.ID] = a.growByHand(ctx, snap.Nodes, in)
 			continue
@@ -136,15 +142,6 @@ func (a *Agent) wantsPlace(nodes []state.Node, in *state.InstanceStatus) bool {
 	}
 	_, unfinished := a.moves.unfinished(in.Cgroup.ID)
 	return unfinished || in.Declared.Placed()
-}
-
-// placementPolicy is how the NUMA node of an instance that is to have one is chosen. One
-// without a declaration is there since a pin by hand was not finished.
-func placementPolicy(in *state.InstanceStatus) string {
-	if in.Declared.Placed() {
-		return in.Declared.NUMA
-	}
-	return numa.SingleNode
 }
 
 // begin has do go on in the background when it takes long. What that returns is called
@@ -289,6 +286,9 @@ func (a *Agent) faulted(id string) (uid string, ok bool) {
 
 // placementErr says why an instance is not where its policy or a pin wants it.
 func (a *Agent) placementErr(nodes []state.Node, in *state.InstanceStatus) string {
+	if len(nodes) == 1 {
+		return cmp.Or(a.holder.why(in), a.moves.whyLost(in.Cgroup.ID))
+	}
 	if !a.wantsPlace(nodes, in) {
 		return a.moves.whyLost(in.Cgroup.ID)
 	}

@@ -99,14 +99,7 @@ func (a *Agent) writeCPUs(ctx context.Context, in *state.InstanceStatus, on numa
 		return false, err
 	}
 	if !may.Equal(has) {
-		files, _, err := g.PlanMove(may.String(), on.String())
-		if err != nil {
-			return false, err
-		}
-		if err := a.notePin(&in.Instance, files, false); err != nil {
-			return false, err
-		}
-		if _, err := a.set(ctx, "pin", in, files, false); err != nil {
+		if err := a.setCPUs(ctx, in, g, may, on); err != nil {
 			return false, err
 		}
 		wrote = true
@@ -116,6 +109,19 @@ func (a *Agent) writeCPUs(ctx context.Context, in *state.InstanceStatus, on numa
 			in.Cgroup.Paths["cpuset"], less)
 	}
 	return wrote, err
+}
+
+// setCPUs notes and writes other CPUs for an instance that stays on its nodes. The caller has lockSettings of it.
+func (a *Agent) setCPUs(ctx context.Context, in *state.InstanceStatus, g *cgroup.Group, cpus, on numa.CPUSet) error {
+	files, _, err := g.PlanMove(cpus.String(), on.String())
+	if err != nil {
+		return err
+	}
+	if err := a.notePin(&in.Instance, files, false); err != nil {
+		return err
+	}
+	_, err = a.set(ctx, "pin", in, files, false)
+	return err
 }
 
 // within is topologyFor without the CPUs that the cgroup above an instance lacks. Where these cannot

@@ -92,6 +92,7 @@ func (a *Agent) beginPin(ctx context.Context, ref, policy string, node *int, o P
 	}
 	p.cores.asked = a.asksFor(in, o.Cores)
 	in.Cores = wantedCores(in, p.cores.asked)
+	p.cores.divided = a.divides(snap, in)
 	where, err := a.resumed(snap, in, node, o.held)
 	p.resumed = where != nil
 	if where == nil && err == nil {
@@ -304,7 +305,7 @@ func (a *Agent) widen(ctx context.Context, p *pinning, to numa.CPUSet, stray int
 		return refused(fmt.Errorf("note the cores of %q, nothing was changed: %w", p.in.ID, err))
 	}
 	if p.out, err = a.set(ctx, "pin", p.in, p.widen, false); err != nil {
-		err = errors.Join(err, a.noteCores(&p.in.Instance, ownCores{asked: p.cores.asked}))
+		err = errors.Join(err, a.noteCores(&p.in.Instance, ownCores{asked: p.cores.asked, divided: p.cores.divided}))
 		if p.resumed {
 			return err // it was wanted before, and still is
 		}

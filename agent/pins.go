@@ -46,6 +46,8 @@ type pin struct {
 	// Cores is how somebody wants it to have its CPU cores, Own those CPUs that it has alone.
 	Cores numa.Cores `json:"cores,omitempty"`
 	Own   []int      `json:"own,omitempty"`
+	// Divided says that on a machine with one NUMA node its CPUs were written for cores of somebody's own.
+	Divided bool `json:"divided,omitempty"`
 	// Unfinished is the node to which its memory has not all followed yet: whichever
 	// agent runs goes on with that.
 	Unfinished *int `json:"unfinished,omitempty"`
@@ -366,7 +368,7 @@ func (a *Agent) resumePins() {
 		a.moves.setGoal(p.Cgroup.ID, p.goal())
 		a.moves.byHand(p.Cgroup.ID, p.ByHand)
 		a.moves.setHome(p.Cgroup.ID, numa.NewCPUSet(p.Home...))
-		a.moves.setCores(p.Cgroup.ID, ownCores{asked: p.Cores, cpus: numa.NewCPUSet(p.Own...)})
+		a.moves.setCores(p.Cgroup.ID, ownCores{asked: p.Cores, cpus: numa.NewCPUSet(p.Own...), divided: p.Divided})
 		found = p.findOn() || found
 	}
 	if !found {

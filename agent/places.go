@@ -133,7 +133,7 @@ func (a *Agent) keepPlaces(nodes []state.Node, instances []state.InstanceStatus)
 		if c.PodUID == "" || c.Name == "" {
 			continue
 		}
-		if len(nodes) == 1 || !in.Declared.Placed() { // on one node nobody is confined
+		if len(nodes) == 1 || !in.Declared.Placed() { // on one node no memory is lost by beginning on all CPUs
 			all[c] = cri.Place{}
 			continue
 		}

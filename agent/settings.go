@@ -194,7 +194,12 @@ func (a *Agent) choose(snap *state.Snapshot, in *state.InstanceStatus, policy st
 		}
 		a.whoStaysPut(snap, placed)
 	}
-	if p, ok := comesBack(t, &r, a.stillOn(in, node, fewest)); ok {
+	home := a.stillOn(in, node, fewest)
+	if a.divides(snap, in) && (node == nil || *node == snap.Nodes[0].ID) {
+		// Its memory is there, however full that is.
+		home, r.MemoryBytes, r.InUse, r.HugePages = numa.NewCPUSet(snap.Nodes[0].ID), 0, nil, nil
+	}
+	if p, ok := comesBack(t, &r, home); ok {
 		var c ownCores
 		p.CPUs, c = a.divide(snap, in, t, numa.NewCPUSet(p.Mems...))
 		if p.Own = c.cpus.Len() > 0; c.why != "" {
