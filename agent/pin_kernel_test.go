@@ -3,6 +3,7 @@
 package agent
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
 
 	"github.com/mooring-dev/mooring/agent/pages"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -217,6 +219,42 @@ func TestGivingAllNodesBackEndsAPin(t *testing.T) {
 	require.Positive(t, onNode(t, &in, 0))
 	_, unfinished := a.moves.unfinished(in.Cgroup.ID)
 	require.False(t, unfinished)
+}
+
+func TestPagesThatCannotMoveLeaveAnInstanceOnBothNodes(t *testing.T) {
+	const size = atOnce + 16<<20
+	in := holding(t, "large", 1)
+	// This process is one of the instance's meanwhile, and has that memory on node 0.
+	home := "/sys/fs/cgroup" + strings.TrimPrefix(valueOf(t, "/proc/self/cgroup"), "0::")
+	enter := func(dir string) { require.NoError(t, os.WriteFile(filepath.Join(dir, "cgroup.procs"), []byte("0"), 0)) }
+	enter(in.ID)
+	defer enter(home)
+	require.NoError(t, os.WriteFile(filepath.Join(in.ID, "cpuset.mems"), []byte("0"), 0))
+	mem, err := unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS|unix.MAP_POPULATE)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, unix.Munmap(mem)) }()
+	// A page that a pipe refers to cannot move.
+	var pipe [2]int
+	require.NoError(t, unix.Pipe2(pipe[:], unix.O_CLOEXEC))
+	release := sync.OnceFunc(func() { require.NoError(t, errors.Join(unix.Close(pipe[0]), unix.Close(pipe[1]))) })
+	defer release()
+	_, err = unix.FcntlInt(uintptr(pipe[1]), unix.F_SETPIPE_SZ, size)
+	require.NoError(t, err)
+	n, err := unix.Vmsplice(pipe[1], []unix.Iovec{{Base: &mem[0], Len: size}}, 0)
+	require.NoError(t, err)
+	require.Equal(t, size, n)
+
+	a := pinner(t, pinConfig(t), in)
+	_, err = a.Place(t.Context(), "large", "", pointer(1), PlaceOptions{})
+	require.ErrorIs(t, err, errInUse)
+	require.ErrorContains(t, err, "MiB of its memory have not followed to node 1")
+	require.Equal(t, "0-1", valueOf(t, filepath.Join(in.ID, "cpuset.mems.effective")))
+	require.Greater(t, onNode(t, &in, 0), int64(atOnce))
+
+	release()
+	_, err = a.Place(t.Context(), "large", "", pointer(1), PlaceOptions{})
+	require.NoError(t, err)
+	isOn(t, &in, 1)
 }
 
 func TestAFullNodeEndsAPin(t *testing.T) {
