@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/numa"
@@ -406,7 +407,7 @@ func (h *holder) rewritten(e *held, now time.Time, r state.Resources, who string
 	if who == "" {
 		who = "something else"
 	}
-	e.err = fmt.Sprintf("%s writes its cpuset (%d times in %v, last CPUs %q and memory nodes %q), so it is left alone until %s: see on whose behalf, such as the kubelet's CPU manager, and switch that off for it or set its policy to no placement",
+	e.err = fmt.Sprintf("%s"+agentpb.WritesCpuset+"(%d times in %v, last CPUs %q and memory nodes %q), so it is left alone until %s: see on whose behalf, such as the kubelet's CPU manager, and switch that off for it or set its policy to no placement",
 		who, len(e.rewrites), fightWindow, r.CPUs, r.MemoryNodes, clock(e.yields))
 	return true
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -192,8 +194,16 @@ func notPlaced(p *v1alpha1.DatabasePolicy, in *agentpb.Instance, pod *corev1.Pod
 	return nil
 }
 
-// policyEvents tells people of a policy whose conditions turned.
+// policyEvents tells people of a policy whose conditions turned, and who overwrites the place of an
+// instance. That is said by itself: the instance was not placed a moment before, or another is not, so
+// that no condition turns by it.
 func (r *reconciler) policyEvents(before, after *v1alpha1.DatabasePolicy) {
+	for _, row := range after.Status.Instances {
+		said := func(was v1alpha1.InstanceStatus) bool { return was.Message == row.Message }
+		if strings.Contains(row.Message, agentpb.WritesCpuset) && !slices.ContainsFunc(before.Status.Instances, said) {
+			r.events.Eventf(after, nil, corev1.EventTypeWarning, "Yielded", v1alpha1.PolicyApplied, "%s", row.Message)
+		}
+	}
 	for _, c := range after.Status.Conditions {
 		was := meta.FindStatusCondition(before.Status.Conditions, c.Type)
 		if was != nil && was.Status == c.Status && was.Reason == c.Reason {

@@ -156,6 +156,27 @@ func TestAPolicySaysWhatIsMissing(t *testing.T) {
 	}
 }
 
+func TestAnEventNamesWhoOverwritesAPlace(t *testing.T) {
+	w := newWorld(t)
+	policyWith(func(p *v1alpha1.DatabasePolicy) { p.Spec.NUMA = v1alpha1.NUMAPack })(w)
+	for _, n := range w.agents.nodes {
+		n.reply.Instances[0].Numa = "pack"
+	}
+	says := func(node, why string) (events []string) {
+		w.agents.nodes[node].reply.Instances[0].PlacementError = why
+		w.tell()
+		w.policyTurn("pg")
+		for len(w.events.Events) > 0 {
+			events = append(events, <-w.events.Events)
+		}
+		return events
+	}
+	says("n1", "it is not placed yet")
+	const why = "tuned (process 7, of tuned.service) writes its cpuset (4 times in 10m0s), so it is left alone until 2000-01-01 01:00 UTC"
+	require.Equal(t, []string{`Warning Yielded pod "pg-1" is not where its policy wants it: ` + why}, says("n1", why))
+	require.Empty(t, says("n2", "node 1 is full"), "once")
+}
+
 func TestAnAuditThatNobodyWantsIsNotMissed(t *testing.T) {
 	w := newWorld(t)
 	for _, n := range w.agents.nodes {
