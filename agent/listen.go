@@ -95,6 +95,9 @@ func (s *Server) serveTLS(ctx context.Context, l net.Listener, certs *certificat
 		grpc.ChainUnaryInterceptor(s.guard, admit), grpc.ChainStreamInterceptor(s.guardStream, admitStream), grpc.WaitForHandlers(true),
 		grpc.ConnectionTimeout(10*time.Second),
 		grpc.MaxConcurrentStreams(maxStreams), grpc.MaxRecvMsgSize(maxMessage), grpc.MaxHeaderListSize(16<<10),
+		// Each request has another grpc-timeout, and the controller would remember the last eighty of
+		// them for each agent, in case one comes again: 9 MiB with a thousand.
+		grpc.HeaderTableSize(0),
 		// A Watch stream may be silent for an hour: pings tell whether its
 		// reader lives, in both directions.
 		grpc.KeepaliveParams(keepalive.ServerParameters{

@@ -12,13 +12,14 @@ const memoryGoal = 40 << 20
 
 // keepSmall has the garbage collector keep this process small until ctx ends.
 func keepSmall(ctx context.Context) {
-	// Its heap changes seldom: collecting twice as often costs nothing that could be
-	// measured.
-	debug.SetGCPercent(50)
 	every := time.NewTicker(time.Second)
 	defer every.Stop()
+	var before uint64
 	for {
-		debug.SetMemoryLimit(memoryLimit(inUse()))
+		used, allocated := memoryNow()
+		debug.SetMemoryLimit(memoryLimit(used))
+		debug.SetGCPercent(gcPercent(used, allocated-before))
+		before = allocated
 		select {
 		case <-ctx.Done():
 			return
@@ -31,9 +32,14 @@ func keepSmall(ctx context.Context) {
 // that: the collector would run without end, and take half of all processors for it.
 func memoryLimit(inUse uint64) int64 { return max(memoryGoal, 2*int64(inUse)) }
 
-// inUse is what objects took when they were counted last, and stacks take now.
-func inUse() uint64 {
-	s := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
+// gcPercent is how much garbage there may be, in percent of what is in use: that of five seconds, so
+// that there is little while little happens, and the collector is not in the way in a storm.
+func gcPercent(inUse, aSecond uint64) int { return int(min(max(100*5*aSecond/max(inUse, 1), 20), 50)) }
+
+// memoryNow returns what objects took when they were counted last and stacks take now, and what
+// was ever allocated, in bytes.
+func memoryNow() (inUse, allocated uint64) {
+	s := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
 	metrics.Read(s)
-	return s[0].Value.Uint64() + s[1].Value.Uint64()
+	return s[0].Value.Uint64() + s[1].Value.Uint64(), s[2].Value.Uint64()
 }

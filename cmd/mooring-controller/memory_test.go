@@ -12,5 +12,15 @@ func TestTheMemoryLimitIsNeverNearWhatIsInUse(t *testing.T) {
 	for _, used := range []uint64{memoryGoal, 200 << 20, 4 << 30} {
 		require.GreaterOrEqual(t, memoryLimit(used), 3*int64(used)/2, "%d bytes", used)
 	}
-	require.Positive(t, inUse())
+	used, allocated := memoryNow()
+	require.Positive(t, used)
+	require.Positive(t, allocated)
+}
+
+func TestThereIsLittleGarbageWhileLittleHappens(t *testing.T) {
+	const used = 150 << 20
+	require.Equal(t, 20, gcPercent(used, 0))
+	require.Equal(t, 30, gcPercent(used, 9<<20))
+	require.Equal(t, 50, gcPercent(used, 1<<30))
+	require.Equal(t, 50, gcPercent(0, 1<<20), "before the first collection")
 }

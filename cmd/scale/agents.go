@@ -57,7 +57,7 @@ func serve(c *crowd, authority *testbed.Authority) (port int, stop func(), err e
 		a.byAddress[n.address] = n
 	}
 	// As the agents have it, so that a connection costs here what it costs there.
-	s := grpc.NewServer(grpc.ReadBufferSize(4<<10), grpc.WriteBufferSize(4<<10), grpc.Creds(credentials.NewTLS(&tls.Config{
+	s := grpc.NewServer(grpc.ReadBufferSize(4<<10), grpc.WriteBufferSize(4<<10), grpc.HeaderTableSize(0), grpc.Creds(credentials.NewTLS(&tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{own}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: roots,
 	})))
 	agentpb.RegisterAgentServer(s, a)
