@@ -125,6 +125,9 @@ func (n *node) processorTime(t *testing.T) time.Duration {
 	return s.CPUUsage
 }
 
+// atLength is how long a state is waited for whose time is not what is tested.
+const atLength = time.Minute
+
 // figure prints one figure of the accuracy table.
 func figure(t *testing.T, name string, value float64, unit, comparison string, goal float64, ok bool) {
 	t.Helper()
@@ -202,7 +205,7 @@ func TestProcessorTimeIsUsedWithinTheInstancesOwnLimit(t *testing.T) {
 func TestTheDatabaseFindsMemoryUnderALoad(t *testing.T) {
 	n := newNode(t, 300<<20, 2000, "")
 	n.grow(t, 40)
-	r := n.rule(change.Memory, time.Minute)
+	r := n.rule(change.Memory, 3*atLength)
 	r.PPM, r.FreeBytes = 900_000, 16<<20
 	pod, err := n.group(t).Above()
 	require.NoError(t, err)
@@ -214,7 +217,7 @@ func TestTheDatabaseFindsMemoryUnderALoad(t *testing.T) {
 	}
 	settled := func() bool { return inUse() > 264<<20 && inUse() < 276<<20 }
 	h, fault := begin(t, &r)
-	require.Eventually(t, settled, 10*time.Second, 50*time.Millisecond, "%d MiB are in use", inUse()>>20)
+	require.Eventually(t, settled, atLength, 50*time.Millisecond, "%d MiB are in use", inUse()>>20)
 	figure(t, "memory-load: off 270 MiB of 300", float64(inUse()-270<<20)/(1<<20), "MiB", "within", 6, settled())
 	hits, err := h.Hits(fault)
 	require.NoError(t, err)

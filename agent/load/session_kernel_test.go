@@ -79,7 +79,7 @@ func (s tables) begin(t *testing.T, sql string) <-chan error {
 
 func (s tables) rule(resource change.Resource) change.LoadRule {
 	return change.LoadRule{
-		Resource: resource, PID: s.PID, Life: s.PID, Deadline: bootTime() + time.Minute,
+		Resource: resource, PID: s.PID, Life: s.PID, Deadline: bootTime() + 3*atLength,
 		Schema: "Sh op", Table: `or"ders`, Count: 2, Rate: 20,
 	}
 }
@@ -201,7 +201,7 @@ func (s tables) locks(t *testing.T) {
 	require.Eventually(t, func() bool {
 		hits, err := h.Hits(fault)
 		return err == nil && hits == 2
-	}, 20*time.Second, 10*time.Millisecond, "the lock, and the statement that waits for it")
+	}, atLength, 100*time.Millisecond, "the lock, and the statement that waits for it")
 	requireDone(t, s.begin(t, read), 10*time.Second, "only writes are to")
 	requireDone(t, s.begin(t, "UPDATE "+s.others+" SET n = n + 1"), 10*time.Second, "another table is free")
 	requireWaits(t, writer, 0)
@@ -274,7 +274,7 @@ func (s tables) asked(t *testing.T, count string) {
 			require.NoError(t, err)
 			require.LessOrEqual(t, hits, uint64(20*time.Since(begun).Seconds())+3, "no more than was asked for")
 			return hits >= 20 || heavy && hits >= 5
-		}, 30*time.Second, 100*time.Millisecond)
+		}, atLength, 100*time.Millisecond)
 		require.Equal(t, "2", s.ask(t, count))
 		if !heavy { // which an emulated processor may not finish in time
 			require.Zero(t, h.Failed(fault))
