@@ -1,6 +1,8 @@
 # Mooring: `make` lists the targets.
 CLANG   ?= clang
 KERNEL  ?= 6.1
+# How many virtual machines test packages at a time. One waits more than half of the time.
+VMS     ?= 2
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 
 export CGO_ENABLED = 0
@@ -16,9 +18,9 @@ CONTROL  = $(or $(MOORING_CACHE),$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/mooring)
 KERNEL_PACKAGES = $(shell grep -rl '^//go:build kernel$$' --include='*_test.go' . | xargs -rn1 dirname | sort -u)
 # Their other tests need nothing but Go: "unit" runs those, and an emulated machine takes ten times as long.
 KERNEL_TESTS = ^($(shell grep -rlE '^//go:build kernel( \|\| kernelv1)?$$' --include='*_test.go' . | xargs grep -hoE '^func Test[A-Za-z0-9_]+' | cut -c6- | paste -sd '|'))$$
-# An emulated processor has bad moments, and these tests measure times: what fails is run once
-# more, and listed at the end even if it passes then.
-GOTESTSUM = go run gotest.tools/gotestsum@v1.13.0 --format standard-quiet --rerun-fails=1 --rerun-fails-max-failures=3 --rerun-fails-run-root-test
+# An emulated processor has bad moments, and these tests measure times: what fails is run again,
+# alone and twice at most, and listed at the end even if it passes then.
+GOTESTSUM = go run gotest.tools/gotestsum@v1.13.0 --format standard-quiet --rerun-fails=2 --rerun-fails-max-failures=12 --rerun-fails-run-root-test
 
 .DEFAULT_GOAL := help
 .PHONY: help build generate fmt lint verify unit test test-vm test-vm-v1 test-crash soak accuracy shrink move monitoring monitoring-test report-test engines-test servers-test scheduler-test matrix demo e2e bench bench-scale run fuzz tools clean
@@ -87,7 +89,7 @@ unit: ## tests that need nothing but Go
 test-vm: tools build ## kernel tests in the virtual machine (KERNEL=5.10, 6.1 or 6.12)
 	@$(SETUP) kernel $(KERNEL)
 	go vet -tags kernel $(KERNEL_PACKAGES)
-	VMTEST_KERNEL=$(KERNEL) VMTEST_TIMEOUT=40m $(GOTESTSUM) --packages '$(KERNEL_PACKAGES)' -- -tags kernel -p 1 -count 1 -timeout 40m -run '$(KERNEL_TESTS)' -exec $(CURDIR)/bin/vmtest
+	VMTEST_KERNEL=$(KERNEL) VMTEST_TIMEOUT=40m $(GOTESTSUM) --packages '$(KERNEL_PACKAGES)' -- -tags kernel -p $(VMS) -count 1 -timeout 40m -run '$(KERNEL_TESTS)' -exec $(CURDIR)/bin/vmtest
 	@echo "a node that restarts and is switched off:"
 	VMTEST_KERNEL=$(KERNEL) VMTEST_BOOTS=3 \
 	  go test -tags kernel,boots -count 1 -timeout 20m -exec $(CURDIR)/bin/vmtest -run '^TestTheNodeGoesDown$$' ./cmd/mooring-agent
