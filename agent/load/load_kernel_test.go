@@ -3,6 +3,7 @@
 package load
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -144,23 +145,23 @@ func begin(t *testing.T, r *change.LoadRule) (*Handler, change.Change) {
 	h.Logins = logins
 	require.NoError(t, h.Prepare(&c))
 	require.NoError(t, h.Apply(c))
+	t.Cleanup(func() { require.NoError(t, h.Revert(c)) })
+	go renewing(t.Context(), h)
 	require.NoError(t, h.AwaitLogin(c))
-	done := make(chan struct{})
-	t.Cleanup(func() {
-		close(done)
-		require.NoError(t, h.Revert(c))
-	})
-	go func() {
-		for {
-			select {
-			case <-done:
-				return
-			case <-time.After(Lease / 3):
-				_ = h.Renew() // without it the load ends, and with it the test
-			}
-		}
-	}()
 	return h, c
+}
+
+// renewing keeps loads going until ctx ends, as an agent does, also while they log in: that can take
+// an emulated processor longer than a lease.
+func renewing(ctx context.Context, h *Handler) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(Lease / 3):
+			_ = h.Renew() // without it the load ends, and with it the test
+		}
+	}
 }
 
 func TestProcessorTimeIsUsedWithinTheInstancesOwnLimit(t *testing.T) {

@@ -75,7 +75,7 @@ func agent(rule string) {
 	if err := h.Prepare(&c); err != nil {
 		panic(err)
 	}
-	if err := errors.Join(h.Apply(c), h.AwaitLogin(c)); err != nil {
+	if err := h.Apply(c); err != nil {
 		panic(err)
 	}
 	silent := make(chan struct{})
@@ -83,7 +83,12 @@ func agent(rule string) {
 		_, _ = os.Stdin.Read(make([]byte, 1)) // its end counts as well
 		close(silent)
 	}()
-	fmt.Println("applied")
+	go func() { // a login can take longer than a lease
+		if err := h.AwaitLogin(c); err != nil {
+			panic(err)
+		}
+		fmt.Println("applied")
+	}()
 	for {
 		select {
 		case <-silent:

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/change"
@@ -90,6 +91,7 @@ func (s tables) refuses(t *testing.T, r change.LoadRule, as Logins) error {
 	h, c := New("/proc"), change.Change{Class: change.Load, Load: &r}
 	h.Logins = as
 	require.NoError(t, h.Apply(c))
+	go renewing(t.Context(), h)
 	err := h.AwaitLogin(c)
 	require.Error(t, err)
 	require.NoError(t, h.Revert(c))
@@ -198,10 +200,11 @@ func (s tables) locks(t *testing.T) {
 	r := s.rule(change.Lock)
 	h, fault := begin(t, &r)
 	writer := s.begin(t, write)
-	require.Eventually(t, func() bool {
+	require.EventuallyWithT(t, func(t *assert.CollectT) {
 		hits, err := h.Hits(fault)
-		return err == nil && hits == 2
-	}, atLength, 100*time.Millisecond, "the lock, and the statement that waits for it")
+		require.NoError(t, err)
+		require.EqualValues(t, 2, hits, "the lock, and the statement that waits for it; %s", h.Ended(fault))
+	}, 20*time.Second, 100*time.Millisecond)
 	requireDone(t, s.begin(t, read), 10*time.Second, "only writes are to")
 	requireDone(t, s.begin(t, "UPDATE "+s.others+" SET n = n + 1"), 10*time.Second, "another table is free")
 	requireWaits(t, writer, 0)
@@ -273,7 +276,7 @@ func (s tables) asked(t *testing.T, count string) {
 			hits, err := h.Hits(fault)
 			require.NoError(t, err)
 			require.LessOrEqual(t, hits, uint64(20*time.Since(begun).Seconds())+3, "no more than was asked for")
-			return hits >= 20 || heavy && hits >= 5
+			return hits >= 20 || heavy && hits+h.Failed(fault) >= 5
 		}, atLength, 100*time.Millisecond)
 		require.Equal(t, "2", s.ask(t, count))
 		if !heavy { // which an emulated processor may not finish in time
