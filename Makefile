@@ -15,7 +15,9 @@ LDFLAGS  = -s -w -X main.version=$(VERSION)
 SETUP    = cmd/vmtest/setup.sh
 CONTROL  = $(or $(MOORING_CACHE),$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/mooring)/control/usr/bin
 # Packages with tests that need a kernel of their own, found by their build tag.
-KERNEL_PACKAGES = $(shell grep -rl '^//go:build kernel$$' --include='*_test.go' . | xargs -rn1 dirname | sort -u)
+# The longest go first, so that none is left to run alone in the end.
+LONGEST = ./bpf ./cmd/mooring-agent
+KERNEL_PACKAGES = $(LONGEST) $(filter-out $(LONGEST),$(shell grep -rl '^//go:build kernel$$' --include='*_test.go' . | xargs -rn1 dirname | sort -u))
 # Their other tests need nothing but Go: "unit" runs those, and an emulated machine takes ten times as long.
 KERNEL_TESTS = ^($(shell grep -rlE '^//go:build kernel( \|\| kernelv1)?$$' --include='*_test.go' . | xargs grep -hoE '^func Test[A-Za-z0-9_]+' | cut -c6- | paste -sd '|'))$$
 # An emulated processor has bad moments, and these tests measure times: what fails is run again,
@@ -89,7 +91,7 @@ unit: ## tests that need nothing but Go
 test-vm: tools build ## kernel tests in the virtual machine (KERNEL=5.10, 6.1 or 6.12)
 	@$(SETUP) kernel $(KERNEL)
 	go vet -tags kernel $(KERNEL_PACKAGES)
-	VMTEST_KERNEL=$(KERNEL) VMTEST_TIMEOUT=40m $(GOTESTSUM) --packages '$(KERNEL_PACKAGES)' -- -tags kernel -p $(VMS) -count 1 -timeout 40m -run '$(KERNEL_TESTS)' -exec $(CURDIR)/bin/vmtest
+	VMTEST_KERNEL=$(KERNEL) VMTEST_TIMEOUT=50m $(GOTESTSUM) --packages '$(KERNEL_PACKAGES)' -- -tags kernel -p $(VMS) -count 1 -timeout 50m -run '$(KERNEL_TESTS)' -exec $(CURDIR)/bin/vmtest
 	@echo "a node that restarts and is switched off:"
 	VMTEST_KERNEL=$(KERNEL) VMTEST_BOOTS=3 \
 	  go test -tags kernel,boots -count 1 -timeout 20m -exec $(CURDIR)/bin/vmtest -run '^TestTheNodeGoesDown$$' ./cmd/mooring-agent
