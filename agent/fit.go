@@ -19,6 +19,9 @@ const (
 	// minutes. fitAnswer is how long a caller waits for it before it is told how far it is.
 	fitWithin = 15 * time.Minute
 	fitAnswer = 2 * time.Second
+	// fitUnasked is how long an attempt goes on that nobody asks for any more. Whoever has given a
+	// resize up may not be there to say so.
+	fitUnasked = 30 * time.Second
 	// cachedFor is how long a cache that was sized is not asked again for the same size.
 	cachedFor = time.Minute
 )
@@ -74,6 +77,8 @@ type fit struct {
 	ended  chan struct{}
 	// dropped says that nobody asks for it any more; fittings.mu guards it.
 	dropped bool
+	// unasked drops it.
+	unasked *time.Timer
 
 	mu    sync.Mutex
 	now   Fitting
@@ -130,7 +135,8 @@ func (f *fit) end(err error) {
 // Fit has an instance fit a memory limit: the server's own cache is given its size, where
 // that is asked for, and page cache is taken back in small steps. Nothing is written that
 // would outlive the server. It returns after two seconds at most and tells how far the
-// instance is; the same call again tells more, and another one takes its place.
+// instance is; the same call again tells more, and another one takes its place. What
+// is not asked for again within half a minute is given up.
 func (a *Agent) Fit(ctx context.Context, ref string, want Fit, o FitOptions) (*Fitting, error) {
 	snap, in, err := a.target(ref, o.PodUID)
 	if err != nil {
@@ -289,6 +295,7 @@ func (a *Agent) beginFit(in *state.Instance, g *cgroup.Group, want Fit) (*fit, e
 	case was.want != want || was.dropped:
 		was.cancel()
 	case !was.over():
+		was.unasked.Reset(fitUnasked)
 		return was, nil
 	default:
 		was.mu.Lock()
@@ -301,6 +308,12 @@ func (a *Agent) beginFit(in *state.Instance, g *cgroup.Group, want Fit) (*fit, e
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), fitWithin)
 	f := &fit{want: want, cancel: cancel, ended: make(chan struct{}), sized: sized, now: Fitting{Instance: in.ID, Step: "begins"}}
+	f.unasked = time.AfterFunc(fitUnasked, func() {
+		a.fits.mu.Lock()
+		defer a.fits.mu.Unlock()
+		f.dropped = true
+		cancel()
+	})
 	if a.fits.by == nil {
 		a.fits.by = map[uint64]*fit{}
 	}
@@ -309,6 +322,7 @@ func (a *Agent) beginFit(in *state.Instance, g *cgroup.Group, want Fit) (*fit, e
 	a.fits.all.Go(func() {
 		defer close(f.ended)
 		defer cancel()
+		defer f.unasked.Stop()
 		if was != nil {
 			<-was.ended // it was told to, and ends at its next step
 		}

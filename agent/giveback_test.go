@@ -151,3 +151,29 @@ func TestPageCacheIsLeftAloneWhileStatementsTakeLong(t *testing.T) {
 		require.Greater(t, len(c.asked), steps)
 	})
 }
+
+// TestWhatNobodyAsksForAnyMoreTakesNoPageCache has a controller give up on a server that saves its
+// data, and say nothing.
+func TestWhatNobodyAsksForAnyMoreTakesNoPageCache(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		f.instance(t, "/db/orders", "orders").Engine = state.Redis
+		f.child(t, "server", "redis-rdb-bgsave")
+		c := &cached{t: t, dir: f.root + "/cgroup/db/orders", charged: 900 << 20}
+		c.write()
+		a := f.agent(t)
+		a.fits.reclaim = c.reclaim
+		ask := func() *Fitting {
+			now, err := a.Fit(t.Context(), "orders", Fit{MemoryBytes: 512 << 20}, FitOptions{})
+			require.NoError(t, err)
+			return now
+		}
+		require.Contains(t, ask().Step, "waits: it saves its data")
+		time.Sleep(fitUnasked)
+		write(t, c.dir+"/cgroup.procs", "4242\n")
+		time.Sleep(time.Minute)
+		require.Empty(t, c.asked)
+		require.True(t, ask().Done, "who asks again has another attempt")
+		time.Sleep(time.Second)
+	})
+}
