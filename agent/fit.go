@@ -209,6 +209,9 @@ func (a *Agent) rehearseFit(ctx context.Context, in *state.Instance, g *cgroup.G
 		if err == nil && want.CacheBytes > 0 {
 			err = c.Check(want.CacheBytes)
 		}
+		if errors.Is(err, servercache.ErrHeld) {
+			return nil, later(fmt.Errorf("size the cache of %q: %w", in.ID, errors.Join(err, server.Close())))
+		}
 		if err = errors.Join(err, server.Close()); err != nil {
 			return nil, refused(fmt.Errorf("size the cache of %q: %w", in.ID, err))
 		}

@@ -243,8 +243,8 @@ func TestALimitGoesByWhatIsInUseNow(t *testing.T) {
 // pretended is a Redis that lets in whoever asks, unless it refuses, and says whether it still reads
 // its data and how much it may hold, 0 for anything.
 type pretended struct {
-	reads, refuses atomic.Bool
-	most, refused  atomic.Int64
+	reads, refuses, saves atomic.Bool
+	most, refused         atomic.Int64
 }
 
 func (p *pretended) listen(t *testing.T) uint16 {
@@ -286,6 +286,10 @@ func (p *pretended) serve(c net.Conn) {
 			size := fmt.Sprint(p.most.Load())
 			fmt.Fprintf(c, "*2\r\n$9\r\nmaxmemory\r\n$%d\r\n%s\r\n", len(size), size)
 		case "MEMORY", "PERSISTENCE", "REPLICATION": // INFO
+			if p.saves.Load() {
+				fmt.Fprint(c, "$26\r\nrdb_bgsave_in_progress:1\r\n\r\n")
+				continue
+			}
 			fmt.Fprint(c, "$32\r\nmaxmemory_policy:allkeys-lru\r\n\r\n\r\n")
 		}
 	}
@@ -328,6 +332,19 @@ func (p *pretended) asked(t *testing.T) (*fixture, *Agent) {
 		return found.Role == state.RolePrimary
 	})
 	return f, a
+}
+
+func TestACacheThatCannotShrinkWhileItsServerSavesIsWaitedFor(t *testing.T) {
+	var s pretended
+	s.most.Store(512 << 20)
+	s.saves.Store(true)
+	_, a := s.asked(t)
+	var err error
+	soon(t, func() bool {
+		_, err = a.Fit(t.Context(), "orders", Fit{MemoryBytes: 768 << 20, CacheBytes: 384 << 20, Sized: true}, FitOptions{DryRun: true})
+		return err != nil && strings.Contains(err.Error(), "the cache cannot shrink now: the server is saving")
+	})
+	require.ErrorIs(t, err, ErrLater)
 }
 
 func TestAServerThatMayBeAskedHasToServe(t *testing.T) {

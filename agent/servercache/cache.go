@@ -50,6 +50,9 @@ const (
 	begins = 5 * time.Second
 )
 
+// ErrHeld is wrapped where a cache cannot be made smaller for the moment, see Cache.Held.
+var ErrHeld = errors.New("the cache cannot shrink now")
+
 // errNotNow is of a server that may take a size when it is asked again.
 var errNotNow = errors.New("not now")
 
@@ -127,7 +130,7 @@ func (c Cache) Check(bytes int64) error {
 	case c.MaxBytes > 0 && to > c.MaxBytes:
 		return fmt.Errorf("a cache of %d MiB is above the %d MiB that the server takes without a restart", to>>20, c.MaxBytes>>20)
 	case to < c.Bytes && c.Held != "":
-		return fmt.Errorf("the cache cannot shrink now: %s", c.Held)
+		return fmt.Errorf("%w: %s", ErrHeld, c.Held)
 	case to < c.Bytes && c.Keeps != "" && to < c.UsedBytes+c.UsedBytes/10:
 		return fmt.Errorf("the server holds %d MiB, which is too much for %d MiB: %s", c.UsedBytes>>20, to>>20, c.Keeps)
 	}

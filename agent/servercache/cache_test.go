@@ -200,6 +200,8 @@ type kv struct {
 	policy    string
 	saving    int
 	role      string
+	// buffered is what of used waits for replicas.
+	buffered int64
 }
 
 func (s *kv) Within(time.Duration) error { return nil }
@@ -214,7 +216,7 @@ func (s *kv) Ask(args ...string) ([][]string, error) {
 		}
 		return [][]string{{"maxmemory", fmt.Sprint(s.max)}}, nil
 	case "INFO memory":
-		return [][]string{{fmt.Sprintf("# Memory\r\nused_memory:%d\r\nmaxmemory_policy:%s\r\n", s.used, s.policy)}}, nil
+		return [][]string{{fmt.Sprintf("# Memory\r\nused_memory:%d\r\nmaxmemory_policy:%s\r\nmem_not_counted_for_evict:%d\r\n", s.used, s.policy, s.buffered)}}, nil
 	case "INFO persistence":
 		return [][]string{{fmt.Sprintf("rdb_bgsave_in_progress:%d\r\n", s.saving)}}, nil
 	case "CONFIG SET":
@@ -250,6 +252,12 @@ func TestWhatRedisMayHold(t *testing.T) {
 	require.ErrorIs(t, err, context.DeadlineExceeded, "what passes is waited for")
 	_, err = Set(t.Context(), &kv{}, state.Redis, 512<<20)
 	require.ErrorContains(t, err, "maxmemory is not set")
+}
+
+func TestAFullRedisWhoseReplicaIsBehindIsNotOnItsWayToAnotherSize(t *testing.T) {
+	c, err := Read(&kv{max: 1 << 30, used: 1100 << 20, buffered: 100 << 20, policy: "allkeys-lru"}, state.Redis)
+	require.NoError(t, err)
+	require.False(t, c.Changing)
 }
 
 // observer is a server of OceanBase, which keeps an eighth of its memory for itself.

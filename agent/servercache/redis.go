@@ -35,7 +35,8 @@ func readRedis(s Server) (Cache, error) {
 	if c.Keeps, err = keeps(s, memory["maxmemory_policy"]); err != nil {
 		return c, err
 	}
-	c.Changing = c.UsedBytes > c.Bytes && c.Keeps == ""
+	// For what waits for replicas and for its log it lets go of nothing (getMaxmemoryState in src/evict.c).
+	c.Changing = c.UsedBytes-number(memory, "mem_not_counted_for_evict") > c.Bytes && c.Keeps == ""
 	if saving["rdb_bgsave_in_progress"] == "1" || saving["aof_rewrite_in_progress"] == "1" {
 		c.Held = "the server is saving, and its copy takes memory of its own until it is done"
 	}
