@@ -203,6 +203,9 @@ func (a *Agent) answers(ctx context.Context, in *state.Instance, s cgroup.Stat, 
 			_, err = server.Ask("PING")
 		}
 		if err == nil && limit > 0 {
+			if no := servercache.CheckLimit(server, in.Engine, limit); no != nil {
+				return "", refused(errors.Join(no, server.Close()))
+			}
 			var c servercache.Cache
 			if c, unread = servercache.Read(server, in.Engine); unread == nil {
 				if huge, _ := a.inStatus(in.MainPID, "HugetlbPages:"); huge == 0 { // which no memory limit counts

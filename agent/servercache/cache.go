@@ -89,6 +89,18 @@ func Able(e state.Engine) error {
 	return fmt.Errorf("no way is known to size the cache of %s while it serves", e)
 }
 
+// CheckLimit refuses a memory limit that a setting of the server's is in the way of which is not the
+// instance's own, and so cannot follow. Of most engines it asks nothing.
+func CheckLimit(s Server, e state.Engine, limit int64) error {
+	if e != state.TiDB {
+		return nil
+	}
+	if err := s.Within(answer); err != nil {
+		return err
+	}
+	return checkTiDB(s, limit)
+}
+
 // Read returns the cache of a server.
 func Read(s Server, e state.Engine) (Cache, error) {
 	if err := Able(e); err != nil {

@@ -294,3 +294,25 @@ func TestOneServerOfOceanBaseIsSized(t *testing.T) {
 	_, err = Read(&innodb{}, state.OceanBase)
 	require.ErrorContains(t, err, "NAME@sys")
 }
+
+// tidb is a server that has this for its tidb_server_memory_limit, or is too old for one.
+type tidb string
+
+func (tidb) Within(time.Duration) error { return nil }
+
+func (s tidb) Ask(...string) ([][]string, error) {
+	if s == "" {
+		return nil, nil
+	}
+	return [][]string{{"tidb_server_memory_limit", string(s)}}, nil
+}
+
+func TestALimitIsAboveWhatTiDBTakesItselfToHave(t *testing.T) {
+	for _, s := range []tidb{"", "80%", "0", "7GB", "8191MiB", "536870912", "much"} {
+		require.NoError(t, CheckLimit(s, state.TiDB, 8<<30), s)
+	}
+	for _, s := range []tidb{"8GB", "32GiB", "1TB", "9000MB", "17179869184"} {
+		require.ErrorContains(t, CheckLimit(s, state.TiDB, 8<<30), "its tidb_server_memory_limit is "+string(s)+", so that the kernel would kill it above the limit of 8192 MiB")
+	}
+	require.NoError(t, CheckLimit(tidb("32GB"), state.MySQL, 8<<30))
+}

@@ -10,7 +10,8 @@
 // Each engine has a file of its own and a line in levers. PostgreSQL has none:
 // shared_buffers is set when it starts. Nor has TiDB: its setting is one for all servers of
 // a cluster, and as a percentage, which is its default, it goes by the memory limit that each
-// server reads anew every minute (pkg/util/memory/meminfo.go there).
+// server reads anew every minute (pkg/util/memory/meminfo.go there). CheckLimit is for one that
+// is given in bytes.
 //
 // Nothing here logs in: the caller brings a session, and keeps the size that was there
 // for the way back. Sizes are bytes. A Server is used by one goroutine at a time, and calls block
