@@ -195,7 +195,6 @@ func newWith(cfg Config, log *slog.Logger, files cgroup.Files) (*Agent, error) {
 		huge:      pages.Huge,
 		reserves:  reserves{by: map[string]roomFor{}},
 		limits:    limitFiles{by: map[uint64]*cgroup.Limits{}},
-		fits:      fittings{reclaim: (*cgroup.Group).Reclaim},
 		boot:      bpf.BootTime,
 		heard:     &heard{log: log},
 		fence:     openFence(cfg.StateDir, bpf.BootTime),
@@ -262,6 +261,7 @@ func newWith(cfg Config, log *slog.Logger, files cgroup.Files) (*Agent, error) {
 		a.load.Logins = a.prober
 	}
 	a.loadPolicy()
+	a.fits.reclaim = a.reclaim
 	a.loadSizes()
 	a.loadMoved()
 	a.loadResizes()

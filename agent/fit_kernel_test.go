@@ -197,15 +197,9 @@ func TestPageCacheIsTakenBackAheadOfALimit(t *testing.T) {
 		require.NoError(t, err)
 		done = f.Done
 	}
-	// Before Linux 5.19 it is the limit itself that takes page cache back. To ask for nothing
-	// tells.
-	err = g.Reclaim(0, time.Second)
-	if _, none := os.Stat(filepath.Join(fittedDir, "memory.reclaim")); errors.Is(none, os.ErrNotExist) {
-		require.ErrorIs(t, err, cgroup.ErrNoReclaim)
-		require.NoError(t, resizeMemory(t, a, limit))
-	} else {
-		require.NoError(t, err)
-	}
+	high, err := os.ReadFile(filepath.Join(fittedDir, "memory.high")) // which does it before Linux 5.19
+	require.NoError(t, err)
+	require.Equal(t, "max\n", string(high))
 	after, err := g.Stat()
 	require.NoError(t, err)
 	require.Less(t, after.MemoryUsageBytes, limit)

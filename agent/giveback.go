@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/cgroup"
+	"github.com/mooring-dev/mooring/agent/change"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -70,6 +72,40 @@ func (a *Agent) giveBack(ctx context.Context, f *fit, in *state.Instance, g *cgr
 		case <-time.After(rest):
 		}
 	}
+}
+
+// kindReclaim is that of an operation that lowers memory.high for a moment.
+const kindReclaim = "reclaim"
+
+// reclaim takes page cache from a cgroup as Group.Reclaim does, and where the kernel is too old for
+// that by memory.high, which is on record for as long as it is lower.
+func (a *Agent) reclaim(g *cgroup.Group, bytes int64, limit time.Duration) error {
+	unable := g.Reclaim(bytes, limit)
+	if !errors.Is(unable, cgroup.ErrByHigh) {
+		return unable
+	}
+	file, high, charged, err := g.HighControl()
+	if err != nil {
+		return unable
+	}
+	if high > 0 {
+		charged = min(charged, high)
+	}
+	file.New = strconv.FormatInt(charged-bytes, 10)
+	op := &change.Operation{
+		ID: fmt.Sprintf("%s-%d-%d", kindReclaim, g.ID(), time.Now().UnixNano()), Kind: kindReclaim, Instance: g.Path(), BootID: a.bootID,
+		Changes: []change.Change{{Class: change.File, File: &file}},
+	}
+	// By the executor that leaves what somebody else has written meanwhile.
+	if err = a.halves.Apply(context.Background(), op, true); err == nil {
+		err = a.halves.Undo(op)
+	}
+	if errors.Is(err, change.ErrOpen) {
+		a.settings.Lock()
+		defer a.settings.Unlock()
+		a.retrySettings(op, err)
+	}
+	return inTheWay(err)
 }
 
 // taker takes page cache from an instance, step by step.

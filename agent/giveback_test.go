@@ -3,7 +3,9 @@ package agent
 import (
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -11,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/cgroup"
+	"github.com/mooring-dev/mooring/agent/cgroup/fakekernel"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -176,4 +179,46 @@ func TestWhatNobodyAsksForAnyMoreTakesNoPageCache(t *testing.T) {
 		require.True(t, ask().Done, "who asks again has another attempt")
 		time.Sleep(time.Second)
 	})
+}
+
+// TestWithoutMemoryReclaimPageCacheIsTakenByALimitThatNeverStays has a kernel before 5.19, and an agent
+// that dies at any write.
+func TestWithoutMemoryReclaimPageCacheIsTakenByALimitThatNeverStays(t *testing.T) {
+	for dies := range 4 {
+		f := newFixture(t)
+		in := f.instance(t, "/db/orders", "orders")
+		c := &cached{t: t, dir: f.root + "/cgroup/db/orders", charged: 900 << 20}
+		c.write()
+		write(t, c.dir+"/memory.high", "max\n")
+		write(t, c.dir+"/memory.swap.max", "0\n")
+		writes := 0
+		f.files.Write = func(fd int, file, value string) error {
+			if to := limitOf(value); to < c.charged {
+				c.asked, c.charged = append(c.asked, (c.charged-to)>>20), to
+				c.write()
+			}
+			err := fakekernel.Write(fd, file, value)
+			if writes++; writes == dies {
+				runtime.Goexit()
+			}
+			return err
+		}
+		a := f.agent(t)
+		g, err := a.open(in)
+		require.NoError(t, err)
+		var run sync.WaitGroup
+		run.Go(func() { err = a.giveBack(t.Context(), &fit{want: Fit{MemoryBytes: 768 << 20}}, in, g) })
+		run.Wait()
+		require.NoError(t, err)
+		if dies == 0 {
+			require.Equal(t, []int64{64, 64, 28}, c.asked)
+		} else {
+			require.NoError(t, a.journal.Close())
+			a = f.agent(t)
+		}
+		require.Equal(t, "max\n", f.content(t)[c.dir+"/memory.high"], "dies at write %d", dies)
+		records, err := a.journal.Records()
+		require.NoError(t, err)
+		require.Empty(t, records)
+	}
 }

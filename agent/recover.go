@@ -114,7 +114,7 @@ func (y yielding) Revert(c change.Change) error {
 
 // recoverSettings undoes interrupted placements and sizes. One that had been
 // carried out to its end, so that only its record was still open, is in use by
-// now and stays.
+// now and stays; but for a step of reclaim, which is never meant to.
 func (a *Agent) recoverSettings(records [][]byte) error {
 	var halves [][]byte
 	var replaced []string // by one that was complete
@@ -124,7 +124,7 @@ func (a *Agent) recoverSettings(records [][]byte) error {
 		if err != nil {
 			return err // recover has decoded it before
 		}
-		done := op.BootID == a.bootID && complete(op)
+		done := op.BootID == a.bootID && op.Kind != kindReclaim && complete(op)
 		if done {
 			a.log.Info("operation was complete", "component", "agent", "uid", op.ID, "kind", op.Kind, "instance", op.Instance)
 			replaced = append(replaced, op.InsteadOf...)

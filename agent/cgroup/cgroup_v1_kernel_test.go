@@ -5,6 +5,7 @@ package cgroup
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"testing"
@@ -363,4 +364,25 @@ func TestV1ThreadsAndDisksAreLimited(t *testing.T) {
 	}
 	_, _, _, err = g.HighControl()
 	require.ErrorIs(t, err, errNoHigh)
+}
+
+func TestV1PageCacheIsTakenAStepAtATime(t *testing.T) {
+	g, dirs := group1(t)
+	file := filepath.Join("/scratch", t.Name()) // on a disk
+	t.Cleanup(func() { require.NoError(t, os.Remove(file)) })
+	out, err := exec.CommandContext(t.Context(), "sh", "-c", `echo $$ > "$0/cgroup.procs" && exec dd if=/dev/zero of="$1" bs=1M count=160 conv=fsync`, dirs["memory"], file).CombinedOutput()
+	require.NoError(t, err, string(out))
+	before, err := g.Stat()
+	require.NoError(t, err)
+	require.Greater(t, before.MemoryUsageBytes, 150*mib)
+	require.NoError(t, g.Reclaim(0, time.Second), "which asks whether it can")
+	after := before
+	for end := time.Now().Add(eventually); before.MemoryUsageBytes-after.MemoryUsageBytes < 16*mib && time.Now().Before(end); {
+		require.NoError(t, g.Reclaim(16*mib, time.Second)) // any signal ends it early
+		after, err = g.Stat()
+		require.NoError(t, err)
+	}
+	t.Logf("%d of %d MiB were taken", (before.MemoryUsageBytes-after.MemoryUsageBytes)/mib, before.MemoryUsageBytes/mib)
+	require.InDelta(t, 48*mib, before.MemoryUsageBytes-after.MemoryUsageBytes, float64(32*mib), "the rest stays")
+	require.Zero(t, after.MemoryLimitBytes)
 }

@@ -355,6 +355,12 @@ const reclaiming = time.Second
 // signal with which Go's runtime stops its own threads, and which means nothing to it
 // when it comes unasked.
 func hurry(limit time.Duration, call func() (int, error)) (int, error) {
+	return interrupted(limit, 10*time.Millisecond, func() bool { return true }, call)
+}
+
+// interrupted is hurry for a call that is to end when something is enough, which is first asked
+// after one time and then at a pace.
+func interrupted(first, pace time.Duration, enough func() bool, call func() (int, error)) (int, error) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	thread, done := unix.Gettid(), make(chan struct{})
@@ -363,12 +369,14 @@ func hurry(limit time.Duration, call func() (int, error)) (int, error) {
 	defer close(done)
 	watch.Go(func() {
 		// Again and again: one that comes just before the call interrupts nothing.
-		for wait := limit; ; wait = 10 * time.Millisecond {
+		for wait := first; ; wait = pace {
 			select {
 			case <-done:
 				return
 			case <-time.After(wait):
-				_ = unix.Tgkill(os.Getpid(), thread, unix.SIGURG) // the thread is there until done
+				if enough() {
+					_ = unix.Tgkill(os.Getpid(), thread, unix.SIGURG) // the thread is there until done
+				}
 			}
 		}
 	})

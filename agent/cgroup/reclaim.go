@@ -1,6 +1,7 @@
 package cgroup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,22 +15,26 @@ import (
 )
 
 // ErrNoReclaim means that the kernel takes nothing back from a cgroup on request.
-var ErrNoReclaim = errors.New("the kernel takes memory back from a cgroup only at its limit (memory.reclaim is there from Linux 5.19 on, on cgroup version 2)")
+var ErrNoReclaim = errors.New("the kernel takes memory back from this cgroup only at its limit")
 
-// Reclaim has the kernel take back up to so many bytes of page cache and the like from
+// ErrByHigh is an ErrNoReclaim of version 2 before Linux 5.19, where memory.high does the same
+// while it is below what is charged. That is a change, and the caller's to make and to take back.
+var ErrByHigh = fmt.Errorf("%w: it has no memory.reclaim", ErrNoReclaim)
+
+// Reclaim has the kernel take back about so many bytes of page cache and the like from
 // the cgroup, and none of what would have to be swapped. It blocks for limit at most, and
 // the kernel may have found less than was asked for: Stat tells. The error is ErrNoReclaim
 // where the kernel cannot.
 func (g *Group) Reclaim(bytes int64, limit time.Duration) error {
-	if g.fs.version != 2 {
-		return ErrNoReclaim
-	}
 	if err := g.check(); err != nil {
 		return err
 	}
+	if g.fs.version == 1 {
+		return g.reclaim1(bytes, limit)
+	}
 	fd, err := unix.Open(filepath.Join(g.main().dir, "memory.reclaim"), unix.O_WRONLY|unix.O_CLOEXEC, 0)
 	if errors.Is(err, fs.ErrNotExist) {
-		return ErrNoReclaim
+		return cmp.Or(g.staysIn(), ErrByHigh)
 	}
 	if err != nil {
 		return fmt.Errorf("open memory.reclaim: %w", gone(err))
@@ -40,19 +45,62 @@ func (g *Group) Reclaim(bytes int64, limit time.Duration) error {
 	// reclaimed too, so that there must be nowhere to swap to.
 	err = g.ask(fd, amount+" swappiness=0", limit)
 	if errors.Is(err, unix.EINVAL) {
-		swaps, serr := g.MaySwap()
-		var node unix.Sysinfo_t
-		if serr = errors.Join(serr, unix.Sysinfo(&node)); serr != nil {
-			return fmt.Errorf("ask for swap: %w", serr)
-		}
-		if swaps && node.Totalswap > 0 {
-			return fmt.Errorf("%w; this one would swap the server out", ErrNoReclaim)
+		if err := g.staysIn(); err != nil {
+			return err
 		}
 		err = g.ask(fd, amount, limit)
 	}
 	// EAGAIN: less was found. EINTR: the time was over.
 	if err != nil && !errors.Is(err, unix.EAGAIN) && !errors.Is(err, unix.EINTR) {
 		return fmt.Errorf("write memory.reclaim: %w", gone(err))
+	}
+	return nil
+}
+
+// staysIn returns an ErrNoReclaim where to reclaim whatever there is would swap the server out.
+func (g *Group) staysIn() error {
+	swaps, err := g.MaySwap()
+	var node unix.Sysinfo_t
+	if err = errors.Join(err, unix.Sysinfo(&node)); err != nil {
+		return fmt.Errorf("ask for swap: %w", err)
+	}
+	if swaps && node.Totalswap > 0 {
+		return fmt.Errorf("%w: before that it would swap the server out", ErrNoReclaim)
+	}
+	return nil
+}
+
+// reclaim1 has the kernel begin to take all that it can, and stops it when that is enough: it takes
+// some dozen pages at a time, and looks for a signal in between (mem_cgroup_force_empty in
+// mm/memcontrol.c). So it also ends with this process, and no limit has to be touched.
+func (g *Group) reclaim1(bytes int64, limit time.Duration) error {
+	at, err := g.changeable("memory")
+	if err != nil {
+		return err
+	}
+	fd, err := unix.Open(filepath.Join(at.dir, "memory.force_empty"), unix.O_WRONLY|unix.O_CLOEXEC, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return ErrNoReclaim
+	}
+	if err != nil {
+		return fmt.Errorf("open memory.force_empty: %w", gone(err))
+	}
+	defer unix.Close(fd)
+	if err := g.staysIn(); err != nil || bytes <= 0 {
+		return err
+	}
+	usage := filepath.Join(at.dir, "memory.usage_in_bytes")
+	before, err := readBytes(usage)
+	if err != nil {
+		return gone(err)
+	}
+	end := time.Now().Add(limit)
+	_, err = interrupted(0, time.Millisecond, func() bool {
+		now, err := readBytes(usage)
+		return err != nil || now <= before-bytes || time.Now().After(end)
+	}, func() (int, error) { return unix.Write(fd, []byte("0")) })
+	if err != nil && !errors.Is(err, unix.EINTR) {
+		return fmt.Errorf("write memory.force_empty: %w", gone(err))
 	}
 	return nil
 }
