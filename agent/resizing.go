@@ -38,6 +38,8 @@ type wanted struct {
 	AtOnce bool `json:"atOnce,omitempty"`
 	// Soak is how long it is watched at its new size, and what it has to bear then.
 	Soak *v1alpha1.Soak `json:"soak,omitempty"`
+	// Timeout is how long all else may take, 0 for resizeWithin.
+	Timeout time.Duration `json:"timeout,omitempty"`
 }
 
 // resizing is a resize that this agent carries on by itself, and the next one after it. Each

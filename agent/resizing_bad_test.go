@@ -1,8 +1,10 @@
 package agent
 
 import (
+	"context"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
@@ -89,4 +91,34 @@ func TestAFullDiskLeavesEachSizeAsItIs(t *testing.T) {
 	require.ErrorIs(t, err, unix.ENOSPC)
 	require.Equal(t, before, f.content(t))
 	require.Empty(t, a.sizes)
+}
+
+func TestAResizeThatWaitsForTooLongIsTakenBack(t *testing.T) {
+	c := newCarried(t)
+	want := lower(400, 768)
+	want.Timeout = time.Minute
+	c.a.resizings.fit = func(context.Context, string, Fit, FitOptions) (*Fitting, error) {
+		return &Fitting{Step: "waits: it is being backed up"}, nil
+	}
+	began := c.now
+	_, err := c.ask(want)
+	require.NoError(t, err)
+	r := c.carry()
+	require.Equal(t, v1alpha1.TargetRolledBack, r.State)
+	require.Equal(t, "it was not over within 1m0s (waits: it is being backed up); it has CPU 500m, memory 1024 MiB again", r.Step)
+	require.Less(t, r.Ended.Sub(began), time.Minute+r.soak()+20*time.Second)
+}
+
+func TestAResizeOfWhatCannotBeReadComesToAnEnd(t *testing.T) {
+	c := newCarried(t)
+	_, err := c.ask(lower(250, 0))
+	require.NoError(t, err)
+	c.look()
+	write(t, c.root+"/cgroup/db/orders/cpu.max", "nonsense\n")
+	c.a.tick(t.Context())
+	for range (resizeWithin + backWithin + time.Minute) / (10 * time.Second) {
+		c.look()
+	}
+	require.Equal(t, v1alpha1.TargetFailed, c.last().State)
+	require.Contains(t, c.last().Step, "it was not over within 30m0s (waits for the instance, which is not there); it could not be given CPU 500m back: ")
 }

@@ -47,6 +47,11 @@ func wantedOf(d *agentpb.Resize) (wanted, error) {
 		Size:  cgroup.Size{CPUMillicores: size.CpuMillicores, MemoryBytes: size.MemoryBytes},
 		Cache: d.GetCache(), AtOnce: d.GetAtOnce(),
 	}
+	if d.Timeout != nil {
+		if want.Timeout = d.GetTimeout().AsDuration(); d.Timeout.CheckValid() != nil || want.Timeout <= 0 || want.Timeout > resizeTold {
+			return want, fmt.Errorf("a timeout is more than nothing and %v at most", resizeTold)
+		}
+	}
 	if d.Soak == nil && len(d.GetLimits()) == 0 {
 		return want, nil
 	}

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,8 @@ const (
 	watchTakes, cacheTakes = 15 * time.Second, 15 * time.Second
 	// keepRoom is for how long room is kept for the former size after each look.
 	keepRoom = 10 * time.Minute
+	// resizeWithin is how long one may take beside its soak, unless it says otherwise.
+	resizeWithin = 30 * time.Minute
 	// backWithin is how long it is tried to give an instance its former size.
 	backWithin = 15 * time.Minute
 )
@@ -71,10 +74,17 @@ func (a *Agent) carryResize(ctx context.Context, id string) {
 // carryOn is one look at a resize, and what follows from it. It says whether more does.
 func (a *Agent) carryOn(ctx context.Context, snap *state.Snapshot, r *resizing) (more bool) {
 	now := a.resizings.now()
+	forward, within := r.State != v1alpha1.TargetRollingBack, cmp.Or(r.Asked.Timeout, resizeWithin)
 	in, err := snap.Find(r.Instance)
 	switch {
 	case err != nil && now.Sub(r.seen) > foundBy:
 		return a.startedAgain(r, "it has been gone since "+r.seen.UTC().Format("15:04 UTC"))
+	case forward && now.Sub(r.heard) > within+r.soak():
+		a.takeBack(r, fmt.Sprintf("it was not over within %v (%s)", within, r.Step))
+		return true
+	case err == nil && in.Err != "" && !forward && now.Sub(latest(r.Since, r.heard)) > backWithin:
+		a.endResize(r, v1alpha1.TargetFailed, fmt.Sprintf("%s; it could not be given %s back: %s", r.Why, sizeText(r.former()), in.Err))
+		return false
 	case err != nil || in.Err != "":
 		r.Step = "waits for the instance, which is not there"
 		return false
@@ -98,7 +108,6 @@ func (a *Agent) carryOn(ctx context.Context, snap *state.Snapshot, r *resizing) 
 	if !known && !faulted {
 		fault, faulted = a.faulted(in.ID) // it may have begun since
 	}
-	forward := r.State != v1alpha1.TargetRollingBack
 	switch {
 	case faulted && (forward || !known): // which says nothing of what it bears, and may have lowered a limit
 		r.Since, r.Step = now, fmt.Sprintf("waits until fault %q is over", fault)

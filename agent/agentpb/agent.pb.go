@@ -981,7 +981,10 @@ type Resize struct {
 	Soak   *durationpb.Duration `protobuf:"bytes,4,opt,name=soak,proto3" json:"soak,omitempty"`
 	Limits []*GuardLimit        `protobuf:"bytes,5,rep,name=limits,proto3" json:"limits,omitempty"`
 	// abort has the resize of the instance that is under way taken back. Nothing else is read.
-	Abort         bool `protobuf:"varint,6,opt,name=abort,proto3" json:"abort,omitempty"`
+	Abort bool `protobuf:"varint,6,opt,name=abort,proto3" json:"abort,omitempty"`
+	// timeout is how long it may take, beside its soak, before it is taken back; half an hour where
+	// it is absent.
+	Timeout       *durationpb.Duration `protobuf:"bytes,7,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1056,6 +1059,13 @@ func (x *Resize) GetAbort() bool {
 		return x.Abort
 	}
 	return false
+}
+
+func (x *Resize) GetTimeout() *durationpb.Duration {
+	if x != nil {
+		return x.Timeout
+	}
+	return nil
 }
 
 // GuardLimit is the limit of one figure, as a ChaosExperiment or an InstanceResize has it.
@@ -7332,14 +7342,15 @@ const file_agent_proto_rawDesc = "" +
 	"\areasons\x18\x05 \x03(\tR\areasons\x123\n" +
 	"\afitting\x18\x06 \x01(\v2\x19.mooring.agent.v1.FittingR\afitting\x127\n" +
 	"\tlast_move\x18\a \x01(\v2\x1a.mooring.agent.v1.LastMoveR\blastMove\x126\n" +
-	"\bresizing\x18\b \x01(\v2\x1a.mooring.agent.v1.ResizingR\bresizing\"\xde\x01\n" +
+	"\bresizing\x18\b \x01(\v2\x1a.mooring.agent.v1.ResizingR\bresizing\"\x93\x02\n" +
 	"\x06Resize\x12*\n" +
 	"\x04size\x18\x01 \x01(\v2\x16.mooring.agent.v1.SizeR\x04size\x12\x14\n" +
 	"\x05cache\x18\x02 \x01(\bR\x05cache\x12\x17\n" +
 	"\aat_once\x18\x03 \x01(\bR\x06atOnce\x12-\n" +
 	"\x04soak\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x04soak\x124\n" +
 	"\x06limits\x18\x05 \x03(\v2\x1c.mooring.agent.v1.GuardLimitR\x06limits\x12\x14\n" +
-	"\x05abort\x18\x06 \x01(\bR\x05abort\"\xf4\x01\n" +
+	"\x05abort\x18\x06 \x01(\bR\x05abort\x123\n" +
+	"\atimeout\x18\a \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\xf4\x01\n" +
 	"\n" +
 	"GuardLimit\x12\x17\n" +
 	"\amax_p99\x18\x01 \x01(\tR\x06maxP99\x12\x1d\n" +
@@ -8110,171 +8121,172 @@ var file_agent_proto_depIdxs = []int32{
 	15,  // 20: mooring.agent.v1.Resize.size:type_name -> mooring.agent.v1.Size
 	92,  // 21: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
 	9,   // 22: mooring.agent.v1.Resize.limits:type_name -> mooring.agent.v1.GuardLimit
-	15,  // 23: mooring.agent.v1.Resizing.from:type_name -> mooring.agent.v1.Size
-	15,  // 24: mooring.agent.v1.Resizing.to:type_name -> mooring.agent.v1.Size
-	93,  // 25: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
-	93,  // 26: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
-	15,  // 27: mooring.agent.v1.Reserve.size:type_name -> mooring.agent.v1.Size
-	92,  // 28: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
-	80,  // 29: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
-	92,  // 30: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
-	93,  // 31: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
-	92,  // 32: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
-	92,  // 33: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
-	44,  // 34: mooring.agent.v1.CapabilitiesReply.capabilities:type_name -> mooring.agent.v1.Capability
-	93,  // 35: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
-	28,  // 36: mooring.agent.v1.StatusReply.instances:type_name -> mooring.agent.v1.Instance
-	43,  // 37: mooring.agent.v1.StatusReply.faults:type_name -> mooring.agent.v1.Fault
-	44,  // 38: mooring.agent.v1.StatusReply.capabilities:type_name -> mooring.agent.v1.Capability
-	45,  // 39: mooring.agent.v1.StatusReply.collectors:type_name -> mooring.agent.v1.Collector
-	46,  // 40: mooring.agent.v1.StatusReply.nodes:type_name -> mooring.agent.v1.NumaNode
-	48,  // 41: mooring.agent.v1.StatusReply.probe:type_name -> mooring.agent.v1.Probe
-	22,  // 42: mooring.agent.v1.StatusReply.pool:type_name -> mooring.agent.v1.Pool
-	23,  // 43: mooring.agent.v1.Pool.places:type_name -> mooring.agent.v1.PoolPlace
-	24,  // 44: mooring.agent.v1.Pool.moves:type_name -> mooring.agent.v1.PoolMove
-	25,  // 45: mooring.agent.v1.Pool.last:type_name -> mooring.agent.v1.PoolMoved
-	93,  // 46: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
-	93,  // 47: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
-	26,  // 48: mooring.agent.v1.PoolMoved.clients:type_name -> mooring.agent.v1.LastMove
-	93,  // 49: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
-	93,  // 50: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
-	27,  // 51: mooring.agent.v1.LastMove.before:type_name -> mooring.agent.v1.StatementTimes
-	27,  // 52: mooring.agent.v1.LastMove.during:type_name -> mooring.agent.v1.StatementTimes
-	27,  // 53: mooring.agent.v1.LastMove.after:type_name -> mooring.agent.v1.StatementTimes
-	92,  // 54: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
-	92,  // 55: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
-	41,  // 56: mooring.agent.v1.Instance.resources:type_name -> mooring.agent.v1.Resources
-	42,  // 57: mooring.agent.v1.Instance.operations:type_name -> mooring.agent.v1.Operation
-	33,  // 58: mooring.agent.v1.Instance.traffic:type_name -> mooring.agent.v1.Traffic
-	35,  // 59: mooring.agent.v1.Instance.transactions:type_name -> mooring.agent.v1.Transactions
-	36,  // 60: mooring.agent.v1.Instance.open:type_name -> mooring.agent.v1.OpenWork
-	37,  // 61: mooring.agent.v1.Instance.errors:type_name -> mooring.agent.v1.ErrorCount
-	38,  // 62: mooring.agent.v1.Instance.digests:type_name -> mooring.agent.v1.Digest
-	31,  // 63: mooring.agent.v1.Instance.active:type_name -> mooring.agent.v1.Active
-	30,  // 64: mooring.agent.v1.Instance.tls_text:type_name -> mooring.agent.v1.TLSText
-	29,  // 65: mooring.agent.v1.Instance.load:type_name -> mooring.agent.v1.Load
-	26,  // 66: mooring.agent.v1.Instance.last_move:type_name -> mooring.agent.v1.LastMove
-	10,  // 67: mooring.agent.v1.Instance.resizing:type_name -> mooring.agent.v1.Resizing
-	92,  // 68: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
-	92,  // 69: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
-	92,  // 70: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
-	92,  // 71: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
-	32,  // 72: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
-	93,  // 73: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
-	92,  // 74: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
-	81,  // 75: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
-	92,  // 76: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
-	92,  // 77: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
-	92,  // 78: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
-	82,  // 79: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
-	34,  // 80: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
-	92,  // 81: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
-	92,  // 82: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
-	93,  // 83: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
-	34,  // 84: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
-	93,  // 85: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
-	92,  // 86: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
-	92,  // 87: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
-	92,  // 88: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
-	92,  // 89: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
-	92,  // 90: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
-	83,  // 91: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
-	92,  // 92: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
-	84,  // 93: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
-	93,  // 94: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
-	93,  // 95: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
-	93,  // 96: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
-	93,  // 97: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
-	92,  // 98: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
-	47,  // 99: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
-	85,  // 100: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
-	93,  // 101: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
-	48,  // 102: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
-	51,  // 103: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
-	52,  // 104: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
-	92,  // 105: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
-	92,  // 106: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
-	54,  // 107: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
-	86,  // 108: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
-	92,  // 109: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
-	87,  // 110: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
-	55,  // 111: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
-	55,  // 112: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
-	56,  // 113: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
-	92,  // 114: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
-	53,  // 115: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	88,  // 116: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
-	52,  // 117: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
-	92,  // 118: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
-	53,  // 119: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	92,  // 120: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
-	92,  // 121: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
-	93,  // 122: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
-	93,  // 123: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
-	92,  // 124: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
-	59,  // 125: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
-	93,  // 126: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
-	93,  // 127: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
-	93,  // 128: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
-	62,  // 129: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
-	63,  // 130: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
-	66,  // 131: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
-	92,  // 132: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
-	93,  // 133: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
-	93,  // 134: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
-	71,  // 135: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
-	70,  // 136: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
-	69,  // 137: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
-	93,  // 138: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	93,  // 139: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	93,  // 140: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
-	77,  // 141: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	59,  // 142: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
-	76,  // 143: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
-	93,  // 144: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
-	93,  // 145: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
-	93,  // 146: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
-	92,  // 147: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
-	92,  // 148: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
-	92,  // 149: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
-	89,  // 150: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	92,  // 151: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
-	90,  // 152: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
-	56,  // 153: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
-	91,  // 154: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
-	92,  // 155: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
-	92,  // 156: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
-	0,   // 157: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
-	17,  // 158: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
-	18,  // 159: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
-	19,  // 160: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
-	49,  // 161: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
-	57,  // 162: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
-	60,  // 163: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
-	64,  // 164: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
-	67,  // 165: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
-	74,  // 166: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
-	39,  // 167: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
-	72,  // 168: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
-	78,  // 169: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
-	7,   // 170: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
-	21,  // 171: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
-	21,  // 172: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
-	20,  // 173: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
-	50,  // 174: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
-	58,  // 175: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
-	61,  // 176: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
-	65,  // 177: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
-	68,  // 178: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
-	75,  // 179: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
-	40,  // 180: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
-	73,  // 181: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
-	79,  // 182: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
-	170, // [170:183] is the sub-list for method output_type
-	157, // [157:170] is the sub-list for method input_type
-	157, // [157:157] is the sub-list for extension type_name
-	157, // [157:157] is the sub-list for extension extendee
-	0,   // [0:157] is the sub-list for field type_name
+	92,  // 23: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
+	15,  // 24: mooring.agent.v1.Resizing.from:type_name -> mooring.agent.v1.Size
+	15,  // 25: mooring.agent.v1.Resizing.to:type_name -> mooring.agent.v1.Size
+	93,  // 26: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
+	93,  // 27: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
+	15,  // 28: mooring.agent.v1.Reserve.size:type_name -> mooring.agent.v1.Size
+	92,  // 29: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
+	80,  // 30: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
+	92,  // 31: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
+	93,  // 32: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
+	92,  // 33: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
+	92,  // 34: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
+	44,  // 35: mooring.agent.v1.CapabilitiesReply.capabilities:type_name -> mooring.agent.v1.Capability
+	93,  // 36: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
+	28,  // 37: mooring.agent.v1.StatusReply.instances:type_name -> mooring.agent.v1.Instance
+	43,  // 38: mooring.agent.v1.StatusReply.faults:type_name -> mooring.agent.v1.Fault
+	44,  // 39: mooring.agent.v1.StatusReply.capabilities:type_name -> mooring.agent.v1.Capability
+	45,  // 40: mooring.agent.v1.StatusReply.collectors:type_name -> mooring.agent.v1.Collector
+	46,  // 41: mooring.agent.v1.StatusReply.nodes:type_name -> mooring.agent.v1.NumaNode
+	48,  // 42: mooring.agent.v1.StatusReply.probe:type_name -> mooring.agent.v1.Probe
+	22,  // 43: mooring.agent.v1.StatusReply.pool:type_name -> mooring.agent.v1.Pool
+	23,  // 44: mooring.agent.v1.Pool.places:type_name -> mooring.agent.v1.PoolPlace
+	24,  // 45: mooring.agent.v1.Pool.moves:type_name -> mooring.agent.v1.PoolMove
+	25,  // 46: mooring.agent.v1.Pool.last:type_name -> mooring.agent.v1.PoolMoved
+	93,  // 47: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
+	93,  // 48: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
+	26,  // 49: mooring.agent.v1.PoolMoved.clients:type_name -> mooring.agent.v1.LastMove
+	93,  // 50: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
+	93,  // 51: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
+	27,  // 52: mooring.agent.v1.LastMove.before:type_name -> mooring.agent.v1.StatementTimes
+	27,  // 53: mooring.agent.v1.LastMove.during:type_name -> mooring.agent.v1.StatementTimes
+	27,  // 54: mooring.agent.v1.LastMove.after:type_name -> mooring.agent.v1.StatementTimes
+	92,  // 55: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
+	92,  // 56: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
+	41,  // 57: mooring.agent.v1.Instance.resources:type_name -> mooring.agent.v1.Resources
+	42,  // 58: mooring.agent.v1.Instance.operations:type_name -> mooring.agent.v1.Operation
+	33,  // 59: mooring.agent.v1.Instance.traffic:type_name -> mooring.agent.v1.Traffic
+	35,  // 60: mooring.agent.v1.Instance.transactions:type_name -> mooring.agent.v1.Transactions
+	36,  // 61: mooring.agent.v1.Instance.open:type_name -> mooring.agent.v1.OpenWork
+	37,  // 62: mooring.agent.v1.Instance.errors:type_name -> mooring.agent.v1.ErrorCount
+	38,  // 63: mooring.agent.v1.Instance.digests:type_name -> mooring.agent.v1.Digest
+	31,  // 64: mooring.agent.v1.Instance.active:type_name -> mooring.agent.v1.Active
+	30,  // 65: mooring.agent.v1.Instance.tls_text:type_name -> mooring.agent.v1.TLSText
+	29,  // 66: mooring.agent.v1.Instance.load:type_name -> mooring.agent.v1.Load
+	26,  // 67: mooring.agent.v1.Instance.last_move:type_name -> mooring.agent.v1.LastMove
+	10,  // 68: mooring.agent.v1.Instance.resizing:type_name -> mooring.agent.v1.Resizing
+	92,  // 69: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
+	92,  // 70: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
+	92,  // 71: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
+	92,  // 72: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
+	32,  // 73: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
+	93,  // 74: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
+	92,  // 75: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
+	81,  // 76: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
+	92,  // 77: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
+	92,  // 78: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
+	92,  // 79: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
+	82,  // 80: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
+	34,  // 81: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
+	92,  // 82: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
+	92,  // 83: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
+	93,  // 84: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
+	34,  // 85: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
+	93,  // 86: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
+	92,  // 87: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
+	92,  // 88: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
+	92,  // 89: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
+	92,  // 90: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
+	92,  // 91: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
+	83,  // 92: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
+	92,  // 93: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
+	84,  // 94: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
+	93,  // 95: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
+	93,  // 96: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
+	93,  // 97: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
+	93,  // 98: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
+	92,  // 99: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
+	47,  // 100: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
+	85,  // 101: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
+	93,  // 102: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
+	48,  // 103: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
+	51,  // 104: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
+	52,  // 105: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
+	92,  // 106: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
+	92,  // 107: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
+	54,  // 108: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
+	86,  // 109: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
+	92,  // 110: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
+	87,  // 111: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
+	55,  // 112: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
+	55,  // 113: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
+	56,  // 114: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
+	92,  // 115: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
+	53,  // 116: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	88,  // 117: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
+	52,  // 118: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
+	92,  // 119: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
+	53,  // 120: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	92,  // 121: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
+	92,  // 122: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
+	93,  // 123: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
+	93,  // 124: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
+	92,  // 125: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
+	59,  // 126: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
+	93,  // 127: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
+	93,  // 128: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
+	93,  // 129: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
+	62,  // 130: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
+	63,  // 131: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
+	66,  // 132: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
+	92,  // 133: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
+	93,  // 134: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
+	93,  // 135: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
+	71,  // 136: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
+	70,  // 137: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
+	69,  // 138: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
+	93,  // 139: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	93,  // 140: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	93,  // 141: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
+	77,  // 142: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	59,  // 143: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
+	76,  // 144: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
+	93,  // 145: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
+	93,  // 146: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
+	93,  // 147: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
+	92,  // 148: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
+	92,  // 149: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
+	92,  // 150: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
+	89,  // 151: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	92,  // 152: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
+	90,  // 153: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
+	56,  // 154: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
+	91,  // 155: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
+	92,  // 156: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
+	92,  // 157: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
+	0,   // 158: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
+	17,  // 159: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
+	18,  // 160: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
+	19,  // 161: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
+	49,  // 162: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
+	57,  // 163: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
+	60,  // 164: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
+	64,  // 165: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
+	67,  // 166: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
+	74,  // 167: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
+	39,  // 168: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
+	72,  // 169: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
+	78,  // 170: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
+	7,   // 171: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
+	21,  // 172: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
+	21,  // 173: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
+	20,  // 174: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
+	50,  // 175: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
+	58,  // 176: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
+	61,  // 177: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
+	65,  // 178: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
+	68,  // 179: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
+	75,  // 180: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
+	40,  // 181: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
+	73,  // 182: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
+	79,  // 183: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
+	171, // [171:184] is the sub-list for method output_type
+	158, // [158:171] is the sub-list for method input_type
+	158, // [158:158] is the sub-list for extension type_name
+	158, // [158:158] is the sub-list for extension extendee
+	0,   // [0:158] is the sub-list for field type_name
 }
 
 func init() { file_agent_proto_init() }

@@ -114,7 +114,7 @@ func (c *client) pinCommand() *cobra.Command {
 func (c *client) resizeCommand() *cobra.Command {
 	var cpuFlag, memoryFlag string
 	var dry, force, raw, cache, aboveRed, atOnce, abort bool
-	var length time.Duration
+	var length, within time.Duration
 	var guards []string
 	cmd := &cobra.Command{
 		Use:   "resize INSTANCE",
@@ -170,6 +170,9 @@ func (c *client) resizeCommand() *cobra.Command {
 				return c.resize(cmd.Context(), r)
 			}
 			z := &agentpb.Resize{Size: s, Cache: cache, AtOnce: atOnce}
+			if cmd.Flags().Changed("within") {
+				z.Timeout = durationpb.New(within)
+			}
 			r.Desired = &agentpb.ApplyRequest_Resize{Resize: z}
 			if err := watchedBy(z, soak); err != nil {
 				return err
@@ -183,6 +186,7 @@ func (c *client) resizeCommand() *cobra.Command {
 	f.BoolVar(&cache, "cache", false, "keep the share that the server's own cache has of the memory limit; but for TiKV it takes a login (--probe-logins of the agent, or the policy's spec.probe)")
 	f.DurationVar(&length, "soak", 0, "watch it this long at its new size; takes --guard")
 	f.StringArrayVar(&guards, "guard", nil, "with --soak: what it has to bear, or else it gets back what it had, such as max-p99=300%, min-rate=50% or max-memory-stall=10%; may be repeated")
+	f.DurationVar(&within, "within", 0, "take it back unless it is over within this, beside its soak (default 30m)")
 	f.BoolVar(&atOnce, "at-once", false, "take CPU and memory away in one step, and watch nothing unless --soak says so")
 	f.BoolVar(&abort, "abort", false, "have the resize that is under way taken back")
 	f.BoolVar(&force, "force", false, "allow less memory whatever the server has in use or is at; the kernel may kill or swap it out")
