@@ -159,7 +159,7 @@ func (a *Agent) mayGrow(snap *state.Snapshot, in *state.InstanceStatus, want cgr
 			room = fmt.Sprintf("nothing can be added to the %s it has", c.text(c.has))
 		}
 		if c.room.Reserved > 0 {
-			room += fmt.Sprintf(", while %s are kept for instances whose resize may still be taken back", c.text(c.room.Reserved))
+			room += fmt.Sprintf(", while %s are kept for instances whose resize is not over", c.text(c.room.Reserved))
 		}
 		if node, ok := p.Elsewhere(a.grown(in, want)); ok && c.room.Node != state.AllNodes {
 			room += fmt.Sprintf("; NUMA node %d has room for it", node)

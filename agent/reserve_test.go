@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -48,7 +49,7 @@ func TestRoomIsKeptForWhoMayGetItBack(t *testing.T) {
 	require.NoError(t, reserve(4<<30, time.Minute))
 	write(t, f.root+"/cgroup/db/orders/memory.max", "1073741824\n")
 	a.tick(t.Context())
-	require.ErrorContains(t, grow(), "3112 MiB would fit, while 3072 MiB are kept for instances whose resize may still be taken back")
+	require.ErrorContains(t, grow(), "3112 MiB would fit, while 3072 MiB are kept for instances whose resize is not over")
 	machine := a.Snapshot().Pool.Places[1]
 	require.Equal(t, state.PoolMemory, machine.Resource)
 	require.EqualValues(t, 5<<30, machine.Committed)
@@ -65,6 +66,32 @@ func TestRoomIsKeptForWhoMayGetItBack(t *testing.T) {
 	require.ErrorIs(t, reserve(4<<30, time.Hour), ErrInvalid)
 	require.ErrorIs(t, reserve(-1, time.Minute), ErrInvalid)
 	require.ErrorContains(t, reserve(1<<50, time.Minute), "more than this machine has")
+}
+
+// TestOfTwoWhoAreAboutToGrowOneGetsTheRoom has kubelets that have written nothing yet.
+func TestOfTwoWhoAreAboutToGrowOneGetsTheRoom(t *testing.T) {
+	f := newFixture(t)
+	ids := []string{f.instance(t, "/db/orders", "orders").ID, f.instance(t, "/db/ledger", "ledger").ID}
+	a := f.agent(t)
+	a.cfg.Pool.Class = "dedicated"
+	a.tick(t.Context())
+	claim := func(id string, aboveRed bool) error {
+		d := &agentpb.Reserve{Size: &agentpb.Size{CpuMillicores: pointer(int64(500)), MemoryBytes: pointer(int64(4) << 30)}, Period: durationpb.New(time.Minute), Grows: true}
+		_, err := NewServer(a, a.log).apply(t.Context(), &agentpb.ApplyRequest{Instance: id, AboveRed: aboveRed, Desired: &agentpb.ApplyRequest_Reserve{Reserve: d}})
+		return err
+	}
+	errs := make([]error, len(ids))
+	var all sync.WaitGroup
+	for i, id := range ids {
+		all.Go(func() { errs[i] = claim(id, false) })
+	}
+	all.Wait()
+	first := slices.Index(errs, nil)
+	require.GreaterOrEqual(t, first, 0, "%v", errs)
+	require.ErrorIs(t, errs[1-first], ErrNoRoom)
+	require.ErrorContains(t, errs[1-first], "3112 MiB would fit, while 3072 MiB are kept")
+	require.NoError(t, claim(ids[first], false), "who has it may ask again")
+	require.NoError(t, claim(ids[1-first], true))
 }
 
 func TestRoomIsKeptWhileAResizeWaitsForTheEndOfAFault(t *testing.T) {

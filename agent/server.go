@@ -146,7 +146,8 @@ func (s *Server) apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.A
 			return nil, invalid(errors.New("room is kept for no size"))
 		}
 		want := cgroup.Size{CPUMillicores: d.Reserve.Size.CpuMillicores, MemoryBytes: d.Reserve.Size.MemoryBytes}
-		id, err := s.agent.Reserve(r.GetInstance(), want, d.Reserve.GetPeriod().AsDuration(), ReserveOptions{DryRun: r.GetDryRun(), PodUID: r.GetPodUid()})
+		o := ReserveOptions{DryRun: r.GetDryRun(), Grows: d.Reserve.GetGrows(), AboveRed: r.GetAboveRed(), PodUID: r.GetPodUid()}
+		id, err := s.agent.Reserve(r.GetInstance(), want, d.Reserve.GetPeriod().AsDuration(), o)
 		return &agentpb.ApplyReply{Instance: utf8Only(id)}, err
 	case *agentpb.ApplyRequest_Fault:
 		return s.applyFault(ctx, r, d.Fault)

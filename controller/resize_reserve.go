@@ -1,13 +1,16 @@
 package controller
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/controller/fleet"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -15,6 +18,9 @@ import (
 // at once. But until a resize is over as a whole, any of its instances may get its former size
 // back. So their agents keep that room. They have lines to keep it against only in a NodePool;
 // what a kubelet lets the scheduler give away is not theirs.
+//
+// And lines count the limits that are in the kernel. So room is also kept for what a kubelet is
+// asked to give, which may take it long: two instances could else both be found to fit.
 
 const (
 	// reserveFor outlives the loss of a controller and the begin of the next one.
@@ -38,24 +44,17 @@ func (r *reconciler) reserve(ctx context.Context, z *v1alpha1.InstanceResize) {
 	over := resizeFinished(z.Status.Phase)
 	each(len(z.Status.Targets), func(i int) {
 		x := &z.Status.Targets[i]
-		if x.State == v1alpha1.TargetPending || !smaller(x.From, &z.Spec.Resources) {
-			return
-		}
 		s, _ := r.agents.Status(x.Node)
-		name := string(z.UID) + "/" + x.Pod
-		if s.Reply.GetPool() == nil || !r.reserveDue(name, s.Session, over) {
+		name := reservedAs(z, x)
+		keeps := over || smaller(x.From, &z.Spec.Resources) || x.Method == methodKubelet && smaller(x.Asked, x.From)
+		if x.State == v1alpha1.TargetPending || !keeps || s.Reply.GetPool() == nil || !r.reserveDue(name, s.Session, over) {
 			return
 		}
-		want := &agentpb.Reserve{Size: sizeToPB(x.From)}
+		want := &agentpb.Reserve{Size: largest(x.From, x.Asked)}
 		if !over {
 			want.Period = durationpb.New(reserveFor)
 		}
-		ctx, cancel := context.WithTimeout(ctx, reserveWithin)
-		defer cancel()
-		_, err := r.agents.Apply(ctx, x.Node, s.Session, &agentpb.ApplyRequest{
-			Uid: string(z.UID), Instance: z.Namespace + "/" + x.Pod + "/" + x.Container, PodUid: x.UID,
-			Desired: &agentpb.ApplyRequest_Reserve{Reserve: want},
-		})
+		err := r.askReserve(ctx, z, x, s.Session, want)
 		wait := reserveEvery
 		if err != nil && !knowsNoFit(err) {
 			wait = reserveAgain
@@ -63,6 +62,45 @@ func (r *reconciler) reserve(ctx context.Context, z *v1alpha1.InstanceResize) {
 		}
 		r.noteReserved(name, reserved{r.now().Add(wait), s.Session}, over)
 	})
+}
+
+// claimRoom has the room kept that a kubelet is about to give to a target. Somebody else may have got it
+// a moment before: room says the rest at the next look.
+func (r *reconciler) claimRoom(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) *refusal {
+	s, _ := r.agents.Status(x.Node)
+	if s.Reply.GetPool() == nil || !smaller(want, x.From) {
+		return nil
+	}
+	err := r.askReserve(ctx, z, x, s.Session, &agentpb.Reserve{Size: largest(x.From, want), Period: durationpb.New(reserveFor), Grows: true})
+	// Nothing else is the agent's affair where the kubelet writes limits.
+	if unsent := new(*fleet.Error); err != nil && (errors.As(err, unsent) || fleet.Uncertain(err) || aboveWhat(err) != "") {
+		return refuseSoon("NotChecked", "room for pod %q is not kept: %s", x.Pod, fleet.Text(err))
+	}
+	r.noteReserved(reservedAs(z, x), reserved{r.now().Add(reserveEvery), s.Session}, false)
+	return nil
+}
+
+func reservedAs(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) string {
+	return string(z.UID) + "/" + x.Pod
+}
+
+func (r *reconciler) askReserve(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, session uint64, want *agentpb.Reserve) error {
+	ctx, cancel := context.WithTimeout(ctx, reserveWithin)
+	defer cancel()
+	_, err := r.agents.Apply(ctx, x.Node, session, &agentpb.ApplyRequest{
+		Uid: string(z.UID), Instance: z.Namespace + "/" + x.Pod + "/" + x.Container, PodUid: x.UID, AboveRed: z.Spec.AboveRed,
+		Desired: &agentpb.ApplyRequest_Reserve{Reserve: want},
+	})
+	return err
+}
+
+// largest is a size with what another one, which may be nil, has more of.
+func largest(from, to *v1alpha1.ResizeResources) *agentpb.Size {
+	if to == nil {
+		return sizeToPB(from)
+	}
+	more := growth(from, to)
+	return sizeToPB(&v1alpha1.ResizeResources{CPU: cmp.Or(more.CPU, from.CPU), Memory: cmp.Or(more.Memory, from.Memory)})
 }
 
 // smaller says that want has less of something than old.

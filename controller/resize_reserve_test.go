@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
@@ -106,11 +107,35 @@ func TestAnAgentThatIsStartedAgainIsAskedAtOnceToKeepRoom(t *testing.T) {
 	w.after(reserveAgain)
 	w.resizeTurn("grow")
 	require.NotNil(t, n.reserved)
+}
 
-	w = newWorld(t)
-	newKubelets(w)
-	w.agents.nodes["n1"].reply.Pool = &agentpb.Pool{Class: "dedicated"}
+func TestRoomIsKeptForWhatAKubeletIsAskedFor(t *testing.T) {
+	w := newWorld(t)
+	k := newKubelets(w)
+	n := w.agents.nodes["n1"]
+	n.reply.Pool = &agentpb.Pool{Class: "dedicated"}
+	k.stuck["pg-1"] = corev1.PodCondition{Type: corev1.PodResizePending, Status: corev1.ConditionTrue, Reason: corev1.PodReasonDeferred}
+	taken := true
+	w.agents.hook = func(_ string, r *agentpb.ApplyRequest) error {
+		if r.GetReserve().GetGrows() && taken {
+			return status.Error(codes.OutOfRange, "it would be above its red line")
+		}
+		return nil
+	}
 	w.newResize()
-	require.Equal(t, v1alpha1.ResizeDone, w.resizeAll().Status.Phase)
-	require.Zero(t, w.agents.called("reserve"), "who grows leaves no room")
+	for range 3 {
+		w.resizeTurn("grow")
+	}
+	require.Empty(t, k.order, "another one was quicker")
+	taken = false
+	w.resizeTurn("grow")
+	require.Equal(t, []string{"pg-1"}, k.order)
+	require.EqualValues(t, 2<<30, n.reserved.GetSize().GetMemoryBytes())
+
+	n.session, n.reserved = 2, nil
+	w.resizeTurn("grow")
+	require.EqualValues(t, 2<<30, n.reserved.GetSize().GetMemoryBytes(), "the next agent keeps it, too")
+	require.Equal(t, reserveFor, n.reserved.GetPeriod().AsDuration())
+	require.Equal(t, v1alpha1.ResizeRolledBack, w.resizeAll().Status.Phase)
+	require.Nil(t, n.reserved.GetPeriod(), "it is free again")
 }

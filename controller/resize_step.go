@@ -336,7 +336,11 @@ func (r *reconciler) bringLimits(ctx context.Context, z *v1alpha1.InstanceResize
 	}
 	if !hasLimits(pod, x.Container, want) {
 		// Others may have taken the room since all was rehearsed.
-		if no := r.room(ctx, z, x, want); no != nil && no.soon {
+		no := r.room(ctx, z, x, want)
+		if no == nil {
+			no = r.claimRoom(ctx, z, x, want)
+		}
+		if no != nil && no.soon {
 			return false, no.message, "", nil
 		} else if no != nil {
 			return false, no.message, no.reason, nil

@@ -276,7 +276,7 @@ type ApplyRequest_Fit struct {
 
 type ApplyRequest_Reserve struct {
 	// reserve keeps room for an instance that has become smaller and may get its former size
-	// back.
+	// back, or that its kubelet is about to make larger.
 	Reserve *Reserve `protobuf:"bytes,14,opt,name=reserve,proto3,oneof"`
 }
 
@@ -1341,7 +1341,10 @@ type Reserve struct {
 	Size  *Size                  `protobuf:"bytes,1,opt,name=size,proto3" json:"size,omitempty"`
 	// period is for how long unless it is asked for again, 15 minutes at most. Without one the
 	// room is free again.
-	Period        *durationpb.Duration `protobuf:"bytes,2,opt,name=period,proto3" json:"period,omitempty"`
+	Period *durationpb.Duration `protobuf:"bytes,2,opt,name=period,proto3" json:"period,omitempty"`
+	// grows is for a size that somebody else is about to give it. That is refused, as a limit of this
+	// size is, where there is no room.
+	Grows         bool `protobuf:"varint,3,opt,name=grows,proto3" json:"grows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1388,6 +1391,13 @@ func (x *Reserve) GetPeriod() *durationpb.Duration {
 		return x.Period
 	}
 	return nil
+}
+
+func (x *Reserve) GetGrows() bool {
+	if x != nil {
+		return x.Grows
+	}
+	return false
 }
 
 // Fitting is how far an instance is.
@@ -2138,7 +2148,7 @@ type PoolPlace struct {
 	// level is the highest line that committed is above: "free" for none, "blue",
 	// "yellow" or "red".
 	Level string `protobuf:"bytes,8,opt,name=level,proto3" json:"level,omitempty"`
-	// reserved is what of committed no instance has now, and some may get back.
+	// reserved is what of committed no instance has now, and some may get back or are about to get.
 	Reserved      int64 `protobuf:"varint,9,opt,name=reserved,proto3" json:"reserved,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -7375,10 +7385,11 @@ const file_agent_proto_rawDesc = "" +
 	"\fmemory_bytes\x18\x01 \x01(\x03R\vmemoryBytes\x12$\n" +
 	"\vcache_bytes\x18\x02 \x01(\x03H\x00R\n" +
 	"cacheBytes\x88\x01\x01B\x0e\n" +
-	"\f_cache_bytes\"h\n" +
+	"\f_cache_bytes\"~\n" +
 	"\aReserve\x12*\n" +
 	"\x04size\x18\x01 \x01(\v2\x16.mooring.agent.v1.SizeR\x04size\x121\n" +
-	"\x06period\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x06period\"u\n" +
+	"\x06period\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x06period\x12\x14\n" +
+	"\x05grows\x18\x03 \x01(\bR\x05grows\"u\n" +
 	"\aFitting\x12\x12\n" +
 	"\x04done\x18\x01 \x01(\bR\x04done\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\tR\x04step\x12!\n" +

@@ -131,7 +131,7 @@ func (c *client) printPool(p *agentpb.Pool) error {
 			if s.GetResource() != "cpu" {
 				text = size
 			}
-			fmt.Fprintf(c.out, "\n%s of %s are kept for instances that have become smaller, until it is certain that they stay so\n", text(s.GetReserved()), s.GetResource())
+			fmt.Fprintf(c.out, "\n%s of %s are kept for instances whose resize is not over\n", text(s.GetReserved()), s.GetResource())
 		}
 	}
 	mover := ""
