@@ -63,6 +63,7 @@ type Agent struct {
 	settings sync.Mutex
 	sizes    []sized
 	reserves reserves
+	caches   keptCaches
 	limits   limitFiles
 	settle   *change.Executor
 	// halves undoes the settings that an earlier agent was killed in the middle of, and
@@ -263,6 +264,7 @@ func newWith(cfg Config, log *slog.Logger, files cgroup.Files) (*Agent, error) {
 	a.loadPolicy()
 	a.fits.reclaim = a.reclaim
 	a.loadSizes()
+	a.loadCaches()
 	a.loadMoved()
 	a.loadResizes()
 	a.resumePins()
@@ -310,6 +312,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	})
 	wg.Go(func() { a.carryResizes(ctx) })
 	wg.Go(func() { a.afterTicks(ctx, a.tellUnits) })
+	wg.Go(func() { a.afterTicks(ctx, a.holdCaches) })
 	wg.Go(func() { a.afterTicks(ctx, func(ctx context.Context, _ *state.Snapshot) { a.tellOverdue(ctx) }) })
 	wg.Go(func() { a.profiles.keep(ctx, a.log) })
 	wg.Go(func() { a.readEvents(ctx) })

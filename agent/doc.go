@@ -66,7 +66,8 @@
 //
 // A size that this agent has given and systemd puts back, as at `systemctl daemon-reload`, is given
 // again (putback.go), no more often than a placement. systemd is told of those of services
-// (units.go). Whatever else somebody sets is theirs.
+// (units.go). Whatever else somebody sets is theirs. A server that is started again gets the cache
+// back that a resize has ended with (caches.go).
 //
 // The limits of pods are written by their kubelet where the API server serves
 // pods/resize. Resize then refuses unless it is told to write them raw.

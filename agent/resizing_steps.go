@@ -363,7 +363,11 @@ func (a *Agent) startedAgain(r *resizing, why string) (more bool) {
 
 func (a *Agent) endWell(r *resizing) {
 	if r.CacheWas > 0 {
-		r.Done = append(r.Done, "when the server is started again it has the cache of its own configuration: change that, too")
+		says := "a server that is started again gets this cache back once it serves: change its configuration, too"
+		if _, err := a.KeepCache(r.Instance, r.CacheWas, r.cacheFor(value(r.Asked.Size.MemoryBytes)), FitOptions{PodUID: r.PodUID}); err != nil {
+			says = "when the server is started again it has the cache of its own configuration: change that, too (" + oneLine(err) + ")"
+		}
+		r.Done = append(r.Done, says)
 	}
 	a.endResize(r, v1alpha1.TargetVerified, "has "+sizeText(r.Asked.Size))
 }

@@ -223,6 +223,9 @@ func (a *Agent) sizesDue(snap *state.Snapshot, now time.Time) (due []sized) {
 			s.lost = false
 			again = *s
 		}
+		if _, owed := a.cacheOwed(&in.Instance); owed && shrinks(value(again.MemoryBytes), in.Resources.MemoryLimitBytes) {
+			continue // its cache goes first
+		}
 		if (again.CPUMillicores != nil || again.MemoryBytes != nil) && now.After(s.next) {
 			s.wait = min(max(2*s.wait, firstBackoff), lastBackoff)
 			s.next = now.Add(s.wait)

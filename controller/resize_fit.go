@@ -3,6 +3,8 @@ package controller
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 
 	"google.golang.org/grpc/codes"
@@ -111,4 +113,30 @@ func (r *reconciler) fit(ctx context.Context, z *v1alpha1.InstanceResize, x *v1a
 		return false, fleet.Text(err), ""
 	}
 	return false, fleet.Text(err), "Rejected"
+}
+
+// keepCaches tells the agents of a resize that has ended well which caches their servers are to have
+// from now on, and says what becomes of one that is started again. An agent that is away holds nothing up.
+func (r *reconciler) keepCaches(ctx context.Context, z *v1alpha1.InstanceResize) string {
+	ctx, cancel := context.WithTimeout(ctx, reserveWithin)
+	defer cancel()
+	untold := make([]string, len(z.Status.Targets))
+	each(len(untold), func(i int) {
+		x := &z.Status.Targets[i]
+		if x.Cache == nil {
+			return
+		}
+		_, err := r.agents.Apply(ctx, x.Node, 0, &agentpb.ApplyRequest{
+			Uid: string(z.UID), Instance: z.Namespace + "/" + x.Pod + "/" + x.Container, PodUid: x.UID,
+			Desired: &agentpb.ApplyRequest_KeepCache{KeepCache: &agentpb.KeepCache{FromBytes: x.Cache.Value(), ToBytes: cacheFor(x, &z.Spec.Resources)}},
+		})
+		if err != nil {
+			untold[i] = x.Pod
+			r.log.Warn("a server that is started again will not get back the size of its cache", "component", "resize", "resize", z.Namespace+"/"+z.Name, "pod", x.Pod, "err", err)
+		}
+	})
+	if untold = slices.DeleteFunc(untold, func(pod string) bool { return pod == "" }); len(untold) > 0 {
+		return fmt.Sprintf("; a server that is started again has the cache of its own configuration, as the agents of %d could not be told (%q is one): change that, too", len(untold), untold[0])
+	}
+	return "; a server that is started again gets its new cache back once it serves: change its configuration, too"
 }

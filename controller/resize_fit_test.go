@@ -84,7 +84,24 @@ func TestAFullCacheShrinksWhereTheAgentWritesLimits(t *testing.T) {
 	require.Equal(t, v1alpha1.ResizeDone, z.Status.Phase, "%+v", z.Status)
 	require.Equal(t, methodAgent, z.Status.Targets[0].Method)
 	require.EqualValues(t, 512<<20, w.agents.nodes["n1"].reply.Instances[0].Resources.MemoryLimitBytes)
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionTrue, "Verified", "has the cache of its own configuration")
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionTrue, "Verified", "gets its new cache back once it serves")
+}
+
+func TestAgentsAreToldWhichCacheAResizeHasEndedWith(t *testing.T) {
+	w := newWorld(t)
+	withCaches(w, newKubelets(w))
+	var told []int64
+	w.agents.hook = func(_ string, r *agentpb.ApplyRequest) error {
+		if c := r.GetKeepCache(); c != nil {
+			told = append(told, c.GetFromBytes()>>20, c.GetToBytes()>>20)
+			return status.Error(codes.InvalidArgument, "the request names no placement, size, fault or policy that this agent knows")
+		}
+		return nil
+	}
+	w.newResize(following("512Mi"))
+	z := w.resizeAll()
+	require.Equal(t, []int64{512, 256}, told)
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionTrue, "Verified", `has the cache of its own configuration, as the agents of 1 could not be told ("pg-1" is one)`)
 }
 
 func TestACacheIsTakenBackWithItsLimit(t *testing.T) {
@@ -95,6 +112,7 @@ func TestACacheIsTakenBackWithItsLimit(t *testing.T) {
 	w.newResize(following("512Mi"))
 	require.Equal(t, v1alpha1.ResizeRolledBack, w.resizeAll().Status.Phase)
 	require.EqualValues(t, 512<<20, w.agents.nodes["n1"].cache, "exactly what it had")
+	require.Zero(t, w.agents.called("keep"))
 	require.Equal(t, "1Gi/1Gi", w.memory(1))
 }
 

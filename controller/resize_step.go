@@ -60,7 +60,7 @@ func (r *reconciler) resizeStep(ctx context.Context, z *v1alpha1.InstanceResize)
 	after := z.DeepCopy()
 	i, to := r.nextTarget(ctx, after)
 	if i < 0 {
-		r.resizeOver(after)
+		r.resizeOver(ctx, after)
 		if err := r.updateResize(ctx, z, after); err != nil {
 			return 0, err
 		}
@@ -404,14 +404,14 @@ func (r *reconciler) resizeFailed(ctx context.Context, z *v1alpha1.InstanceResiz
 }
 
 // resizeOver gives a resize its last phase.
-func (r *reconciler) resizeOver(z *v1alpha1.InstanceResize) {
+func (r *reconciler) resizeOver(ctx context.Context, z *v1alpha1.InstanceResize) {
 	st := &z.Status
 	st.Progress = progress(st.Targets)
 	if !rollingBack(z) {
 		st.Phase = v1alpha1.ResizeDone
 		says := fmt.Sprintf("all %d instances have the new size, read back from the kernel", len(st.Targets))
 		if z.Spec.Cache == v1alpha1.CacheFollow {
-			says += "; a server that is started again has the cache of its own configuration: change that, too"
+			says += r.keepCaches(ctx, z)
 		}
 		setResize(z, v1alpha1.ResizeComplete, metav1.ConditionTrue, "Verified", says)
 		return

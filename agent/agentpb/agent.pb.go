@@ -49,6 +49,7 @@ type ApplyRequest struct {
 	//	*ApplyRequest_Fit
 	//	*ApplyRequest_Reserve
 	//	*ApplyRequest_Resize
+	//	*ApplyRequest_KeepCache
 	Desired isApplyRequest_Desired `protobuf_oneof:"desired"`
 	// dry_run plans and checks everything and changes nothing.
 	DryRun bool `protobuf:"varint,6,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
@@ -190,6 +191,15 @@ func (x *ApplyRequest) GetResize() *Resize {
 	return nil
 }
 
+func (x *ApplyRequest) GetKeepCache() *KeepCache {
+	if x != nil {
+		if x, ok := x.Desired.(*ApplyRequest_KeepCache); ok {
+			return x.KeepCache
+		}
+	}
+	return nil
+}
+
 func (x *ApplyRequest) GetDryRun() bool {
 	if x != nil {
 		return x.DryRun
@@ -287,6 +297,12 @@ type ApplyRequest_Resize struct {
 	Resize *Resize `protobuf:"bytes,32,opt,name=resize,proto3,oneof"`
 }
 
+type ApplyRequest_KeepCache struct {
+	// keep_cache says that a resize has ended with another size of the server's cache, which
+	// servers of the instance that are started again are to get, too.
+	KeepCache *KeepCache `protobuf:"bytes,33,opt,name=keep_cache,json=keepCache,proto3,oneof"`
+}
+
 func (*ApplyRequest_Placement) isApplyRequest_Desired() {}
 
 func (*ApplyRequest_Size) isApplyRequest_Desired() {}
@@ -300,6 +316,8 @@ func (*ApplyRequest_Fit) isApplyRequest_Desired() {}
 func (*ApplyRequest_Reserve) isApplyRequest_Desired() {}
 
 func (*ApplyRequest_Resize) isApplyRequest_Desired() {}
+
+func (*ApplyRequest_KeepCache) isApplyRequest_Desired() {}
 
 // Policy declares instances of this node. It replaces the one before as a whole,
 // is kept across restarts, and is followed without the controller. A declaration
@@ -1334,6 +1352,59 @@ func (x *Fit) GetCacheBytes() int64 {
 	return 0
 }
 
+// KeepCache has the sizes of a server's own cache before and after a resize.
+type KeepCache struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	FromBytes     int64                  `protobuf:"varint,1,opt,name=from_bytes,json=fromBytes,proto3" json:"from_bytes,omitempty"`
+	ToBytes       int64                  `protobuf:"varint,2,opt,name=to_bytes,json=toBytes,proto3" json:"to_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeepCache) Reset() {
+	*x = KeepCache{}
+	mi := &file_agent_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeepCache) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeepCache) ProtoMessage() {}
+
+func (x *KeepCache) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeepCache.ProtoReflect.Descriptor instead.
+func (*KeepCache) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *KeepCache) GetFromBytes() int64 {
+	if x != nil {
+		return x.FromBytes
+	}
+	return 0
+}
+
+func (x *KeepCache) GetToBytes() int64 {
+	if x != nil {
+		return x.ToBytes
+	}
+	return 0
+}
+
 // Reserve has an instance count for at least this size against its node's lines, so that
 // nobody else is given what it may come back to. It says nothing of the instance's limits.
 type Reserve struct {
@@ -1351,7 +1422,7 @@ type Reserve struct {
 
 func (x *Reserve) Reset() {
 	*x = Reserve{}
-	mi := &file_agent_proto_msgTypes[12]
+	mi := &file_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1363,7 +1434,7 @@ func (x *Reserve) String() string {
 func (*Reserve) ProtoMessage() {}
 
 func (x *Reserve) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[12]
+	mi := &file_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1376,7 +1447,7 @@ func (x *Reserve) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reserve.ProtoReflect.Descriptor instead.
 func (*Reserve) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{12}
+	return file_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Reserve) GetSize() *Size {
@@ -1416,7 +1487,7 @@ type Fitting struct {
 
 func (x *Fitting) Reset() {
 	*x = Fitting{}
-	mi := &file_agent_proto_msgTypes[13]
+	mi := &file_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1428,7 +1499,7 @@ func (x *Fitting) String() string {
 func (*Fitting) ProtoMessage() {}
 
 func (x *Fitting) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[13]
+	mi := &file_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1441,7 +1512,7 @@ func (x *Fitting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fitting.ProtoReflect.Descriptor instead.
 func (*Fitting) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{13}
+	return file_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Fitting) GetDone() bool {
@@ -1494,7 +1565,7 @@ type Placement struct {
 
 func (x *Placement) Reset() {
 	*x = Placement{}
-	mi := &file_agent_proto_msgTypes[14]
+	mi := &file_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1506,7 +1577,7 @@ func (x *Placement) String() string {
 func (*Placement) ProtoMessage() {}
 
 func (x *Placement) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[14]
+	mi := &file_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1519,7 +1590,7 @@ func (x *Placement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Placement.ProtoReflect.Descriptor instead.
 func (*Placement) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{14}
+	return file_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Placement) GetPolicy() string {
@@ -1567,7 +1638,7 @@ type Size struct {
 
 func (x *Size) Reset() {
 	*x = Size{}
-	mi := &file_agent_proto_msgTypes[15]
+	mi := &file_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1579,7 +1650,7 @@ func (x *Size) String() string {
 func (*Size) ProtoMessage() {}
 
 func (x *Size) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[15]
+	mi := &file_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1592,7 +1663,7 @@ func (x *Size) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Size.ProtoReflect.Descriptor instead.
 func (*Size) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{15}
+	return file_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Size) GetCpuMillicores() int64 {
@@ -1627,7 +1698,7 @@ type FaultSpec struct {
 
 func (x *FaultSpec) Reset() {
 	*x = FaultSpec{}
-	mi := &file_agent_proto_msgTypes[16]
+	mi := &file_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1639,7 +1710,7 @@ func (x *FaultSpec) String() string {
 func (*FaultSpec) ProtoMessage() {}
 
 func (x *FaultSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[16]
+	mi := &file_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1652,7 +1723,7 @@ func (x *FaultSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultSpec.ProtoReflect.Descriptor instead.
 func (*FaultSpec) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{16}
+	return file_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FaultSpec) GetKind() string {
@@ -1698,7 +1769,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_agent_proto_msgTypes[17]
+	mi := &file_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1710,7 +1781,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[17]
+	mi := &file_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1723,7 +1794,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{17}
+	return file_agent_proto_rawDescGZIP(), []int{18}
 }
 
 type WatchRequest struct {
@@ -1739,7 +1810,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_agent_proto_msgTypes[18]
+	mi := &file_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1751,7 +1822,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[18]
+	mi := &file_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1764,7 +1835,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{18}
+	return file_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *WatchRequest) GetInterval() *durationpb.Duration {
@@ -1789,7 +1860,7 @@ type CapabilitiesRequest struct {
 
 func (x *CapabilitiesRequest) Reset() {
 	*x = CapabilitiesRequest{}
-	mi := &file_agent_proto_msgTypes[19]
+	mi := &file_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1801,7 +1872,7 @@ func (x *CapabilitiesRequest) String() string {
 func (*CapabilitiesRequest) ProtoMessage() {}
 
 func (x *CapabilitiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[19]
+	mi := &file_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1814,7 +1885,7 @@ func (x *CapabilitiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CapabilitiesRequest.ProtoReflect.Descriptor instead.
 func (*CapabilitiesRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{19}
+	return file_agent_proto_rawDescGZIP(), []int{20}
 }
 
 type CapabilitiesReply struct {
@@ -1826,7 +1897,7 @@ type CapabilitiesReply struct {
 
 func (x *CapabilitiesReply) Reset() {
 	*x = CapabilitiesReply{}
-	mi := &file_agent_proto_msgTypes[20]
+	mi := &file_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1838,7 +1909,7 @@ func (x *CapabilitiesReply) String() string {
 func (*CapabilitiesReply) ProtoMessage() {}
 
 func (x *CapabilitiesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[20]
+	mi := &file_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1851,7 +1922,7 @@ func (x *CapabilitiesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CapabilitiesReply.ProtoReflect.Descriptor instead.
 func (*CapabilitiesReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{20}
+	return file_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CapabilitiesReply) GetCapabilities() []*Capability {
@@ -1894,7 +1965,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_agent_proto_msgTypes[21]
+	mi := &file_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1906,7 +1977,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[21]
+	mi := &file_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1919,7 +1990,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{21}
+	return file_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *StatusReply) GetProtocolVersion() int32 {
@@ -2061,7 +2132,7 @@ type Pool struct {
 
 func (x *Pool) Reset() {
 	*x = Pool{}
-	mi := &file_agent_proto_msgTypes[22]
+	mi := &file_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2073,7 +2144,7 @@ func (x *Pool) String() string {
 func (*Pool) ProtoMessage() {}
 
 func (x *Pool) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[22]
+	mi := &file_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2086,7 +2157,7 @@ func (x *Pool) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pool.ProtoReflect.Descriptor instead.
 func (*Pool) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{22}
+	return file_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Pool) GetClass() string {
@@ -2156,7 +2227,7 @@ type PoolPlace struct {
 
 func (x *PoolPlace) Reset() {
 	*x = PoolPlace{}
-	mi := &file_agent_proto_msgTypes[23]
+	mi := &file_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2168,7 +2239,7 @@ func (x *PoolPlace) String() string {
 func (*PoolPlace) ProtoMessage() {}
 
 func (x *PoolPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[23]
+	mi := &file_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2181,7 +2252,7 @@ func (x *PoolPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolPlace.ProtoReflect.Descriptor instead.
 func (*PoolPlace) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{23}
+	return file_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PoolPlace) GetNumaNode() int32 {
@@ -2267,7 +2338,7 @@ type PoolMove struct {
 
 func (x *PoolMove) Reset() {
 	*x = PoolMove{}
-	mi := &file_agent_proto_msgTypes[24]
+	mi := &file_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2279,7 +2350,7 @@ func (x *PoolMove) String() string {
 func (*PoolMove) ProtoMessage() {}
 
 func (x *PoolMove) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[24]
+	mi := &file_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2292,7 +2363,7 @@ func (x *PoolMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolMove.ProtoReflect.Descriptor instead.
 func (*PoolMove) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{24}
+	return file_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PoolMove) GetInstance() string {
@@ -2363,7 +2434,7 @@ type PoolMoved struct {
 
 func (x *PoolMoved) Reset() {
 	*x = PoolMoved{}
-	mi := &file_agent_proto_msgTypes[25]
+	mi := &file_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2375,7 +2446,7 @@ func (x *PoolMoved) String() string {
 func (*PoolMoved) ProtoMessage() {}
 
 func (x *PoolMoved) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[25]
+	mi := &file_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2388,7 +2459,7 @@ func (x *PoolMoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolMoved.ProtoReflect.Descriptor instead.
 func (*PoolMoved) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{25}
+	return file_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PoolMoved) GetInstance() string {
@@ -2460,7 +2531,7 @@ type LastMove struct {
 
 func (x *LastMove) Reset() {
 	*x = LastMove{}
-	mi := &file_agent_proto_msgTypes[26]
+	mi := &file_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2472,7 +2543,7 @@ func (x *LastMove) String() string {
 func (*LastMove) ProtoMessage() {}
 
 func (x *LastMove) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[26]
+	mi := &file_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2485,7 +2556,7 @@ func (x *LastMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LastMove.ProtoReflect.Descriptor instead.
 func (*LastMove) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{26}
+	return file_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *LastMove) GetTo() string {
@@ -2541,7 +2612,7 @@ type StatementTimes struct {
 
 func (x *StatementTimes) Reset() {
 	*x = StatementTimes{}
-	mi := &file_agent_proto_msgTypes[27]
+	mi := &file_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2553,7 +2624,7 @@ func (x *StatementTimes) String() string {
 func (*StatementTimes) ProtoMessage() {}
 
 func (x *StatementTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[27]
+	mi := &file_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2566,7 +2637,7 @@ func (x *StatementTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementTimes.ProtoReflect.Descriptor instead.
 func (*StatementTimes) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{27}
+	return file_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *StatementTimes) GetP50() *durationpb.Duration {
@@ -2658,7 +2729,7 @@ type Instance struct {
 
 func (x *Instance) Reset() {
 	*x = Instance{}
-	mi := &file_agent_proto_msgTypes[28]
+	mi := &file_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2670,7 +2741,7 @@ func (x *Instance) String() string {
 func (*Instance) ProtoMessage() {}
 
 func (x *Instance) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[28]
+	mi := &file_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2683,7 +2754,7 @@ func (x *Instance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Instance.ProtoReflect.Descriptor instead.
 func (*Instance) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{28}
+	return file_agent_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Instance) GetId() string {
@@ -3018,7 +3089,7 @@ type Load struct {
 
 func (x *Load) Reset() {
 	*x = Load{}
-	mi := &file_agent_proto_msgTypes[29]
+	mi := &file_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3030,7 +3101,7 @@ func (x *Load) String() string {
 func (*Load) ProtoMessage() {}
 
 func (x *Load) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[29]
+	mi := &file_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3043,7 +3114,7 @@ func (x *Load) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Load.ProtoReflect.Descriptor instead.
 func (*Load) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{29}
+	return file_agent_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Load) GetStatementsPerSecond() float64 {
@@ -3094,7 +3165,7 @@ type TLSText struct {
 
 func (x *TLSText) Reset() {
 	*x = TLSText{}
-	mi := &file_agent_proto_msgTypes[30]
+	mi := &file_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3106,7 +3177,7 @@ func (x *TLSText) String() string {
 func (*TLSText) ProtoMessage() {}
 
 func (x *TLSText) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[30]
+	mi := &file_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3119,7 +3190,7 @@ func (x *TLSText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TLSText.ProtoReflect.Descriptor instead.
 func (*TLSText) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{30}
+	return file_agent_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *TLSText) GetState() string {
@@ -3163,7 +3234,7 @@ type Active struct {
 
 func (x *Active) Reset() {
 	*x = Active{}
-	mi := &file_agent_proto_msgTypes[31]
+	mi := &file_agent_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3175,7 +3246,7 @@ func (x *Active) String() string {
 func (*Active) ProtoMessage() {}
 
 func (x *Active) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[31]
+	mi := &file_agent_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3188,7 +3259,7 @@ func (x *Active) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Active.ProtoReflect.Descriptor instead.
 func (*Active) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{31}
+	return file_agent_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Active) GetUp() bool {
@@ -3275,7 +3346,7 @@ type ActiveProbe struct {
 
 func (x *ActiveProbe) Reset() {
 	*x = ActiveProbe{}
-	mi := &file_agent_proto_msgTypes[32]
+	mi := &file_agent_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3287,7 +3358,7 @@ func (x *ActiveProbe) String() string {
 func (*ActiveProbe) ProtoMessage() {}
 
 func (x *ActiveProbe) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[32]
+	mi := &file_agent_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3300,7 +3371,7 @@ func (x *ActiveProbe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveProbe.ProtoReflect.Descriptor instead.
 func (*ActiveProbe) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{32}
+	return file_agent_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ActiveProbe) GetKind() string {
@@ -3359,7 +3430,7 @@ type Traffic struct {
 
 func (x *Traffic) Reset() {
 	*x = Traffic{}
-	mi := &file_agent_proto_msgTypes[33]
+	mi := &file_agent_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3371,7 +3442,7 @@ func (x *Traffic) String() string {
 func (*Traffic) ProtoMessage() {}
 
 func (x *Traffic) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[33]
+	mi := &file_agent_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3384,7 +3455,7 @@ func (x *Traffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Traffic.ProtoReflect.Descriptor instead.
 func (*Traffic) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{33}
+	return file_agent_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Traffic) GetRequests() uint64 {
@@ -3477,7 +3548,7 @@ type Distribution struct {
 
 func (x *Distribution) Reset() {
 	*x = Distribution{}
-	mi := &file_agent_proto_msgTypes[34]
+	mi := &file_agent_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3489,7 +3560,7 @@ func (x *Distribution) String() string {
 func (*Distribution) ProtoMessage() {}
 
 func (x *Distribution) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[34]
+	mi := &file_agent_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3502,7 +3573,7 @@ func (x *Distribution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Distribution.ProtoReflect.Descriptor instead.
 func (*Distribution) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{34}
+	return file_agent_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Distribution) GetCount() uint64 {
@@ -3537,7 +3608,7 @@ type Transactions struct {
 
 func (x *Transactions) Reset() {
 	*x = Transactions{}
-	mi := &file_agent_proto_msgTypes[35]
+	mi := &file_agent_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3549,7 +3620,7 @@ func (x *Transactions) String() string {
 func (*Transactions) ProtoMessage() {}
 
 func (x *Transactions) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[35]
+	mi := &file_agent_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3562,7 +3633,7 @@ func (x *Transactions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transactions.ProtoReflect.Descriptor instead.
 func (*Transactions) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{35}
+	return file_agent_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Transactions) GetOutcome() string {
@@ -3593,7 +3664,7 @@ type OpenWork struct {
 
 func (x *OpenWork) Reset() {
 	*x = OpenWork{}
-	mi := &file_agent_proto_msgTypes[36]
+	mi := &file_agent_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3605,7 +3676,7 @@ func (x *OpenWork) String() string {
 func (*OpenWork) ProtoMessage() {}
 
 func (x *OpenWork) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[36]
+	mi := &file_agent_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3618,7 +3689,7 @@ func (x *OpenWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenWork.ProtoReflect.Descriptor instead.
 func (*OpenWork) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{36}
+	return file_agent_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *OpenWork) GetTransactions() int32 {
@@ -3666,7 +3737,7 @@ type ErrorCount struct {
 
 func (x *ErrorCount) Reset() {
 	*x = ErrorCount{}
-	mi := &file_agent_proto_msgTypes[37]
+	mi := &file_agent_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3678,7 +3749,7 @@ func (x *ErrorCount) String() string {
 func (*ErrorCount) ProtoMessage() {}
 
 func (x *ErrorCount) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[37]
+	mi := &file_agent_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3691,7 +3762,7 @@ func (x *ErrorCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorCount.ProtoReflect.Descriptor instead.
 func (*ErrorCount) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{37}
+	return file_agent_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ErrorCount) GetCode() string {
@@ -3727,7 +3798,7 @@ type Digest struct {
 
 func (x *Digest) Reset() {
 	*x = Digest{}
-	mi := &file_agent_proto_msgTypes[38]
+	mi := &file_agent_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3739,7 +3810,7 @@ func (x *Digest) String() string {
 func (*Digest) ProtoMessage() {}
 
 func (x *Digest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[38]
+	mi := &file_agent_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3752,7 +3823,7 @@ func (x *Digest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Digest.ProtoReflect.Descriptor instead.
 func (*Digest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{38}
+	return file_agent_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Digest) GetId() string {
@@ -3822,7 +3893,7 @@ type RecordsRequest struct {
 
 func (x *RecordsRequest) Reset() {
 	*x = RecordsRequest{}
-	mi := &file_agent_proto_msgTypes[39]
+	mi := &file_agent_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3834,7 +3905,7 @@ func (x *RecordsRequest) String() string {
 func (*RecordsRequest) ProtoMessage() {}
 
 func (x *RecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[39]
+	mi := &file_agent_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3847,7 +3918,7 @@ func (x *RecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordsRequest.ProtoReflect.Descriptor instead.
 func (*RecordsRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{39}
+	return file_agent_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RecordsRequest) GetInstance() string {
@@ -3926,7 +3997,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_agent_proto_msgTypes[40]
+	mi := &file_agent_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3938,7 +4009,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[40]
+	mi := &file_agent_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3951,7 +4022,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{40}
+	return file_agent_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Record) GetTime() *timestamppb.Timestamp {
@@ -4147,7 +4218,7 @@ type Resources struct {
 
 func (x *Resources) Reset() {
 	*x = Resources{}
-	mi := &file_agent_proto_msgTypes[41]
+	mi := &file_agent_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4159,7 +4230,7 @@ func (x *Resources) String() string {
 func (*Resources) ProtoMessage() {}
 
 func (x *Resources) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[41]
+	mi := &file_agent_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4172,7 +4243,7 @@ func (x *Resources) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resources.ProtoReflect.Descriptor instead.
 func (*Resources) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{41}
+	return file_agent_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Resources) GetCpuMillicores() int64 {
@@ -4257,7 +4328,7 @@ type Operation struct {
 
 func (x *Operation) Reset() {
 	*x = Operation{}
-	mi := &file_agent_proto_msgTypes[42]
+	mi := &file_agent_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4269,7 +4340,7 @@ func (x *Operation) String() string {
 func (*Operation) ProtoMessage() {}
 
 func (x *Operation) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[42]
+	mi := &file_agent_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4282,7 +4353,7 @@ func (x *Operation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Operation.ProtoReflect.Descriptor instead.
 func (*Operation) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{42}
+	return file_agent_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Operation) GetName() string {
@@ -4339,7 +4410,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_agent_proto_msgTypes[43]
+	mi := &file_agent_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4351,7 +4422,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[43]
+	mi := &file_agent_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4364,7 +4435,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{43}
+	return file_agent_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Fault) GetUid() string {
@@ -4476,7 +4547,7 @@ type Capability struct {
 
 func (x *Capability) Reset() {
 	*x = Capability{}
-	mi := &file_agent_proto_msgTypes[44]
+	mi := &file_agent_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4488,7 +4559,7 @@ func (x *Capability) String() string {
 func (*Capability) ProtoMessage() {}
 
 func (x *Capability) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[44]
+	mi := &file_agent_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4501,7 +4572,7 @@ func (x *Capability) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Capability.ProtoReflect.Descriptor instead.
 func (*Capability) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{44}
+	return file_agent_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Capability) GetName() string {
@@ -4536,7 +4607,7 @@ type Collector struct {
 
 func (x *Collector) Reset() {
 	*x = Collector{}
-	mi := &file_agent_proto_msgTypes[45]
+	mi := &file_agent_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4548,7 +4619,7 @@ func (x *Collector) String() string {
 func (*Collector) ProtoMessage() {}
 
 func (x *Collector) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[45]
+	mi := &file_agent_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4561,7 +4632,7 @@ func (x *Collector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Collector.ProtoReflect.Descriptor instead.
 func (*Collector) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{45}
+	return file_agent_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Collector) GetName() string {
@@ -4612,7 +4683,7 @@ type NumaNode struct {
 
 func (x *NumaNode) Reset() {
 	*x = NumaNode{}
-	mi := &file_agent_proto_msgTypes[46]
+	mi := &file_agent_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4624,7 +4695,7 @@ func (x *NumaNode) String() string {
 func (*NumaNode) ProtoMessage() {}
 
 func (x *NumaNode) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[46]
+	mi := &file_agent_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4637,7 +4708,7 @@ func (x *NumaNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumaNode.ProtoReflect.Descriptor instead.
 func (*NumaNode) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{46}
+	return file_agent_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *NumaNode) GetId() int32 {
@@ -4737,7 +4808,7 @@ type HugePages struct {
 
 func (x *HugePages) Reset() {
 	*x = HugePages{}
-	mi := &file_agent_proto_msgTypes[47]
+	mi := &file_agent_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4749,7 +4820,7 @@ func (x *HugePages) String() string {
 func (*HugePages) ProtoMessage() {}
 
 func (x *HugePages) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[47]
+	mi := &file_agent_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4762,7 +4833,7 @@ func (x *HugePages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HugePages.ProtoReflect.Descriptor instead.
 func (*HugePages) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{47}
+	return file_agent_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *HugePages) GetPageBytes() int64 {
@@ -4798,7 +4869,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_agent_proto_msgTypes[48]
+	mi := &file_agent_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4810,7 +4881,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[48]
+	mi := &file_agent_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4823,7 +4894,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{48}
+	return file_agent_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Probe) GetMode() string {
@@ -4859,7 +4930,7 @@ type CountersRequest struct {
 
 func (x *CountersRequest) Reset() {
 	*x = CountersRequest{}
-	mi := &file_agent_proto_msgTypes[49]
+	mi := &file_agent_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4871,7 +4942,7 @@ func (x *CountersRequest) String() string {
 func (*CountersRequest) ProtoMessage() {}
 
 func (x *CountersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[49]
+	mi := &file_agent_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4884,7 +4955,7 @@ func (x *CountersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersRequest.ProtoReflect.Descriptor instead.
 func (*CountersRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{49}
+	return file_agent_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *CountersRequest) GetInstance() string {
@@ -4915,7 +4986,7 @@ type CountersReply struct {
 
 func (x *CountersReply) Reset() {
 	*x = CountersReply{}
-	mi := &file_agent_proto_msgTypes[50]
+	mi := &file_agent_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4927,7 +4998,7 @@ func (x *CountersReply) String() string {
 func (*CountersReply) ProtoMessage() {}
 
 func (x *CountersReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[50]
+	mi := &file_agent_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4940,7 +5011,7 @@ func (x *CountersReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersReply.ProtoReflect.Descriptor instead.
 func (*CountersReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{50}
+	return file_agent_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CountersReply) GetTime() *timestamppb.Timestamp {
@@ -5018,7 +5089,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_agent_proto_msgTypes[51]
+	mi := &file_agent_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5030,7 +5101,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[51]
+	mi := &file_agent_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5043,7 +5114,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{51}
+	return file_agent_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Counters) GetId() string {
@@ -5249,7 +5320,7 @@ type CountedCalls struct {
 
 func (x *CountedCalls) Reset() {
 	*x = CountedCalls{}
-	mi := &file_agent_proto_msgTypes[52]
+	mi := &file_agent_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5261,7 +5332,7 @@ func (x *CountedCalls) String() string {
 func (*CountedCalls) ProtoMessage() {}
 
 func (x *CountedCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[52]
+	mi := &file_agent_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5274,7 +5345,7 @@ func (x *CountedCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedCalls.ProtoReflect.Descriptor instead.
 func (*CountedCalls) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{52}
+	return file_agent_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *CountedCalls) GetCalls() uint64 {
@@ -5323,7 +5394,7 @@ type CountedHistogram struct {
 
 func (x *CountedHistogram) Reset() {
 	*x = CountedHistogram{}
-	mi := &file_agent_proto_msgTypes[53]
+	mi := &file_agent_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5335,7 +5406,7 @@ func (x *CountedHistogram) String() string {
 func (*CountedHistogram) ProtoMessage() {}
 
 func (x *CountedHistogram) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[53]
+	mi := &file_agent_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5348,7 +5419,7 @@ func (x *CountedHistogram) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedHistogram.ProtoReflect.Descriptor instead.
 func (*CountedHistogram) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{53}
+	return file_agent_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CountedHistogram) GetSchema() int32 {
@@ -5377,7 +5448,7 @@ type CountedDigest struct {
 
 func (x *CountedDigest) Reset() {
 	*x = CountedDigest{}
-	mi := &file_agent_proto_msgTypes[54]
+	mi := &file_agent_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5389,7 +5460,7 @@ func (x *CountedDigest) String() string {
 func (*CountedDigest) ProtoMessage() {}
 
 func (x *CountedDigest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[54]
+	mi := &file_agent_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5402,7 +5473,7 @@ func (x *CountedDigest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedDigest.ProtoReflect.Descriptor instead.
 func (*CountedDigest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{54}
+	return file_agent_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *CountedDigest) GetId() string {
@@ -5444,7 +5515,7 @@ type CountedLatency struct {
 
 func (x *CountedLatency) Reset() {
 	*x = CountedLatency{}
-	mi := &file_agent_proto_msgTypes[55]
+	mi := &file_agent_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5456,7 +5527,7 @@ func (x *CountedLatency) String() string {
 func (*CountedLatency) ProtoMessage() {}
 
 func (x *CountedLatency) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[55]
+	mi := &file_agent_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5469,7 +5540,7 @@ func (x *CountedLatency) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedLatency.ProtoReflect.Descriptor instead.
 func (*CountedLatency) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{55}
+	return file_agent_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *CountedLatency) GetCount() uint64 {
@@ -5503,7 +5574,7 @@ type CountedReplication struct {
 
 func (x *CountedReplication) Reset() {
 	*x = CountedReplication{}
-	mi := &file_agent_proto_msgTypes[56]
+	mi := &file_agent_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5515,7 +5586,7 @@ func (x *CountedReplication) String() string {
 func (*CountedReplication) ProtoMessage() {}
 
 func (x *CountedReplication) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[56]
+	mi := &file_agent_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5528,7 +5599,7 @@ func (x *CountedReplication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedReplication.ProtoReflect.Descriptor instead.
 func (*CountedReplication) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{56}
+	return file_agent_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *CountedReplication) GetDelay() *durationpb.Duration {
@@ -5557,7 +5628,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_agent_proto_msgTypes[57]
+	mi := &file_agent_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5569,7 +5640,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[57]
+	mi := &file_agent_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5582,7 +5653,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{57}
+	return file_agent_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ExplainRequest) GetInstance() string {
@@ -5620,7 +5691,7 @@ type ExplainReply struct {
 
 func (x *ExplainReply) Reset() {
 	*x = ExplainReply{}
-	mi := &file_agent_proto_msgTypes[58]
+	mi := &file_agent_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5632,7 +5703,7 @@ func (x *ExplainReply) String() string {
 func (*ExplainReply) ProtoMessage() {}
 
 func (x *ExplainReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[58]
+	mi := &file_agent_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5645,7 +5716,7 @@ func (x *ExplainReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReply.ProtoReflect.Descriptor instead.
 func (*ExplainReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{58}
+	return file_agent_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ExplainReply) GetInstance() string {
@@ -5730,7 +5801,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_agent_proto_msgTypes[59]
+	mi := &file_agent_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5742,7 +5813,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[59]
+	mi := &file_agent_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5755,7 +5826,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{59}
+	return file_agent_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Finding) GetKind() string {
@@ -5824,7 +5895,7 @@ type ProfileRequest struct {
 
 func (x *ProfileRequest) Reset() {
 	*x = ProfileRequest{}
-	mi := &file_agent_proto_msgTypes[60]
+	mi := &file_agent_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5836,7 +5907,7 @@ func (x *ProfileRequest) String() string {
 func (*ProfileRequest) ProtoMessage() {}
 
 func (x *ProfileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[60]
+	mi := &file_agent_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5849,7 +5920,7 @@ func (x *ProfileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileRequest.ProtoReflect.Descriptor instead.
 func (*ProfileRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{60}
+	return file_agent_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ProfileRequest) GetInstance() string {
@@ -5875,7 +5946,7 @@ type ProfileReply struct {
 
 func (x *ProfileReply) Reset() {
 	*x = ProfileReply{}
-	mi := &file_agent_proto_msgTypes[61]
+	mi := &file_agent_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5887,7 +5958,7 @@ func (x *ProfileReply) String() string {
 func (*ProfileReply) ProtoMessage() {}
 
 func (x *ProfileReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[61]
+	mi := &file_agent_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5900,7 +5971,7 @@ func (x *ProfileReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileReply.ProtoReflect.Descriptor instead.
 func (*ProfileReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{61}
+	return file_agent_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ProfileReply) GetInstance() string {
@@ -5967,7 +6038,7 @@ type ProfiledResource struct {
 
 func (x *ProfiledResource) Reset() {
 	*x = ProfiledResource{}
-	mi := &file_agent_proto_msgTypes[62]
+	mi := &file_agent_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5979,7 +6050,7 @@ func (x *ProfiledResource) String() string {
 func (*ProfiledResource) ProtoMessage() {}
 
 func (x *ProfiledResource) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[62]
+	mi := &file_agent_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5992,7 +6063,7 @@ func (x *ProfiledResource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfiledResource.ProtoReflect.Descriptor instead.
 func (*ProfiledResource) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{62}
+	return file_agent_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ProfiledResource) GetName() string {
@@ -6032,7 +6103,7 @@ type ProfiledHour struct {
 
 func (x *ProfiledHour) Reset() {
 	*x = ProfiledHour{}
-	mi := &file_agent_proto_msgTypes[63]
+	mi := &file_agent_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6044,7 +6115,7 @@ func (x *ProfiledHour) String() string {
 func (*ProfiledHour) ProtoMessage() {}
 
 func (x *ProfiledHour) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[63]
+	mi := &file_agent_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6057,7 +6128,7 @@ func (x *ProfiledHour) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfiledHour.ProtoReflect.Descriptor instead.
 func (*ProfiledHour) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{63}
+	return file_agent_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ProfiledHour) GetKnown() bool {
@@ -6103,7 +6174,7 @@ type PlanRequest struct {
 
 func (x *PlanRequest) Reset() {
 	*x = PlanRequest{}
-	mi := &file_agent_proto_msgTypes[64]
+	mi := &file_agent_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6115,7 +6186,7 @@ func (x *PlanRequest) String() string {
 func (*PlanRequest) ProtoMessage() {}
 
 func (x *PlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[64]
+	mi := &file_agent_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6128,7 +6199,7 @@ func (x *PlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRequest.ProtoReflect.Descriptor instead.
 func (*PlanRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{64}
+	return file_agent_proto_rawDescGZIP(), []int{65}
 }
 
 // PlanReply has moves that are to be made in their order, one at a time; whoever has made
@@ -6142,7 +6213,7 @@ type PlanReply struct {
 
 func (x *PlanReply) Reset() {
 	*x = PlanReply{}
-	mi := &file_agent_proto_msgTypes[65]
+	mi := &file_agent_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6154,7 +6225,7 @@ func (x *PlanReply) String() string {
 func (*PlanReply) ProtoMessage() {}
 
 func (x *PlanReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[65]
+	mi := &file_agent_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6167,7 +6238,7 @@ func (x *PlanReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReply.ProtoReflect.Descriptor instead.
 func (*PlanReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{65}
+	return file_agent_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *PlanReply) GetMoves() []*PlannedMove {
@@ -6206,7 +6277,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_agent_proto_msgTypes[66]
+	mi := &file_agent_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6218,7 +6289,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[66]
+	mi := &file_agent_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6231,7 +6302,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{66}
+	return file_agent_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *PlannedMove) GetInstance() string {
@@ -6316,7 +6387,7 @@ type AdviseRequest struct {
 
 func (x *AdviseRequest) Reset() {
 	*x = AdviseRequest{}
-	mi := &file_agent_proto_msgTypes[67]
+	mi := &file_agent_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6328,7 +6399,7 @@ func (x *AdviseRequest) String() string {
 func (*AdviseRequest) ProtoMessage() {}
 
 func (x *AdviseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[67]
+	mi := &file_agent_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6341,7 +6412,7 @@ func (x *AdviseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdviseRequest.ProtoReflect.Descriptor instead.
 func (*AdviseRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{67}
+	return file_agent_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *AdviseRequest) GetInstance() string {
@@ -6373,7 +6444,7 @@ type AdviseReply struct {
 
 func (x *AdviseReply) Reset() {
 	*x = AdviseReply{}
-	mi := &file_agent_proto_msgTypes[68]
+	mi := &file_agent_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6385,7 +6456,7 @@ func (x *AdviseReply) String() string {
 func (*AdviseReply) ProtoMessage() {}
 
 func (x *AdviseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[68]
+	mi := &file_agent_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6398,7 +6469,7 @@ func (x *AdviseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdviseReply.ProtoReflect.Descriptor instead.
 func (*AdviseReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{68}
+	return file_agent_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *AdviseReply) GetNodeName() string {
@@ -6451,7 +6522,7 @@ type NeedTogether struct {
 
 func (x *NeedTogether) Reset() {
 	*x = NeedTogether{}
-	mi := &file_agent_proto_msgTypes[69]
+	mi := &file_agent_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6463,7 +6534,7 @@ func (x *NeedTogether) String() string {
 func (*NeedTogether) ProtoMessage() {}
 
 func (x *NeedTogether) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[69]
+	mi := &file_agent_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6476,7 +6547,7 @@ func (x *NeedTogether) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NeedTogether.ProtoReflect.Descriptor instead.
 func (*NeedTogether) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{69}
+	return file_agent_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *NeedTogether) GetInstances() int32 {
@@ -6517,7 +6588,7 @@ type YoungProfile struct {
 
 func (x *YoungProfile) Reset() {
 	*x = YoungProfile{}
-	mi := &file_agent_proto_msgTypes[70]
+	mi := &file_agent_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6529,7 +6600,7 @@ func (x *YoungProfile) String() string {
 func (*YoungProfile) ProtoMessage() {}
 
 func (x *YoungProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[70]
+	mi := &file_agent_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6542,7 +6613,7 @@ func (x *YoungProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use YoungProfile.ProtoReflect.Descriptor instead.
 func (*YoungProfile) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{70}
+	return file_agent_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *YoungProfile) GetInstance() string {
@@ -6579,7 +6650,7 @@ type Advice struct {
 
 func (x *Advice) Reset() {
 	*x = Advice{}
-	mi := &file_agent_proto_msgTypes[71]
+	mi := &file_agent_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6591,7 +6662,7 @@ func (x *Advice) String() string {
 func (*Advice) ProtoMessage() {}
 
 func (x *Advice) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[71]
+	mi := &file_agent_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6604,7 +6675,7 @@ func (x *Advice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Advice.ProtoReflect.Descriptor instead.
 func (*Advice) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{71}
+	return file_agent_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Advice) GetInstance() string {
@@ -6673,7 +6744,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_agent_proto_msgTypes[72]
+	mi := &file_agent_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6685,7 +6756,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[72]
+	mi := &file_agent_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6698,7 +6769,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{72}
+	return file_agent_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ReachRequest) GetAddress() string {
@@ -6719,7 +6790,7 @@ type ReachReply struct {
 
 func (x *ReachReply) Reset() {
 	*x = ReachReply{}
-	mi := &file_agent_proto_msgTypes[73]
+	mi := &file_agent_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6731,7 +6802,7 @@ func (x *ReachReply) String() string {
 func (*ReachReply) ProtoMessage() {}
 
 func (x *ReachReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[73]
+	mi := &file_agent_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6744,7 +6815,7 @@ func (x *ReachReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachReply.ProtoReflect.Descriptor instead.
 func (*ReachReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{73}
+	return file_agent_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ReachReply) GetReached() bool {
@@ -6775,7 +6846,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_agent_proto_msgTypes[74]
+	mi := &file_agent_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6787,7 +6858,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[74]
+	mi := &file_agent_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6800,7 +6871,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{74}
+	return file_agent_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *HistoryRequest) GetInstance() string {
@@ -6844,7 +6915,7 @@ type HistoryReply struct {
 
 func (x *HistoryReply) Reset() {
 	*x = HistoryReply{}
-	mi := &file_agent_proto_msgTypes[75]
+	mi := &file_agent_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6856,7 +6927,7 @@ func (x *HistoryReply) String() string {
 func (*HistoryReply) ProtoMessage() {}
 
 func (x *HistoryReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[75]
+	mi := &file_agent_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6869,7 +6940,7 @@ func (x *HistoryReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryReply.ProtoReflect.Descriptor instead.
 func (*HistoryReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{75}
+	return file_agent_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *HistoryReply) GetInstance() string {
@@ -6931,7 +7002,7 @@ type RoleStep struct {
 
 func (x *RoleStep) Reset() {
 	*x = RoleStep{}
-	mi := &file_agent_proto_msgTypes[76]
+	mi := &file_agent_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6943,7 +7014,7 @@ func (x *RoleStep) String() string {
 func (*RoleStep) ProtoMessage() {}
 
 func (x *RoleStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[76]
+	mi := &file_agent_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6956,7 +7027,7 @@ func (x *RoleStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleStep.ProtoReflect.Descriptor instead.
 func (*RoleStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{76}
+	return file_agent_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *RoleStep) GetSince() *timestamppb.Timestamp {
@@ -7017,7 +7088,7 @@ type HistoryStep struct {
 
 func (x *HistoryStep) Reset() {
 	*x = HistoryStep{}
-	mi := &file_agent_proto_msgTypes[77]
+	mi := &file_agent_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7029,7 +7100,7 @@ func (x *HistoryStep) String() string {
 func (*HistoryStep) ProtoMessage() {}
 
 func (x *HistoryStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[77]
+	mi := &file_agent_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7042,7 +7113,7 @@ func (x *HistoryStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryStep.ProtoReflect.Descriptor instead.
 func (*HistoryStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{77}
+	return file_agent_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *HistoryStep) GetStart() *timestamppb.Timestamp {
@@ -7160,7 +7231,7 @@ type WhereRequest struct {
 
 func (x *WhereRequest) Reset() {
 	*x = WhereRequest{}
-	mi := &file_agent_proto_msgTypes[78]
+	mi := &file_agent_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7172,7 +7243,7 @@ func (x *WhereRequest) String() string {
 func (*WhereRequest) ProtoMessage() {}
 
 func (x *WhereRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[78]
+	mi := &file_agent_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7185,7 +7256,7 @@ func (x *WhereRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhereRequest.ProtoReflect.Descriptor instead.
 func (*WhereRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{78}
+	return file_agent_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *WhereRequest) GetInstance() string {
@@ -7212,7 +7283,7 @@ type WhereReply struct {
 
 func (x *WhereReply) Reset() {
 	*x = WhereReply{}
-	mi := &file_agent_proto_msgTypes[79]
+	mi := &file_agent_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7224,7 +7295,7 @@ func (x *WhereReply) String() string {
 func (*WhereReply) ProtoMessage() {}
 
 func (x *WhereReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[79]
+	mi := &file_agent_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7237,7 +7308,7 @@ func (x *WhereReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhereReply.ProtoReflect.Descriptor instead.
 func (*WhereReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{79}
+	return file_agent_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *WhereReply) GetInstance() string {
@@ -7272,7 +7343,7 @@ var File_agent_proto protoreflect.FileDescriptor
 
 const file_agent_proto_rawDesc = "" +
 	"\n" +
-	"\vagent.proto\x12\x10mooring.agent.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf9\x04\n" +
+	"\vagent.proto\x12\x10mooring.agent.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb7\x05\n" +
 	"\fApplyRequest\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\tR\x03uid\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12;\n" +
@@ -7282,7 +7353,9 @@ const file_agent_proto_rawDesc = "" +
 	"\x06policy\x18\t \x01(\v2\x18.mooring.agent.v1.PolicyH\x00R\x06policy\x12)\n" +
 	"\x03fit\x18\r \x01(\v2\x15.mooring.agent.v1.FitH\x00R\x03fit\x125\n" +
 	"\areserve\x18\x0e \x01(\v2\x19.mooring.agent.v1.ReserveH\x00R\areserve\x122\n" +
-	"\x06resize\x18  \x01(\v2\x18.mooring.agent.v1.ResizeH\x00R\x06resize\x12\x17\n" +
+	"\x06resize\x18  \x01(\v2\x18.mooring.agent.v1.ResizeH\x00R\x06resize\x12<\n" +
+	"\n" +
+	"keep_cache\x18! \x01(\v2\x1b.mooring.agent.v1.KeepCacheH\x00R\tkeepCache\x12\x17\n" +
 	"\adry_run\x18\x06 \x01(\bR\x06dryRun\x12\x14\n" +
 	"\x05force\x18\a \x01(\bR\x05force\x12\x1a\n" +
 	"\bwithdraw\x18\b \x01(\bR\bwithdraw\x12\x14\n" +
@@ -7385,7 +7458,11 @@ const file_agent_proto_rawDesc = "" +
 	"\fmemory_bytes\x18\x01 \x01(\x03R\vmemoryBytes\x12$\n" +
 	"\vcache_bytes\x18\x02 \x01(\x03H\x00R\n" +
 	"cacheBytes\x88\x01\x01B\x0e\n" +
-	"\f_cache_bytes\"~\n" +
+	"\f_cache_bytes\"E\n" +
+	"\tKeepCache\x12\x1d\n" +
+	"\n" +
+	"from_bytes\x18\x01 \x01(\x03R\tfromBytes\x12\x19\n" +
+	"\bto_bytes\x18\x02 \x01(\x03R\atoBytes\"~\n" +
 	"\aReserve\x12*\n" +
 	"\x04size\x18\x01 \x01(\v2\x16.mooring.agent.v1.SizeR\x04size\x121\n" +
 	"\x06period\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x06period\x12\x14\n" +
@@ -8011,7 +8088,7 @@ func file_agent_proto_rawDescGZIP() []byte {
 	return file_agent_proto_rawDescData
 }
 
-var file_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 92)
+var file_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
 var file_agent_proto_goTypes = []any{
 	(*ApplyRequest)(nil),          // 0: mooring.agent.v1.ApplyRequest
 	(*Policy)(nil),                // 1: mooring.agent.v1.Policy
@@ -8025,279 +8102,281 @@ var file_agent_proto_goTypes = []any{
 	(*GuardLimit)(nil),            // 9: mooring.agent.v1.GuardLimit
 	(*Resizing)(nil),              // 10: mooring.agent.v1.Resizing
 	(*Fit)(nil),                   // 11: mooring.agent.v1.Fit
-	(*Reserve)(nil),               // 12: mooring.agent.v1.Reserve
-	(*Fitting)(nil),               // 13: mooring.agent.v1.Fitting
-	(*Placement)(nil),             // 14: mooring.agent.v1.Placement
-	(*Size)(nil),                  // 15: mooring.agent.v1.Size
-	(*FaultSpec)(nil),             // 16: mooring.agent.v1.FaultSpec
-	(*StatusRequest)(nil),         // 17: mooring.agent.v1.StatusRequest
-	(*WatchRequest)(nil),          // 18: mooring.agent.v1.WatchRequest
-	(*CapabilitiesRequest)(nil),   // 19: mooring.agent.v1.CapabilitiesRequest
-	(*CapabilitiesReply)(nil),     // 20: mooring.agent.v1.CapabilitiesReply
-	(*StatusReply)(nil),           // 21: mooring.agent.v1.StatusReply
-	(*Pool)(nil),                  // 22: mooring.agent.v1.Pool
-	(*PoolPlace)(nil),             // 23: mooring.agent.v1.PoolPlace
-	(*PoolMove)(nil),              // 24: mooring.agent.v1.PoolMove
-	(*PoolMoved)(nil),             // 25: mooring.agent.v1.PoolMoved
-	(*LastMove)(nil),              // 26: mooring.agent.v1.LastMove
-	(*StatementTimes)(nil),        // 27: mooring.agent.v1.StatementTimes
-	(*Instance)(nil),              // 28: mooring.agent.v1.Instance
-	(*Load)(nil),                  // 29: mooring.agent.v1.Load
-	(*TLSText)(nil),               // 30: mooring.agent.v1.TLSText
-	(*Active)(nil),                // 31: mooring.agent.v1.Active
-	(*ActiveProbe)(nil),           // 32: mooring.agent.v1.ActiveProbe
-	(*Traffic)(nil),               // 33: mooring.agent.v1.Traffic
-	(*Distribution)(nil),          // 34: mooring.agent.v1.Distribution
-	(*Transactions)(nil),          // 35: mooring.agent.v1.Transactions
-	(*OpenWork)(nil),              // 36: mooring.agent.v1.OpenWork
-	(*ErrorCount)(nil),            // 37: mooring.agent.v1.ErrorCount
-	(*Digest)(nil),                // 38: mooring.agent.v1.Digest
-	(*RecordsRequest)(nil),        // 39: mooring.agent.v1.RecordsRequest
-	(*Record)(nil),                // 40: mooring.agent.v1.Record
-	(*Resources)(nil),             // 41: mooring.agent.v1.Resources
-	(*Operation)(nil),             // 42: mooring.agent.v1.Operation
-	(*Fault)(nil),                 // 43: mooring.agent.v1.Fault
-	(*Capability)(nil),            // 44: mooring.agent.v1.Capability
-	(*Collector)(nil),             // 45: mooring.agent.v1.Collector
-	(*NumaNode)(nil),              // 46: mooring.agent.v1.NumaNode
-	(*HugePages)(nil),             // 47: mooring.agent.v1.HugePages
-	(*Probe)(nil),                 // 48: mooring.agent.v1.Probe
-	(*CountersRequest)(nil),       // 49: mooring.agent.v1.CountersRequest
-	(*CountersReply)(nil),         // 50: mooring.agent.v1.CountersReply
-	(*Counters)(nil),              // 51: mooring.agent.v1.Counters
-	(*CountedCalls)(nil),          // 52: mooring.agent.v1.CountedCalls
-	(*CountedHistogram)(nil),      // 53: mooring.agent.v1.CountedHistogram
-	(*CountedDigest)(nil),         // 54: mooring.agent.v1.CountedDigest
-	(*CountedLatency)(nil),        // 55: mooring.agent.v1.CountedLatency
-	(*CountedReplication)(nil),    // 56: mooring.agent.v1.CountedReplication
-	(*ExplainRequest)(nil),        // 57: mooring.agent.v1.ExplainRequest
-	(*ExplainReply)(nil),          // 58: mooring.agent.v1.ExplainReply
-	(*Finding)(nil),               // 59: mooring.agent.v1.Finding
-	(*ProfileRequest)(nil),        // 60: mooring.agent.v1.ProfileRequest
-	(*ProfileReply)(nil),          // 61: mooring.agent.v1.ProfileReply
-	(*ProfiledResource)(nil),      // 62: mooring.agent.v1.ProfiledResource
-	(*ProfiledHour)(nil),          // 63: mooring.agent.v1.ProfiledHour
-	(*PlanRequest)(nil),           // 64: mooring.agent.v1.PlanRequest
-	(*PlanReply)(nil),             // 65: mooring.agent.v1.PlanReply
-	(*PlannedMove)(nil),           // 66: mooring.agent.v1.PlannedMove
-	(*AdviseRequest)(nil),         // 67: mooring.agent.v1.AdviseRequest
-	(*AdviseReply)(nil),           // 68: mooring.agent.v1.AdviseReply
-	(*NeedTogether)(nil),          // 69: mooring.agent.v1.NeedTogether
-	(*YoungProfile)(nil),          // 70: mooring.agent.v1.YoungProfile
-	(*Advice)(nil),                // 71: mooring.agent.v1.Advice
-	(*ReachRequest)(nil),          // 72: mooring.agent.v1.ReachRequest
-	(*ReachReply)(nil),            // 73: mooring.agent.v1.ReachReply
-	(*HistoryRequest)(nil),        // 74: mooring.agent.v1.HistoryRequest
-	(*HistoryReply)(nil),          // 75: mooring.agent.v1.HistoryReply
-	(*RoleStep)(nil),              // 76: mooring.agent.v1.RoleStep
-	(*HistoryStep)(nil),           // 77: mooring.agent.v1.HistoryStep
-	(*WhereRequest)(nil),          // 78: mooring.agent.v1.WhereRequest
-	(*WhereReply)(nil),            // 79: mooring.agent.v1.WhereReply
-	nil,                           // 80: mooring.agent.v1.FaultSpec.ParamsEntry
-	nil,                           // 81: mooring.agent.v1.ActiveProbe.FailuresEntry
-	nil,                           // 82: mooring.agent.v1.Distribution.NativeEntry
-	nil,                           // 83: mooring.agent.v1.Resources.NodeBytesEntry
-	nil,                           // 84: mooring.agent.v1.Fault.ParamsEntry
-	nil,                           // 85: mooring.agent.v1.Probe.LostEntry
-	nil,                           // 86: mooring.agent.v1.Counters.ErrorCodesEntry
-	nil,                           // 87: mooring.agent.v1.Counters.WaitsEntry
-	nil,                           // 88: mooring.agent.v1.CountedHistogram.BucketsEntry
-	nil,                           // 89: mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	nil,                           // 90: mooring.agent.v1.HistoryStep.WaitsEntry
-	nil,                           // 91: mooring.agent.v1.WhereReply.SharesEntry
-	(*durationpb.Duration)(nil),   // 92: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 93: google.protobuf.Timestamp
+	(*KeepCache)(nil),             // 12: mooring.agent.v1.KeepCache
+	(*Reserve)(nil),               // 13: mooring.agent.v1.Reserve
+	(*Fitting)(nil),               // 14: mooring.agent.v1.Fitting
+	(*Placement)(nil),             // 15: mooring.agent.v1.Placement
+	(*Size)(nil),                  // 16: mooring.agent.v1.Size
+	(*FaultSpec)(nil),             // 17: mooring.agent.v1.FaultSpec
+	(*StatusRequest)(nil),         // 18: mooring.agent.v1.StatusRequest
+	(*WatchRequest)(nil),          // 19: mooring.agent.v1.WatchRequest
+	(*CapabilitiesRequest)(nil),   // 20: mooring.agent.v1.CapabilitiesRequest
+	(*CapabilitiesReply)(nil),     // 21: mooring.agent.v1.CapabilitiesReply
+	(*StatusReply)(nil),           // 22: mooring.agent.v1.StatusReply
+	(*Pool)(nil),                  // 23: mooring.agent.v1.Pool
+	(*PoolPlace)(nil),             // 24: mooring.agent.v1.PoolPlace
+	(*PoolMove)(nil),              // 25: mooring.agent.v1.PoolMove
+	(*PoolMoved)(nil),             // 26: mooring.agent.v1.PoolMoved
+	(*LastMove)(nil),              // 27: mooring.agent.v1.LastMove
+	(*StatementTimes)(nil),        // 28: mooring.agent.v1.StatementTimes
+	(*Instance)(nil),              // 29: mooring.agent.v1.Instance
+	(*Load)(nil),                  // 30: mooring.agent.v1.Load
+	(*TLSText)(nil),               // 31: mooring.agent.v1.TLSText
+	(*Active)(nil),                // 32: mooring.agent.v1.Active
+	(*ActiveProbe)(nil),           // 33: mooring.agent.v1.ActiveProbe
+	(*Traffic)(nil),               // 34: mooring.agent.v1.Traffic
+	(*Distribution)(nil),          // 35: mooring.agent.v1.Distribution
+	(*Transactions)(nil),          // 36: mooring.agent.v1.Transactions
+	(*OpenWork)(nil),              // 37: mooring.agent.v1.OpenWork
+	(*ErrorCount)(nil),            // 38: mooring.agent.v1.ErrorCount
+	(*Digest)(nil),                // 39: mooring.agent.v1.Digest
+	(*RecordsRequest)(nil),        // 40: mooring.agent.v1.RecordsRequest
+	(*Record)(nil),                // 41: mooring.agent.v1.Record
+	(*Resources)(nil),             // 42: mooring.agent.v1.Resources
+	(*Operation)(nil),             // 43: mooring.agent.v1.Operation
+	(*Fault)(nil),                 // 44: mooring.agent.v1.Fault
+	(*Capability)(nil),            // 45: mooring.agent.v1.Capability
+	(*Collector)(nil),             // 46: mooring.agent.v1.Collector
+	(*NumaNode)(nil),              // 47: mooring.agent.v1.NumaNode
+	(*HugePages)(nil),             // 48: mooring.agent.v1.HugePages
+	(*Probe)(nil),                 // 49: mooring.agent.v1.Probe
+	(*CountersRequest)(nil),       // 50: mooring.agent.v1.CountersRequest
+	(*CountersReply)(nil),         // 51: mooring.agent.v1.CountersReply
+	(*Counters)(nil),              // 52: mooring.agent.v1.Counters
+	(*CountedCalls)(nil),          // 53: mooring.agent.v1.CountedCalls
+	(*CountedHistogram)(nil),      // 54: mooring.agent.v1.CountedHistogram
+	(*CountedDigest)(nil),         // 55: mooring.agent.v1.CountedDigest
+	(*CountedLatency)(nil),        // 56: mooring.agent.v1.CountedLatency
+	(*CountedReplication)(nil),    // 57: mooring.agent.v1.CountedReplication
+	(*ExplainRequest)(nil),        // 58: mooring.agent.v1.ExplainRequest
+	(*ExplainReply)(nil),          // 59: mooring.agent.v1.ExplainReply
+	(*Finding)(nil),               // 60: mooring.agent.v1.Finding
+	(*ProfileRequest)(nil),        // 61: mooring.agent.v1.ProfileRequest
+	(*ProfileReply)(nil),          // 62: mooring.agent.v1.ProfileReply
+	(*ProfiledResource)(nil),      // 63: mooring.agent.v1.ProfiledResource
+	(*ProfiledHour)(nil),          // 64: mooring.agent.v1.ProfiledHour
+	(*PlanRequest)(nil),           // 65: mooring.agent.v1.PlanRequest
+	(*PlanReply)(nil),             // 66: mooring.agent.v1.PlanReply
+	(*PlannedMove)(nil),           // 67: mooring.agent.v1.PlannedMove
+	(*AdviseRequest)(nil),         // 68: mooring.agent.v1.AdviseRequest
+	(*AdviseReply)(nil),           // 69: mooring.agent.v1.AdviseReply
+	(*NeedTogether)(nil),          // 70: mooring.agent.v1.NeedTogether
+	(*YoungProfile)(nil),          // 71: mooring.agent.v1.YoungProfile
+	(*Advice)(nil),                // 72: mooring.agent.v1.Advice
+	(*ReachRequest)(nil),          // 73: mooring.agent.v1.ReachRequest
+	(*ReachReply)(nil),            // 74: mooring.agent.v1.ReachReply
+	(*HistoryRequest)(nil),        // 75: mooring.agent.v1.HistoryRequest
+	(*HistoryReply)(nil),          // 76: mooring.agent.v1.HistoryReply
+	(*RoleStep)(nil),              // 77: mooring.agent.v1.RoleStep
+	(*HistoryStep)(nil),           // 78: mooring.agent.v1.HistoryStep
+	(*WhereRequest)(nil),          // 79: mooring.agent.v1.WhereRequest
+	(*WhereReply)(nil),            // 80: mooring.agent.v1.WhereReply
+	nil,                           // 81: mooring.agent.v1.FaultSpec.ParamsEntry
+	nil,                           // 82: mooring.agent.v1.ActiveProbe.FailuresEntry
+	nil,                           // 83: mooring.agent.v1.Distribution.NativeEntry
+	nil,                           // 84: mooring.agent.v1.Resources.NodeBytesEntry
+	nil,                           // 85: mooring.agent.v1.Fault.ParamsEntry
+	nil,                           // 86: mooring.agent.v1.Probe.LostEntry
+	nil,                           // 87: mooring.agent.v1.Counters.ErrorCodesEntry
+	nil,                           // 88: mooring.agent.v1.Counters.WaitsEntry
+	nil,                           // 89: mooring.agent.v1.CountedHistogram.BucketsEntry
+	nil,                           // 90: mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	nil,                           // 91: mooring.agent.v1.HistoryStep.WaitsEntry
+	nil,                           // 92: mooring.agent.v1.WhereReply.SharesEntry
+	(*durationpb.Duration)(nil),   // 93: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 94: google.protobuf.Timestamp
 }
 var file_agent_proto_depIdxs = []int32{
-	14,  // 0: mooring.agent.v1.ApplyRequest.placement:type_name -> mooring.agent.v1.Placement
-	15,  // 1: mooring.agent.v1.ApplyRequest.size:type_name -> mooring.agent.v1.Size
-	16,  // 2: mooring.agent.v1.ApplyRequest.fault:type_name -> mooring.agent.v1.FaultSpec
+	15,  // 0: mooring.agent.v1.ApplyRequest.placement:type_name -> mooring.agent.v1.Placement
+	16,  // 1: mooring.agent.v1.ApplyRequest.size:type_name -> mooring.agent.v1.Size
+	17,  // 2: mooring.agent.v1.ApplyRequest.fault:type_name -> mooring.agent.v1.FaultSpec
 	1,   // 3: mooring.agent.v1.ApplyRequest.policy:type_name -> mooring.agent.v1.Policy
 	11,  // 4: mooring.agent.v1.ApplyRequest.fit:type_name -> mooring.agent.v1.Fit
-	12,  // 5: mooring.agent.v1.ApplyRequest.reserve:type_name -> mooring.agent.v1.Reserve
+	13,  // 5: mooring.agent.v1.ApplyRequest.reserve:type_name -> mooring.agent.v1.Reserve
 	8,   // 6: mooring.agent.v1.ApplyRequest.resize:type_name -> mooring.agent.v1.Resize
-	3,   // 7: mooring.agent.v1.Policy.instances:type_name -> mooring.agent.v1.Declared
-	2,   // 8: mooring.agent.v1.Policy.lines:type_name -> mooring.agent.v1.Lines
-	6,   // 9: mooring.agent.v1.Declared.statements:type_name -> mooring.agent.v1.StatementsPolicy
-	5,   // 10: mooring.agent.v1.Declared.probe:type_name -> mooring.agent.v1.ActiveProbeSpec
-	4,   // 11: mooring.agent.v1.Declared.directories:type_name -> mooring.agent.v1.Directory
-	92,  // 12: mooring.agent.v1.ActiveProbeSpec.read:type_name -> google.protobuf.Duration
-	92,  // 13: mooring.agent.v1.ActiveProbeSpec.write_period:type_name -> google.protobuf.Duration
-	92,  // 14: mooring.agent.v1.StatementsPolicy.slow:type_name -> google.protobuf.Duration
-	43,  // 15: mooring.agent.v1.ApplyReply.fault:type_name -> mooring.agent.v1.Fault
-	41,  // 16: mooring.agent.v1.ApplyReply.resources:type_name -> mooring.agent.v1.Resources
-	13,  // 17: mooring.agent.v1.ApplyReply.fitting:type_name -> mooring.agent.v1.Fitting
-	26,  // 18: mooring.agent.v1.ApplyReply.last_move:type_name -> mooring.agent.v1.LastMove
-	10,  // 19: mooring.agent.v1.ApplyReply.resizing:type_name -> mooring.agent.v1.Resizing
-	15,  // 20: mooring.agent.v1.Resize.size:type_name -> mooring.agent.v1.Size
-	92,  // 21: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
-	9,   // 22: mooring.agent.v1.Resize.limits:type_name -> mooring.agent.v1.GuardLimit
-	92,  // 23: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
-	15,  // 24: mooring.agent.v1.Resizing.from:type_name -> mooring.agent.v1.Size
-	15,  // 25: mooring.agent.v1.Resizing.to:type_name -> mooring.agent.v1.Size
-	93,  // 26: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
-	93,  // 27: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
-	15,  // 28: mooring.agent.v1.Reserve.size:type_name -> mooring.agent.v1.Size
-	92,  // 29: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
-	80,  // 30: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
-	92,  // 31: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
-	93,  // 32: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
-	92,  // 33: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
-	92,  // 34: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
-	44,  // 35: mooring.agent.v1.CapabilitiesReply.capabilities:type_name -> mooring.agent.v1.Capability
-	93,  // 36: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
-	28,  // 37: mooring.agent.v1.StatusReply.instances:type_name -> mooring.agent.v1.Instance
-	43,  // 38: mooring.agent.v1.StatusReply.faults:type_name -> mooring.agent.v1.Fault
-	44,  // 39: mooring.agent.v1.StatusReply.capabilities:type_name -> mooring.agent.v1.Capability
-	45,  // 40: mooring.agent.v1.StatusReply.collectors:type_name -> mooring.agent.v1.Collector
-	46,  // 41: mooring.agent.v1.StatusReply.nodes:type_name -> mooring.agent.v1.NumaNode
-	48,  // 42: mooring.agent.v1.StatusReply.probe:type_name -> mooring.agent.v1.Probe
-	22,  // 43: mooring.agent.v1.StatusReply.pool:type_name -> mooring.agent.v1.Pool
-	23,  // 44: mooring.agent.v1.Pool.places:type_name -> mooring.agent.v1.PoolPlace
-	24,  // 45: mooring.agent.v1.Pool.moves:type_name -> mooring.agent.v1.PoolMove
-	25,  // 46: mooring.agent.v1.Pool.last:type_name -> mooring.agent.v1.PoolMoved
-	93,  // 47: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
-	93,  // 48: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
-	26,  // 49: mooring.agent.v1.PoolMoved.clients:type_name -> mooring.agent.v1.LastMove
-	93,  // 50: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
-	93,  // 51: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
-	27,  // 52: mooring.agent.v1.LastMove.before:type_name -> mooring.agent.v1.StatementTimes
-	27,  // 53: mooring.agent.v1.LastMove.during:type_name -> mooring.agent.v1.StatementTimes
-	27,  // 54: mooring.agent.v1.LastMove.after:type_name -> mooring.agent.v1.StatementTimes
-	92,  // 55: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
-	92,  // 56: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
-	41,  // 57: mooring.agent.v1.Instance.resources:type_name -> mooring.agent.v1.Resources
-	42,  // 58: mooring.agent.v1.Instance.operations:type_name -> mooring.agent.v1.Operation
-	33,  // 59: mooring.agent.v1.Instance.traffic:type_name -> mooring.agent.v1.Traffic
-	35,  // 60: mooring.agent.v1.Instance.transactions:type_name -> mooring.agent.v1.Transactions
-	36,  // 61: mooring.agent.v1.Instance.open:type_name -> mooring.agent.v1.OpenWork
-	37,  // 62: mooring.agent.v1.Instance.errors:type_name -> mooring.agent.v1.ErrorCount
-	38,  // 63: mooring.agent.v1.Instance.digests:type_name -> mooring.agent.v1.Digest
-	31,  // 64: mooring.agent.v1.Instance.active:type_name -> mooring.agent.v1.Active
-	30,  // 65: mooring.agent.v1.Instance.tls_text:type_name -> mooring.agent.v1.TLSText
-	29,  // 66: mooring.agent.v1.Instance.load:type_name -> mooring.agent.v1.Load
-	26,  // 67: mooring.agent.v1.Instance.last_move:type_name -> mooring.agent.v1.LastMove
-	10,  // 68: mooring.agent.v1.Instance.resizing:type_name -> mooring.agent.v1.Resizing
-	92,  // 69: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
-	92,  // 70: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
-	92,  // 71: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
-	92,  // 72: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
-	32,  // 73: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
-	93,  // 74: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
-	92,  // 75: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
-	81,  // 76: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
-	92,  // 77: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
-	92,  // 78: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
-	92,  // 79: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
-	82,  // 80: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
-	34,  // 81: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
-	92,  // 82: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
-	92,  // 83: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
-	93,  // 84: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
-	34,  // 85: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
-	93,  // 86: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
-	92,  // 87: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
-	92,  // 88: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
-	92,  // 89: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
-	92,  // 90: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
-	92,  // 91: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
-	83,  // 92: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
-	92,  // 93: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
-	84,  // 94: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
-	93,  // 95: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
-	93,  // 96: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
-	93,  // 97: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
-	93,  // 98: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
-	92,  // 99: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
-	47,  // 100: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
-	85,  // 101: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
-	93,  // 102: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
-	48,  // 103: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
-	51,  // 104: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
-	52,  // 105: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
-	92,  // 106: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
-	92,  // 107: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
-	54,  // 108: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
-	86,  // 109: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
-	92,  // 110: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
-	87,  // 111: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
-	55,  // 112: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
-	55,  // 113: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
-	56,  // 114: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
-	92,  // 115: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
-	53,  // 116: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	88,  // 117: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
-	52,  // 118: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
-	92,  // 119: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
-	53,  // 120: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	92,  // 121: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
-	92,  // 122: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
-	93,  // 123: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
-	93,  // 124: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
-	92,  // 125: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
-	59,  // 126: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
-	93,  // 127: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
-	93,  // 128: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
-	93,  // 129: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
-	62,  // 130: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
-	63,  // 131: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
-	66,  // 132: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
-	92,  // 133: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
-	93,  // 134: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
-	93,  // 135: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
-	71,  // 136: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
-	70,  // 137: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
-	69,  // 138: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
-	93,  // 139: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	93,  // 140: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	93,  // 141: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
-	77,  // 142: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	59,  // 143: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
-	76,  // 144: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
-	93,  // 145: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
-	93,  // 146: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
-	93,  // 147: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
-	92,  // 148: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
-	92,  // 149: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
-	92,  // 150: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
-	89,  // 151: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	92,  // 152: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
-	90,  // 153: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
-	56,  // 154: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
-	91,  // 155: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
-	92,  // 156: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
-	92,  // 157: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
-	0,   // 158: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
-	17,  // 159: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
-	18,  // 160: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
-	19,  // 161: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
-	49,  // 162: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
-	57,  // 163: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
-	60,  // 164: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
-	64,  // 165: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
-	67,  // 166: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
-	74,  // 167: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
-	39,  // 168: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
-	72,  // 169: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
-	78,  // 170: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
-	7,   // 171: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
-	21,  // 172: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
-	21,  // 173: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
-	20,  // 174: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
-	50,  // 175: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
-	58,  // 176: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
-	61,  // 177: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
-	65,  // 178: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
-	68,  // 179: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
-	75,  // 180: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
-	40,  // 181: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
-	73,  // 182: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
-	79,  // 183: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
-	171, // [171:184] is the sub-list for method output_type
-	158, // [158:171] is the sub-list for method input_type
-	158, // [158:158] is the sub-list for extension type_name
-	158, // [158:158] is the sub-list for extension extendee
-	0,   // [0:158] is the sub-list for field type_name
+	12,  // 7: mooring.agent.v1.ApplyRequest.keep_cache:type_name -> mooring.agent.v1.KeepCache
+	3,   // 8: mooring.agent.v1.Policy.instances:type_name -> mooring.agent.v1.Declared
+	2,   // 9: mooring.agent.v1.Policy.lines:type_name -> mooring.agent.v1.Lines
+	6,   // 10: mooring.agent.v1.Declared.statements:type_name -> mooring.agent.v1.StatementsPolicy
+	5,   // 11: mooring.agent.v1.Declared.probe:type_name -> mooring.agent.v1.ActiveProbeSpec
+	4,   // 12: mooring.agent.v1.Declared.directories:type_name -> mooring.agent.v1.Directory
+	93,  // 13: mooring.agent.v1.ActiveProbeSpec.read:type_name -> google.protobuf.Duration
+	93,  // 14: mooring.agent.v1.ActiveProbeSpec.write_period:type_name -> google.protobuf.Duration
+	93,  // 15: mooring.agent.v1.StatementsPolicy.slow:type_name -> google.protobuf.Duration
+	44,  // 16: mooring.agent.v1.ApplyReply.fault:type_name -> mooring.agent.v1.Fault
+	42,  // 17: mooring.agent.v1.ApplyReply.resources:type_name -> mooring.agent.v1.Resources
+	14,  // 18: mooring.agent.v1.ApplyReply.fitting:type_name -> mooring.agent.v1.Fitting
+	27,  // 19: mooring.agent.v1.ApplyReply.last_move:type_name -> mooring.agent.v1.LastMove
+	10,  // 20: mooring.agent.v1.ApplyReply.resizing:type_name -> mooring.agent.v1.Resizing
+	16,  // 21: mooring.agent.v1.Resize.size:type_name -> mooring.agent.v1.Size
+	93,  // 22: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
+	9,   // 23: mooring.agent.v1.Resize.limits:type_name -> mooring.agent.v1.GuardLimit
+	93,  // 24: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
+	16,  // 25: mooring.agent.v1.Resizing.from:type_name -> mooring.agent.v1.Size
+	16,  // 26: mooring.agent.v1.Resizing.to:type_name -> mooring.agent.v1.Size
+	94,  // 27: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
+	94,  // 28: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
+	16,  // 29: mooring.agent.v1.Reserve.size:type_name -> mooring.agent.v1.Size
+	93,  // 30: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
+	81,  // 31: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
+	93,  // 32: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
+	94,  // 33: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
+	93,  // 34: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
+	93,  // 35: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
+	45,  // 36: mooring.agent.v1.CapabilitiesReply.capabilities:type_name -> mooring.agent.v1.Capability
+	94,  // 37: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
+	29,  // 38: mooring.agent.v1.StatusReply.instances:type_name -> mooring.agent.v1.Instance
+	44,  // 39: mooring.agent.v1.StatusReply.faults:type_name -> mooring.agent.v1.Fault
+	45,  // 40: mooring.agent.v1.StatusReply.capabilities:type_name -> mooring.agent.v1.Capability
+	46,  // 41: mooring.agent.v1.StatusReply.collectors:type_name -> mooring.agent.v1.Collector
+	47,  // 42: mooring.agent.v1.StatusReply.nodes:type_name -> mooring.agent.v1.NumaNode
+	49,  // 43: mooring.agent.v1.StatusReply.probe:type_name -> mooring.agent.v1.Probe
+	23,  // 44: mooring.agent.v1.StatusReply.pool:type_name -> mooring.agent.v1.Pool
+	24,  // 45: mooring.agent.v1.Pool.places:type_name -> mooring.agent.v1.PoolPlace
+	25,  // 46: mooring.agent.v1.Pool.moves:type_name -> mooring.agent.v1.PoolMove
+	26,  // 47: mooring.agent.v1.Pool.last:type_name -> mooring.agent.v1.PoolMoved
+	94,  // 48: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
+	94,  // 49: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
+	27,  // 50: mooring.agent.v1.PoolMoved.clients:type_name -> mooring.agent.v1.LastMove
+	94,  // 51: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
+	94,  // 52: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
+	28,  // 53: mooring.agent.v1.LastMove.before:type_name -> mooring.agent.v1.StatementTimes
+	28,  // 54: mooring.agent.v1.LastMove.during:type_name -> mooring.agent.v1.StatementTimes
+	28,  // 55: mooring.agent.v1.LastMove.after:type_name -> mooring.agent.v1.StatementTimes
+	93,  // 56: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
+	93,  // 57: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
+	42,  // 58: mooring.agent.v1.Instance.resources:type_name -> mooring.agent.v1.Resources
+	43,  // 59: mooring.agent.v1.Instance.operations:type_name -> mooring.agent.v1.Operation
+	34,  // 60: mooring.agent.v1.Instance.traffic:type_name -> mooring.agent.v1.Traffic
+	36,  // 61: mooring.agent.v1.Instance.transactions:type_name -> mooring.agent.v1.Transactions
+	37,  // 62: mooring.agent.v1.Instance.open:type_name -> mooring.agent.v1.OpenWork
+	38,  // 63: mooring.agent.v1.Instance.errors:type_name -> mooring.agent.v1.ErrorCount
+	39,  // 64: mooring.agent.v1.Instance.digests:type_name -> mooring.agent.v1.Digest
+	32,  // 65: mooring.agent.v1.Instance.active:type_name -> mooring.agent.v1.Active
+	31,  // 66: mooring.agent.v1.Instance.tls_text:type_name -> mooring.agent.v1.TLSText
+	30,  // 67: mooring.agent.v1.Instance.load:type_name -> mooring.agent.v1.Load
+	27,  // 68: mooring.agent.v1.Instance.last_move:type_name -> mooring.agent.v1.LastMove
+	10,  // 69: mooring.agent.v1.Instance.resizing:type_name -> mooring.agent.v1.Resizing
+	93,  // 70: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
+	93,  // 71: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
+	93,  // 72: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
+	93,  // 73: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
+	33,  // 74: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
+	94,  // 75: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
+	93,  // 76: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
+	82,  // 77: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
+	93,  // 78: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
+	93,  // 79: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
+	93,  // 80: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
+	83,  // 81: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
+	35,  // 82: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
+	93,  // 83: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
+	93,  // 84: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
+	94,  // 85: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
+	35,  // 86: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
+	94,  // 87: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
+	93,  // 88: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
+	93,  // 89: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
+	93,  // 90: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
+	93,  // 91: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
+	93,  // 92: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
+	84,  // 93: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
+	93,  // 94: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
+	85,  // 95: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
+	94,  // 96: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
+	94,  // 97: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
+	94,  // 98: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
+	94,  // 99: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
+	93,  // 100: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
+	48,  // 101: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
+	86,  // 102: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
+	94,  // 103: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
+	49,  // 104: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
+	52,  // 105: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
+	53,  // 106: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
+	93,  // 107: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
+	93,  // 108: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
+	55,  // 109: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
+	87,  // 110: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
+	93,  // 111: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
+	88,  // 112: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
+	56,  // 113: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
+	56,  // 114: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
+	57,  // 115: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
+	93,  // 116: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
+	54,  // 117: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	89,  // 118: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
+	53,  // 119: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
+	93,  // 120: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
+	54,  // 121: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	93,  // 122: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
+	93,  // 123: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
+	94,  // 124: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
+	94,  // 125: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
+	93,  // 126: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
+	60,  // 127: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
+	94,  // 128: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
+	94,  // 129: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
+	94,  // 130: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
+	63,  // 131: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
+	64,  // 132: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
+	67,  // 133: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
+	93,  // 134: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
+	94,  // 135: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
+	94,  // 136: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
+	72,  // 137: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
+	71,  // 138: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
+	70,  // 139: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
+	94,  // 140: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	94,  // 141: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	94,  // 142: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
+	78,  // 143: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	60,  // 144: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
+	77,  // 145: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
+	94,  // 146: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
+	94,  // 147: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
+	94,  // 148: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
+	93,  // 149: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
+	93,  // 150: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
+	93,  // 151: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
+	90,  // 152: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	93,  // 153: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
+	91,  // 154: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
+	57,  // 155: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
+	92,  // 156: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
+	93,  // 157: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
+	93,  // 158: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
+	0,   // 159: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
+	18,  // 160: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
+	19,  // 161: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
+	20,  // 162: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
+	50,  // 163: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
+	58,  // 164: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
+	61,  // 165: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
+	65,  // 166: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
+	68,  // 167: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
+	75,  // 168: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
+	40,  // 169: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
+	73,  // 170: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
+	79,  // 171: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
+	7,   // 172: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
+	22,  // 173: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
+	22,  // 174: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
+	21,  // 175: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
+	51,  // 176: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
+	59,  // 177: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
+	62,  // 178: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
+	66,  // 179: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
+	69,  // 180: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
+	76,  // 181: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
+	41,  // 182: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
+	74,  // 183: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
+	80,  // 184: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
+	172, // [172:185] is the sub-list for method output_type
+	159, // [159:172] is the sub-list for method input_type
+	159, // [159:159] is the sub-list for extension type_name
+	159, // [159:159] is the sub-list for extension extendee
+	0,   // [0:159] is the sub-list for field type_name
 }
 
 func init() { file_agent_proto_init() }
@@ -8313,25 +8392,26 @@ func file_agent_proto_init() {
 		(*ApplyRequest_Fit)(nil),
 		(*ApplyRequest_Reserve)(nil),
 		(*ApplyRequest_Resize)(nil),
+		(*ApplyRequest_KeepCache)(nil),
 	}
 	file_agent_proto_msgTypes[11].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[14].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[15].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[23].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[28].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[16].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[24].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[29].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[31].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[51].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[76].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[30].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[32].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[52].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[77].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[79].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[78].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[80].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_proto_rawDesc), len(file_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   92,
+			NumMessages:   93,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,107 @@
+package agent
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+// resized is a store whose cache has gone with its limit of 1 GiB to another one.
+func resized(t *testing.T, mib int64) *store {
+	s := newStore(t, true)
+	want := toMemory(mib)
+	want.Cache, want.AtOnce = true, true
+	_, err := s.ask(want)
+	require.NoError(t, err)
+	require.Equal(t, v1alpha1.TargetVerified, s.carry().State)
+	return s
+}
+
+// restart has it come back with a limit and the cache of its configuration, and with another agent.
+func (s *store) restart(limitMiB int64, capacity string) {
+	was := s.result.Instances[0]
+	require.NoError(s.t, os.Rename(s.root+"/cgroup/db/orders", filepath.Join(s.t.TempDir(), "gone")))
+	s.result.Instances = nil
+	in := s.instance(s.t, "/db/orders", "orders")
+	in.Engine, in.Ports = was.Engine, was.Ports
+	write(s.t, s.root+"/cgroup/db/orders/memory.max", fmt.Sprintln(limitMiB<<20))
+	s.mu.Lock()
+	s.capacity, s.sized = capacity, nil
+	s.mu.Unlock()
+	s.a.Close()
+	s.start()
+}
+
+// held returns the sizes that its cache is given until nothing is owed to it, and its limit then.
+func (s *store) held() (sized []string, limit string) {
+	soon(s.t, func() bool {
+		s.a.tick(s.t.Context())
+		_, owed := s.a.cacheOwed(&s.result.Instances[0])
+		s.a.holdSizes(s.t.Context(), s.a.Snapshot())
+		s.a.holdCaches(s.t.Context(), s.a.Snapshot())
+		return !owed
+	})
+	_, limit = s.limits(s.t)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.sized, limit
+}
+
+func TestAServerThatIsStartedAgainKeepsTheSizeOfItsCache(t *testing.T) {
+	for name, c := range map[string]struct {
+		to, startsWith int64
+		configured     string
+		// cache is what it is given while its limit is at, in MiB.
+		cache, at int64
+	}{
+		"smaller, before its limit":                  {768, 1024, "512MiB", 384, 1024},
+		"smaller, under a limit that has stayed":     {768, 768, "512MiB", 384, 768},
+		"larger, after its limit":                    {1536, 1024, "512MiB", 768, 1536},
+		"whoever has changed its configuration":      {768, 1024, "400MiB", 0, 0},
+		"unless the kernel would kill it for that":   {768, 1024, "700MiB", 384, 1024},
+		"and a configuration with the same size too": {768, 1024, "384MiB", 0, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := resized(t, c.to)
+			s.restart(c.startsWith, c.configured)
+			sized, limit := s.held()
+			require.Equal(t, fmt.Sprintln(c.to<<20), limit)
+			if c.cache == 0 {
+				require.Empty(t, sized)
+				return
+			}
+			require.Equal(t, []string{fmt.Sprintf("%dB of %d", c.cache<<20, c.at<<20)}, sized)
+		})
+	}
+}
+
+func TestAServerWhoseCacheCannotBeMadeSmallerAgainKeepsItsLargerLimit(t *testing.T) {
+	s := resized(t, 768)
+	s.restart(1024, "nonsense")
+	for range 2 {
+		s.a.holdCaches(t.Context(), s.a.Snapshot())
+		s.a.holdSizes(t.Context(), s.a.Snapshot())
+	}
+	_, limit := s.limits(t)
+	require.Equal(t, "1073741824\n", limit)
+
+	s.a.forgetCaches(&state.Snapshot{}, time.Now().Add(serviceGone+time.Hour))
+	s.a.loadCaches()
+	require.Empty(t, s.a.caches.by, "until it is gone")
+}
+
+func TestWhatIsNoCacheIsNotKept(t *testing.T) {
+	c := newCarried(t)
+	_, err := c.a.KeepCache("orders", 0, 1<<20, FitOptions{})
+	require.ErrorIs(t, err, ErrInvalid)
+	_, err = c.a.KeepCache("orders", 2<<20, 1<<20, FitOptions{})
+	require.ErrorContains(t, err, "PostgreSQL sizes shared_buffers when it starts")
+	require.Empty(t, c.a.caches.by)
+}
