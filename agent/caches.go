@@ -10,7 +10,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 	"time"
 
@@ -214,8 +213,8 @@ func (a *Agent) cacheAgain(ctx context.Context, in *state.InstanceStatus, kept k
 func (a *Agent) notedMemory(in *state.Instance) int64 {
 	a.settings.Lock()
 	defer a.settings.Unlock()
-	if i := slices.IndexFunc(a.sizes, func(s sized) bool { return s.is(in) }); i >= 0 {
-		return value(a.sizes[i].MemoryBytes)
+	if s := a.sizedOf(in); s != nil {
+		return value(s.MemoryBytes)
 	}
 	return 0
 }

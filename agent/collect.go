@@ -381,7 +381,7 @@ func readCgroup(g *cgroup.Group) (state.Resources, error) {
 
 func resourcesOf(s cgroup.Stat) state.Resources {
 	return state.Resources{
-		CPUMillicores: s.CPUMillicores, CPUUsage: s.CPUUsage, CPUThrottled: s.CPUThrottled,
+		CPUMillicores: s.CPUMillicores, CPUBurstMillicores: s.CPUBurstMillicores, CPUUsage: s.CPUUsage, CPUThrottled: s.CPUThrottled,
 		MemoryLimitBytes: s.MemoryLimitBytes, MemoryUsageBytes: s.MemoryUsageBytes,
 		MemoryInUseBytes: s.MemoryInUseBytes, OOMKills: s.OOMKills,
 		CPUs: s.CPUs, MemoryNodes: s.MemoryNodes, NodeBytes: s.NodeBytes,

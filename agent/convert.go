@@ -100,7 +100,7 @@ func instanceToPB(s *state.InstanceStatus) *agentpb.Instance {
 
 func resourcesToPB(s state.Resources) *agentpb.Resources {
 	r := &agentpb.Resources{
-		CpuMillicores: s.CPUMillicores, CpuUsage: durationpb.New(s.CPUUsage), CpuThrottled: durationpb.New(s.CPUThrottled),
+		CpuMillicores: s.CPUMillicores, CpuBurstMillicores: s.CPUBurstMillicores, CpuUsage: durationpb.New(s.CPUUsage), CpuThrottled: durationpb.New(s.CPUThrottled),
 		MemoryLimitBytes: s.MemoryLimitBytes, MemoryUsageBytes: s.MemoryUsageBytes, MemoryInUseBytes: s.MemoryInUseBytes,
 		OomKills: s.OOMKills, Cpus: s.CPUs, MemoryNodes: s.MemoryNodes, NodeBytes: map[int32]int64{},
 	}

@@ -96,6 +96,7 @@ func (a *Agent) followDesired(ctx context.Context) {
 			a.concludeMove(nil, nil)
 			a.hold(ctx, snap)
 			a.holdSizes(ctx, snap)
+			a.holdBursts(ctx, snap)
 		}
 		select {
 		case <-ctx.Done():

@@ -105,11 +105,15 @@ func (a *Agent) resize(ctx context.Context, ref string, want cgroup.Size, o Resi
 			}
 		}
 	}
-	// A pod's cgroup belongs to the instance as much as the container's.
-	want.Parents = in.Source == "kubernetes" && !astray(&in.Instance)
+	want.Parents = ownsParent(&in.Instance)
 	files, err := g.PlanResize(stat, want)
 	if err != nil {
 		return nil, refused(fmt.Errorf("resize %q: %w", in.ID, err))
+	}
+	if c := want.CPUMillicores; c != nil && *c != stat.CPUMillicores && !o.DryRun {
+		if err := a.liftBurst(ctx, in); err != nil {
+			return nil, err
+		}
 	}
 	now := *in
 	now.Resources = resourcesOf(stat)
@@ -148,6 +152,9 @@ func (a *Agent) mayWriteLimits(in *state.Instance, o ResizeOptions) error {
 	}
 	return refused(fmt.Errorf("the limits of pod %q may be written by its kubelet, the API server has not said yet: use `kubectl mooring resize`, or --raw in an emergency (kubelet will write its own values at the next resize or restart)", pod))
 }
+
+// ownsParent says that the cgroup above is a pod's, which belongs to the instance as much as the container's.
+func ownsParent(in *state.Instance) bool { return in.Source == "kubernetes" && !astray(in) }
 
 // astray says that the cgroup of a pod's container is not below its pod's, see pods.Requested.
 func astray(in *state.Instance) bool { return pods.Requested(in.Cgroup.Path) != in.Cgroup.Path }

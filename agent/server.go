@@ -141,6 +141,9 @@ func (s *Server) apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.A
 		want := Fit{MemoryBytes: d.Fit.GetMemoryBytes(), CacheBytes: d.Fit.GetCacheBytes(), Sized: d.Fit.CacheBytes != nil}
 		f, err := s.agent.Fit(ctx, r.GetInstance(), want, FitOptions{DryRun: r.GetDryRun(), PodUID: r.GetPodUid()})
 		return fittingToPB(f), err
+	case *agentpb.ApplyRequest_Burst:
+		out, err := s.agent.Burst(ctx, r.GetInstance(), d.Burst.GetPercent(), ResizeOptions{DryRun: r.GetDryRun(), PodUID: r.GetPodUid()})
+		return outcomeToPB(out), err
 	case *agentpb.ApplyRequest_KeepCache:
 		id, err := s.agent.KeepCache(r.GetInstance(), d.KeepCache.GetFromBytes(), d.KeepCache.GetToBytes(), FitOptions{DryRun: r.GetDryRun(), PodUID: r.GetPodUid()})
 		return &agentpb.ApplyReply{Instance: utf8Only(id)}, err
@@ -161,7 +164,7 @@ func (s *Server) apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.A
 		}
 		return &agentpb.ApplyReply{}, nil
 	}
-	return nil, invalid(errors.New("the request names no placement, size, resize, fit, cache, reserve, fault or policy that this agent knows"))
+	return nil, invalid(errors.New("the request names no placement, size, burst, resize, fit, cache, reserve, fault or policy that this agent knows"))
 }
 
 func (s *Server) applyFault(ctx context.Context, r *agentpb.ApplyRequest, d *agentpb.FaultSpec) (*agentpb.ApplyReply, error) {

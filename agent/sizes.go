@@ -43,6 +43,8 @@ type sized struct {
 	CgroupID      uint64      `json:"cgroupId"`
 	CPUMillicores *int64      `json:"cpuMillicores,omitempty"`
 	MemoryBytes   *int64      `json:"memoryBytes,omitempty"`
+	// BurstPercent is the share of its CPU limit that it may save up.
+	BurstPercent int64 `json:"burstPercent,omitempty"`
 	// AboveRed says that it was given above the red line of its node.
 	AboveRed bool `json:"aboveRed,omitempty"`
 	// Seen is when it was there last.
@@ -61,6 +63,8 @@ type sized struct {
 	// tell is when systemd is to be told, and untold why it could not be.
 	tell   time.Time
 	untold string
+	// burst is when that may be written again.
+	burst time.Time
 }
 
 func (s *sized) is(in *state.Instance) bool {
@@ -92,6 +96,14 @@ func (s *sized) unitHas(bootID string) (cpu, memory int64) {
 func (s *sized) changed(has *state.Resources, bootID string) bool {
 	cpu, memory := s.unitHas(bootID)
 	return s.Service != "" && (s.CPUMillicores != nil && !sameCPU(has.CPUMillicores, cpu) || s.MemoryBytes != nil && !sameMemory(has.MemoryLimitBytes, memory))
+}
+
+// sizedOf is what is noted of an instance, nil for nothing. The caller holds settings.
+func (a *Agent) sizedOf(in *state.Instance) *sized {
+	if i := slices.IndexFunc(a.sizes, func(s sized) bool { return s.is(in) }); i >= 0 {
+		return &a.sizes[i]
+	}
+	return nil
 }
 
 func (a *Agent) sizesPath() string { return filepath.Join(a.cfg.StateDir, sizesFile) }
@@ -153,11 +165,10 @@ func (a *Agent) correctSize(r *resizing, size cgroup.Size) error {
 	a.settings.Lock()
 	defer a.settings.Unlock()
 	in := state.Instance{ID: r.Instance, PodUID: r.PodUID, Container: r.Container}
-	i := slices.IndexFunc(a.sizes, func(s sized) bool { return s.is(&in) })
-	if i < 0 {
+	s := a.sizedOf(&in)
+	if s == nil {
 		return nil
 	}
-	s := &a.sizes[i]
 	s.CPUMillicores, s.MemoryBytes = cmp.Or(size.CPUMillicores, s.CPUMillicores), cmp.Or(size.MemoryBytes, s.MemoryBytes)
 	return a.writeSizes()
 }

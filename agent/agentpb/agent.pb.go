@@ -50,6 +50,7 @@ type ApplyRequest struct {
 	//	*ApplyRequest_Reserve
 	//	*ApplyRequest_Resize
 	//	*ApplyRequest_KeepCache
+	//	*ApplyRequest_Burst
 	Desired isApplyRequest_Desired `protobuf_oneof:"desired"`
 	// dry_run plans and checks everything and changes nothing.
 	DryRun bool `protobuf:"varint,6,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
@@ -200,6 +201,15 @@ func (x *ApplyRequest) GetKeepCache() *KeepCache {
 	return nil
 }
 
+func (x *ApplyRequest) GetBurst() *Burst {
+	if x != nil {
+		if x, ok := x.Desired.(*ApplyRequest_Burst); ok {
+			return x.Burst
+		}
+	}
+	return nil
+}
+
 func (x *ApplyRequest) GetDryRun() bool {
 	if x != nil {
 		return x.DryRun
@@ -303,6 +313,10 @@ type ApplyRequest_KeepCache struct {
 	KeepCache *KeepCache `protobuf:"bytes,33,opt,name=keep_cache,json=keepCache,proto3,oneof"`
 }
 
+type ApplyRequest_Burst struct {
+	Burst *Burst `protobuf:"bytes,34,opt,name=burst,proto3,oneof"`
+}
+
 func (*ApplyRequest_Placement) isApplyRequest_Desired() {}
 
 func (*ApplyRequest_Size) isApplyRequest_Desired() {}
@@ -318,6 +332,8 @@ func (*ApplyRequest_Reserve) isApplyRequest_Desired() {}
 func (*ApplyRequest_Resize) isApplyRequest_Desired() {}
 
 func (*ApplyRequest_KeepCache) isApplyRequest_Desired() {}
+
+func (*ApplyRequest_Burst) isApplyRequest_Desired() {}
 
 // Policy declares instances of this node. It replaces the one before as a whole,
 // is kept across restarts, and is followed without the controller. A declaration
@@ -1352,6 +1368,53 @@ func (x *Fit) GetCacheBytes() int64 {
 	return 0
 }
 
+// Burst is how much CPU time an instance may save up while it needs less than its limit, and use
+// above it later. It is refused where a kubelet writes the limits.
+type Burst struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// percent is of its CPU limit, 0 to 100.
+	Percent       int64 `protobuf:"varint,1,opt,name=percent,proto3" json:"percent,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Burst) Reset() {
+	*x = Burst{}
+	mi := &file_agent_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Burst) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Burst) ProtoMessage() {}
+
+func (x *Burst) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Burst.ProtoReflect.Descriptor instead.
+func (*Burst) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *Burst) GetPercent() int64 {
+	if x != nil {
+		return x.Percent
+	}
+	return 0
+}
+
 // KeepCache has the sizes of a server's own cache before and after a resize.
 type KeepCache struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1363,7 +1426,7 @@ type KeepCache struct {
 
 func (x *KeepCache) Reset() {
 	*x = KeepCache{}
-	mi := &file_agent_proto_msgTypes[12]
+	mi := &file_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1375,7 +1438,7 @@ func (x *KeepCache) String() string {
 func (*KeepCache) ProtoMessage() {}
 
 func (x *KeepCache) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[12]
+	mi := &file_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1388,7 +1451,7 @@ func (x *KeepCache) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepCache.ProtoReflect.Descriptor instead.
 func (*KeepCache) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{12}
+	return file_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *KeepCache) GetFromBytes() int64 {
@@ -1422,7 +1485,7 @@ type Reserve struct {
 
 func (x *Reserve) Reset() {
 	*x = Reserve{}
-	mi := &file_agent_proto_msgTypes[13]
+	mi := &file_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1434,7 +1497,7 @@ func (x *Reserve) String() string {
 func (*Reserve) ProtoMessage() {}
 
 func (x *Reserve) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[13]
+	mi := &file_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1447,7 +1510,7 @@ func (x *Reserve) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reserve.ProtoReflect.Descriptor instead.
 func (*Reserve) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{13}
+	return file_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Reserve) GetSize() *Size {
@@ -1487,7 +1550,7 @@ type Fitting struct {
 
 func (x *Fitting) Reset() {
 	*x = Fitting{}
-	mi := &file_agent_proto_msgTypes[14]
+	mi := &file_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1499,7 +1562,7 @@ func (x *Fitting) String() string {
 func (*Fitting) ProtoMessage() {}
 
 func (x *Fitting) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[14]
+	mi := &file_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1512,7 +1575,7 @@ func (x *Fitting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fitting.ProtoReflect.Descriptor instead.
 func (*Fitting) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{14}
+	return file_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Fitting) GetDone() bool {
@@ -1565,7 +1628,7 @@ type Placement struct {
 
 func (x *Placement) Reset() {
 	*x = Placement{}
-	mi := &file_agent_proto_msgTypes[15]
+	mi := &file_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1577,7 +1640,7 @@ func (x *Placement) String() string {
 func (*Placement) ProtoMessage() {}
 
 func (x *Placement) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[15]
+	mi := &file_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1590,7 +1653,7 @@ func (x *Placement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Placement.ProtoReflect.Descriptor instead.
 func (*Placement) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{15}
+	return file_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Placement) GetPolicy() string {
@@ -1638,7 +1701,7 @@ type Size struct {
 
 func (x *Size) Reset() {
 	*x = Size{}
-	mi := &file_agent_proto_msgTypes[16]
+	mi := &file_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1650,7 +1713,7 @@ func (x *Size) String() string {
 func (*Size) ProtoMessage() {}
 
 func (x *Size) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[16]
+	mi := &file_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1663,7 +1726,7 @@ func (x *Size) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Size.ProtoReflect.Descriptor instead.
 func (*Size) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{16}
+	return file_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Size) GetCpuMillicores() int64 {
@@ -1698,7 +1761,7 @@ type FaultSpec struct {
 
 func (x *FaultSpec) Reset() {
 	*x = FaultSpec{}
-	mi := &file_agent_proto_msgTypes[17]
+	mi := &file_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1710,7 +1773,7 @@ func (x *FaultSpec) String() string {
 func (*FaultSpec) ProtoMessage() {}
 
 func (x *FaultSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[17]
+	mi := &file_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1723,7 +1786,7 @@ func (x *FaultSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultSpec.ProtoReflect.Descriptor instead.
 func (*FaultSpec) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{17}
+	return file_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FaultSpec) GetKind() string {
@@ -1769,7 +1832,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_agent_proto_msgTypes[18]
+	mi := &file_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1781,7 +1844,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[18]
+	mi := &file_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1794,7 +1857,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{18}
+	return file_agent_proto_rawDescGZIP(), []int{19}
 }
 
 type WatchRequest struct {
@@ -1810,7 +1873,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_agent_proto_msgTypes[19]
+	mi := &file_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1822,7 +1885,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[19]
+	mi := &file_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1835,7 +1898,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{19}
+	return file_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *WatchRequest) GetInterval() *durationpb.Duration {
@@ -1860,7 +1923,7 @@ type CapabilitiesRequest struct {
 
 func (x *CapabilitiesRequest) Reset() {
 	*x = CapabilitiesRequest{}
-	mi := &file_agent_proto_msgTypes[20]
+	mi := &file_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1872,7 +1935,7 @@ func (x *CapabilitiesRequest) String() string {
 func (*CapabilitiesRequest) ProtoMessage() {}
 
 func (x *CapabilitiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[20]
+	mi := &file_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1885,7 +1948,7 @@ func (x *CapabilitiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CapabilitiesRequest.ProtoReflect.Descriptor instead.
 func (*CapabilitiesRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{20}
+	return file_agent_proto_rawDescGZIP(), []int{21}
 }
 
 type CapabilitiesReply struct {
@@ -1897,7 +1960,7 @@ type CapabilitiesReply struct {
 
 func (x *CapabilitiesReply) Reset() {
 	*x = CapabilitiesReply{}
-	mi := &file_agent_proto_msgTypes[21]
+	mi := &file_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1909,7 +1972,7 @@ func (x *CapabilitiesReply) String() string {
 func (*CapabilitiesReply) ProtoMessage() {}
 
 func (x *CapabilitiesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[21]
+	mi := &file_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1922,7 +1985,7 @@ func (x *CapabilitiesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CapabilitiesReply.ProtoReflect.Descriptor instead.
 func (*CapabilitiesReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{21}
+	return file_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CapabilitiesReply) GetCapabilities() []*Capability {
@@ -1965,7 +2028,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_agent_proto_msgTypes[22]
+	mi := &file_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1977,7 +2040,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[22]
+	mi := &file_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1990,7 +2053,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{22}
+	return file_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *StatusReply) GetProtocolVersion() int32 {
@@ -2132,7 +2195,7 @@ type Pool struct {
 
 func (x *Pool) Reset() {
 	*x = Pool{}
-	mi := &file_agent_proto_msgTypes[23]
+	mi := &file_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2144,7 +2207,7 @@ func (x *Pool) String() string {
 func (*Pool) ProtoMessage() {}
 
 func (x *Pool) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[23]
+	mi := &file_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2157,7 +2220,7 @@ func (x *Pool) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pool.ProtoReflect.Descriptor instead.
 func (*Pool) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{23}
+	return file_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Pool) GetClass() string {
@@ -2227,7 +2290,7 @@ type PoolPlace struct {
 
 func (x *PoolPlace) Reset() {
 	*x = PoolPlace{}
-	mi := &file_agent_proto_msgTypes[24]
+	mi := &file_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2239,7 +2302,7 @@ func (x *PoolPlace) String() string {
 func (*PoolPlace) ProtoMessage() {}
 
 func (x *PoolPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[24]
+	mi := &file_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2252,7 +2315,7 @@ func (x *PoolPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolPlace.ProtoReflect.Descriptor instead.
 func (*PoolPlace) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{24}
+	return file_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PoolPlace) GetNumaNode() int32 {
@@ -2338,7 +2401,7 @@ type PoolMove struct {
 
 func (x *PoolMove) Reset() {
 	*x = PoolMove{}
-	mi := &file_agent_proto_msgTypes[25]
+	mi := &file_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2350,7 +2413,7 @@ func (x *PoolMove) String() string {
 func (*PoolMove) ProtoMessage() {}
 
 func (x *PoolMove) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[25]
+	mi := &file_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2363,7 +2426,7 @@ func (x *PoolMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolMove.ProtoReflect.Descriptor instead.
 func (*PoolMove) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{25}
+	return file_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PoolMove) GetInstance() string {
@@ -2434,7 +2497,7 @@ type PoolMoved struct {
 
 func (x *PoolMoved) Reset() {
 	*x = PoolMoved{}
-	mi := &file_agent_proto_msgTypes[26]
+	mi := &file_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2446,7 +2509,7 @@ func (x *PoolMoved) String() string {
 func (*PoolMoved) ProtoMessage() {}
 
 func (x *PoolMoved) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[26]
+	mi := &file_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2459,7 +2522,7 @@ func (x *PoolMoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolMoved.ProtoReflect.Descriptor instead.
 func (*PoolMoved) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{26}
+	return file_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PoolMoved) GetInstance() string {
@@ -2531,7 +2594,7 @@ type LastMove struct {
 
 func (x *LastMove) Reset() {
 	*x = LastMove{}
-	mi := &file_agent_proto_msgTypes[27]
+	mi := &file_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2543,7 +2606,7 @@ func (x *LastMove) String() string {
 func (*LastMove) ProtoMessage() {}
 
 func (x *LastMove) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[27]
+	mi := &file_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2556,7 +2619,7 @@ func (x *LastMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LastMove.ProtoReflect.Descriptor instead.
 func (*LastMove) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{27}
+	return file_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *LastMove) GetTo() string {
@@ -2612,7 +2675,7 @@ type StatementTimes struct {
 
 func (x *StatementTimes) Reset() {
 	*x = StatementTimes{}
-	mi := &file_agent_proto_msgTypes[28]
+	mi := &file_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2624,7 +2687,7 @@ func (x *StatementTimes) String() string {
 func (*StatementTimes) ProtoMessage() {}
 
 func (x *StatementTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[28]
+	mi := &file_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2637,7 +2700,7 @@ func (x *StatementTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementTimes.ProtoReflect.Descriptor instead.
 func (*StatementTimes) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{28}
+	return file_agent_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *StatementTimes) GetP50() *durationpb.Duration {
@@ -2729,7 +2792,7 @@ type Instance struct {
 
 func (x *Instance) Reset() {
 	*x = Instance{}
-	mi := &file_agent_proto_msgTypes[29]
+	mi := &file_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2741,7 +2804,7 @@ func (x *Instance) String() string {
 func (*Instance) ProtoMessage() {}
 
 func (x *Instance) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[29]
+	mi := &file_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2754,7 +2817,7 @@ func (x *Instance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Instance.ProtoReflect.Descriptor instead.
 func (*Instance) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{29}
+	return file_agent_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Instance) GetId() string {
@@ -3089,7 +3152,7 @@ type Load struct {
 
 func (x *Load) Reset() {
 	*x = Load{}
-	mi := &file_agent_proto_msgTypes[30]
+	mi := &file_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3101,7 +3164,7 @@ func (x *Load) String() string {
 func (*Load) ProtoMessage() {}
 
 func (x *Load) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[30]
+	mi := &file_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3114,7 +3177,7 @@ func (x *Load) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Load.ProtoReflect.Descriptor instead.
 func (*Load) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{30}
+	return file_agent_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Load) GetStatementsPerSecond() float64 {
@@ -3165,7 +3228,7 @@ type TLSText struct {
 
 func (x *TLSText) Reset() {
 	*x = TLSText{}
-	mi := &file_agent_proto_msgTypes[31]
+	mi := &file_agent_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3177,7 +3240,7 @@ func (x *TLSText) String() string {
 func (*TLSText) ProtoMessage() {}
 
 func (x *TLSText) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[31]
+	mi := &file_agent_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3190,7 +3253,7 @@ func (x *TLSText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TLSText.ProtoReflect.Descriptor instead.
 func (*TLSText) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{31}
+	return file_agent_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *TLSText) GetState() string {
@@ -3234,7 +3297,7 @@ type Active struct {
 
 func (x *Active) Reset() {
 	*x = Active{}
-	mi := &file_agent_proto_msgTypes[32]
+	mi := &file_agent_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3246,7 +3309,7 @@ func (x *Active) String() string {
 func (*Active) ProtoMessage() {}
 
 func (x *Active) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[32]
+	mi := &file_agent_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3259,7 +3322,7 @@ func (x *Active) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Active.ProtoReflect.Descriptor instead.
 func (*Active) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{32}
+	return file_agent_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Active) GetUp() bool {
@@ -3346,7 +3409,7 @@ type ActiveProbe struct {
 
 func (x *ActiveProbe) Reset() {
 	*x = ActiveProbe{}
-	mi := &file_agent_proto_msgTypes[33]
+	mi := &file_agent_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3358,7 +3421,7 @@ func (x *ActiveProbe) String() string {
 func (*ActiveProbe) ProtoMessage() {}
 
 func (x *ActiveProbe) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[33]
+	mi := &file_agent_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3371,7 +3434,7 @@ func (x *ActiveProbe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveProbe.ProtoReflect.Descriptor instead.
 func (*ActiveProbe) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{33}
+	return file_agent_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ActiveProbe) GetKind() string {
@@ -3430,7 +3493,7 @@ type Traffic struct {
 
 func (x *Traffic) Reset() {
 	*x = Traffic{}
-	mi := &file_agent_proto_msgTypes[34]
+	mi := &file_agent_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3442,7 +3505,7 @@ func (x *Traffic) String() string {
 func (*Traffic) ProtoMessage() {}
 
 func (x *Traffic) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[34]
+	mi := &file_agent_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3455,7 +3518,7 @@ func (x *Traffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Traffic.ProtoReflect.Descriptor instead.
 func (*Traffic) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{34}
+	return file_agent_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Traffic) GetRequests() uint64 {
@@ -3548,7 +3611,7 @@ type Distribution struct {
 
 func (x *Distribution) Reset() {
 	*x = Distribution{}
-	mi := &file_agent_proto_msgTypes[35]
+	mi := &file_agent_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3560,7 +3623,7 @@ func (x *Distribution) String() string {
 func (*Distribution) ProtoMessage() {}
 
 func (x *Distribution) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[35]
+	mi := &file_agent_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3573,7 +3636,7 @@ func (x *Distribution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Distribution.ProtoReflect.Descriptor instead.
 func (*Distribution) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{35}
+	return file_agent_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Distribution) GetCount() uint64 {
@@ -3608,7 +3671,7 @@ type Transactions struct {
 
 func (x *Transactions) Reset() {
 	*x = Transactions{}
-	mi := &file_agent_proto_msgTypes[36]
+	mi := &file_agent_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3620,7 +3683,7 @@ func (x *Transactions) String() string {
 func (*Transactions) ProtoMessage() {}
 
 func (x *Transactions) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[36]
+	mi := &file_agent_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3633,7 +3696,7 @@ func (x *Transactions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transactions.ProtoReflect.Descriptor instead.
 func (*Transactions) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{36}
+	return file_agent_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Transactions) GetOutcome() string {
@@ -3664,7 +3727,7 @@ type OpenWork struct {
 
 func (x *OpenWork) Reset() {
 	*x = OpenWork{}
-	mi := &file_agent_proto_msgTypes[37]
+	mi := &file_agent_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3676,7 +3739,7 @@ func (x *OpenWork) String() string {
 func (*OpenWork) ProtoMessage() {}
 
 func (x *OpenWork) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[37]
+	mi := &file_agent_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3689,7 +3752,7 @@ func (x *OpenWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenWork.ProtoReflect.Descriptor instead.
 func (*OpenWork) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{37}
+	return file_agent_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *OpenWork) GetTransactions() int32 {
@@ -3737,7 +3800,7 @@ type ErrorCount struct {
 
 func (x *ErrorCount) Reset() {
 	*x = ErrorCount{}
-	mi := &file_agent_proto_msgTypes[38]
+	mi := &file_agent_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3749,7 +3812,7 @@ func (x *ErrorCount) String() string {
 func (*ErrorCount) ProtoMessage() {}
 
 func (x *ErrorCount) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[38]
+	mi := &file_agent_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3762,7 +3825,7 @@ func (x *ErrorCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorCount.ProtoReflect.Descriptor instead.
 func (*ErrorCount) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{38}
+	return file_agent_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ErrorCount) GetCode() string {
@@ -3798,7 +3861,7 @@ type Digest struct {
 
 func (x *Digest) Reset() {
 	*x = Digest{}
-	mi := &file_agent_proto_msgTypes[39]
+	mi := &file_agent_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3810,7 +3873,7 @@ func (x *Digest) String() string {
 func (*Digest) ProtoMessage() {}
 
 func (x *Digest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[39]
+	mi := &file_agent_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3823,7 +3886,7 @@ func (x *Digest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Digest.ProtoReflect.Descriptor instead.
 func (*Digest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{39}
+	return file_agent_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Digest) GetId() string {
@@ -3893,7 +3956,7 @@ type RecordsRequest struct {
 
 func (x *RecordsRequest) Reset() {
 	*x = RecordsRequest{}
-	mi := &file_agent_proto_msgTypes[40]
+	mi := &file_agent_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3905,7 +3968,7 @@ func (x *RecordsRequest) String() string {
 func (*RecordsRequest) ProtoMessage() {}
 
 func (x *RecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[40]
+	mi := &file_agent_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3918,7 +3981,7 @@ func (x *RecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordsRequest.ProtoReflect.Descriptor instead.
 func (*RecordsRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{40}
+	return file_agent_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RecordsRequest) GetInstance() string {
@@ -3997,7 +4060,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_agent_proto_msgTypes[41]
+	mi := &file_agent_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4009,7 +4072,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[41]
+	mi := &file_agent_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4022,7 +4085,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{41}
+	return file_agent_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Record) GetTime() *timestamppb.Timestamp {
@@ -4201,24 +4264,25 @@ func (x *Record) GetStatements() uint32 {
 }
 
 type Resources struct {
-	state            protoimpl.MessageState `protogen:"open.v1"`
-	CpuMillicores    int64                  `protobuf:"varint,1,opt,name=cpu_millicores,json=cpuMillicores,proto3" json:"cpu_millicores,omitempty"`
-	CpuUsage         *durationpb.Duration   `protobuf:"bytes,2,opt,name=cpu_usage,json=cpuUsage,proto3" json:"cpu_usage,omitempty"`
-	CpuThrottled     *durationpb.Duration   `protobuf:"bytes,3,opt,name=cpu_throttled,json=cpuThrottled,proto3" json:"cpu_throttled,omitempty"`
-	MemoryLimitBytes int64                  `protobuf:"varint,4,opt,name=memory_limit_bytes,json=memoryLimitBytes,proto3" json:"memory_limit_bytes,omitempty"`
-	MemoryUsageBytes int64                  `protobuf:"varint,5,opt,name=memory_usage_bytes,json=memoryUsageBytes,proto3" json:"memory_usage_bytes,omitempty"`
-	MemoryInUseBytes int64                  `protobuf:"varint,6,opt,name=memory_in_use_bytes,json=memoryInUseBytes,proto3" json:"memory_in_use_bytes,omitempty"`
-	OomKills         int64                  `protobuf:"varint,7,opt,name=oom_kills,json=oomKills,proto3" json:"oom_kills,omitempty"`
-	Cpus             string                 `protobuf:"bytes,8,opt,name=cpus,proto3" json:"cpus,omitempty"`
-	MemoryNodes      string                 `protobuf:"bytes,9,opt,name=memory_nodes,json=memoryNodes,proto3" json:"memory_nodes,omitempty"`
-	NodeBytes        map[int32]int64        `protobuf:"bytes,10,rep,name=node_bytes,json=nodeBytes,proto3" json:"node_bytes,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	CpuMillicores      int64                  `protobuf:"varint,1,opt,name=cpu_millicores,json=cpuMillicores,proto3" json:"cpu_millicores,omitempty"`
+	CpuUsage           *durationpb.Duration   `protobuf:"bytes,2,opt,name=cpu_usage,json=cpuUsage,proto3" json:"cpu_usage,omitempty"`
+	CpuThrottled       *durationpb.Duration   `protobuf:"bytes,3,opt,name=cpu_throttled,json=cpuThrottled,proto3" json:"cpu_throttled,omitempty"`
+	MemoryLimitBytes   int64                  `protobuf:"varint,4,opt,name=memory_limit_bytes,json=memoryLimitBytes,proto3" json:"memory_limit_bytes,omitempty"`
+	MemoryUsageBytes   int64                  `protobuf:"varint,5,opt,name=memory_usage_bytes,json=memoryUsageBytes,proto3" json:"memory_usage_bytes,omitempty"`
+	MemoryInUseBytes   int64                  `protobuf:"varint,6,opt,name=memory_in_use_bytes,json=memoryInUseBytes,proto3" json:"memory_in_use_bytes,omitempty"`
+	OomKills           int64                  `protobuf:"varint,7,opt,name=oom_kills,json=oomKills,proto3" json:"oom_kills,omitempty"`
+	Cpus               string                 `protobuf:"bytes,8,opt,name=cpus,proto3" json:"cpus,omitempty"`
+	MemoryNodes        string                 `protobuf:"bytes,9,opt,name=memory_nodes,json=memoryNodes,proto3" json:"memory_nodes,omitempty"`
+	NodeBytes          map[int32]int64        `protobuf:"bytes,10,rep,name=node_bytes,json=nodeBytes,proto3" json:"node_bytes,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	CpuBurstMillicores int64                  `protobuf:"varint,11,opt,name=cpu_burst_millicores,json=cpuBurstMillicores,proto3" json:"cpu_burst_millicores,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Resources) Reset() {
 	*x = Resources{}
-	mi := &file_agent_proto_msgTypes[42]
+	mi := &file_agent_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4230,7 +4294,7 @@ func (x *Resources) String() string {
 func (*Resources) ProtoMessage() {}
 
 func (x *Resources) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[42]
+	mi := &file_agent_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4243,7 +4307,7 @@ func (x *Resources) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resources.ProtoReflect.Descriptor instead.
 func (*Resources) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{42}
+	return file_agent_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Resources) GetCpuMillicores() int64 {
@@ -4316,6 +4380,13 @@ func (x *Resources) GetNodeBytes() map[int32]int64 {
 	return nil
 }
 
+func (x *Resources) GetCpuBurstMillicores() int64 {
+	if x != nil {
+		return x.CpuBurstMillicores
+	}
+	return 0
+}
+
 type Operation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -4328,7 +4399,7 @@ type Operation struct {
 
 func (x *Operation) Reset() {
 	*x = Operation{}
-	mi := &file_agent_proto_msgTypes[43]
+	mi := &file_agent_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4340,7 +4411,7 @@ func (x *Operation) String() string {
 func (*Operation) ProtoMessage() {}
 
 func (x *Operation) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[43]
+	mi := &file_agent_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4353,7 +4424,7 @@ func (x *Operation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Operation.ProtoReflect.Descriptor instead.
 func (*Operation) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{43}
+	return file_agent_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Operation) GetName() string {
@@ -4410,7 +4481,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_agent_proto_msgTypes[44]
+	mi := &file_agent_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4422,7 +4493,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[44]
+	mi := &file_agent_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4435,7 +4506,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{44}
+	return file_agent_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Fault) GetUid() string {
@@ -4547,7 +4618,7 @@ type Capability struct {
 
 func (x *Capability) Reset() {
 	*x = Capability{}
-	mi := &file_agent_proto_msgTypes[45]
+	mi := &file_agent_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4559,7 +4630,7 @@ func (x *Capability) String() string {
 func (*Capability) ProtoMessage() {}
 
 func (x *Capability) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[45]
+	mi := &file_agent_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4572,7 +4643,7 @@ func (x *Capability) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Capability.ProtoReflect.Descriptor instead.
 func (*Capability) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{45}
+	return file_agent_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Capability) GetName() string {
@@ -4607,7 +4678,7 @@ type Collector struct {
 
 func (x *Collector) Reset() {
 	*x = Collector{}
-	mi := &file_agent_proto_msgTypes[46]
+	mi := &file_agent_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4619,7 +4690,7 @@ func (x *Collector) String() string {
 func (*Collector) ProtoMessage() {}
 
 func (x *Collector) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[46]
+	mi := &file_agent_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4632,7 +4703,7 @@ func (x *Collector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Collector.ProtoReflect.Descriptor instead.
 func (*Collector) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{46}
+	return file_agent_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Collector) GetName() string {
@@ -4683,7 +4754,7 @@ type NumaNode struct {
 
 func (x *NumaNode) Reset() {
 	*x = NumaNode{}
-	mi := &file_agent_proto_msgTypes[47]
+	mi := &file_agent_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4695,7 +4766,7 @@ func (x *NumaNode) String() string {
 func (*NumaNode) ProtoMessage() {}
 
 func (x *NumaNode) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[47]
+	mi := &file_agent_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4708,7 +4779,7 @@ func (x *NumaNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumaNode.ProtoReflect.Descriptor instead.
 func (*NumaNode) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{47}
+	return file_agent_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *NumaNode) GetId() int32 {
@@ -4808,7 +4879,7 @@ type HugePages struct {
 
 func (x *HugePages) Reset() {
 	*x = HugePages{}
-	mi := &file_agent_proto_msgTypes[48]
+	mi := &file_agent_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4820,7 +4891,7 @@ func (x *HugePages) String() string {
 func (*HugePages) ProtoMessage() {}
 
 func (x *HugePages) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[48]
+	mi := &file_agent_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4833,7 +4904,7 @@ func (x *HugePages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HugePages.ProtoReflect.Descriptor instead.
 func (*HugePages) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{48}
+	return file_agent_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *HugePages) GetPageBytes() int64 {
@@ -4869,7 +4940,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_agent_proto_msgTypes[49]
+	mi := &file_agent_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4881,7 +4952,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[49]
+	mi := &file_agent_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4894,7 +4965,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{49}
+	return file_agent_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Probe) GetMode() string {
@@ -4930,7 +5001,7 @@ type CountersRequest struct {
 
 func (x *CountersRequest) Reset() {
 	*x = CountersRequest{}
-	mi := &file_agent_proto_msgTypes[50]
+	mi := &file_agent_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4942,7 +5013,7 @@ func (x *CountersRequest) String() string {
 func (*CountersRequest) ProtoMessage() {}
 
 func (x *CountersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[50]
+	mi := &file_agent_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4955,7 +5026,7 @@ func (x *CountersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersRequest.ProtoReflect.Descriptor instead.
 func (*CountersRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{50}
+	return file_agent_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CountersRequest) GetInstance() string {
@@ -4986,7 +5057,7 @@ type CountersReply struct {
 
 func (x *CountersReply) Reset() {
 	*x = CountersReply{}
-	mi := &file_agent_proto_msgTypes[51]
+	mi := &file_agent_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4998,7 +5069,7 @@ func (x *CountersReply) String() string {
 func (*CountersReply) ProtoMessage() {}
 
 func (x *CountersReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[51]
+	mi := &file_agent_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5011,7 +5082,7 @@ func (x *CountersReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersReply.ProtoReflect.Descriptor instead.
 func (*CountersReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{51}
+	return file_agent_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *CountersReply) GetTime() *timestamppb.Timestamp {
@@ -5089,7 +5160,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_agent_proto_msgTypes[52]
+	mi := &file_agent_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5101,7 +5172,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[52]
+	mi := &file_agent_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5114,7 +5185,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{52}
+	return file_agent_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Counters) GetId() string {
@@ -5320,7 +5391,7 @@ type CountedCalls struct {
 
 func (x *CountedCalls) Reset() {
 	*x = CountedCalls{}
-	mi := &file_agent_proto_msgTypes[53]
+	mi := &file_agent_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5332,7 +5403,7 @@ func (x *CountedCalls) String() string {
 func (*CountedCalls) ProtoMessage() {}
 
 func (x *CountedCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[53]
+	mi := &file_agent_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5345,7 +5416,7 @@ func (x *CountedCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedCalls.ProtoReflect.Descriptor instead.
 func (*CountedCalls) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{53}
+	return file_agent_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CountedCalls) GetCalls() uint64 {
@@ -5394,7 +5465,7 @@ type CountedHistogram struct {
 
 func (x *CountedHistogram) Reset() {
 	*x = CountedHistogram{}
-	mi := &file_agent_proto_msgTypes[54]
+	mi := &file_agent_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5406,7 +5477,7 @@ func (x *CountedHistogram) String() string {
 func (*CountedHistogram) ProtoMessage() {}
 
 func (x *CountedHistogram) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[54]
+	mi := &file_agent_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5419,7 +5490,7 @@ func (x *CountedHistogram) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedHistogram.ProtoReflect.Descriptor instead.
 func (*CountedHistogram) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{54}
+	return file_agent_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *CountedHistogram) GetSchema() int32 {
@@ -5448,7 +5519,7 @@ type CountedDigest struct {
 
 func (x *CountedDigest) Reset() {
 	*x = CountedDigest{}
-	mi := &file_agent_proto_msgTypes[55]
+	mi := &file_agent_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5460,7 +5531,7 @@ func (x *CountedDigest) String() string {
 func (*CountedDigest) ProtoMessage() {}
 
 func (x *CountedDigest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[55]
+	mi := &file_agent_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5473,7 +5544,7 @@ func (x *CountedDigest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedDigest.ProtoReflect.Descriptor instead.
 func (*CountedDigest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{55}
+	return file_agent_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *CountedDigest) GetId() string {
@@ -5515,7 +5586,7 @@ type CountedLatency struct {
 
 func (x *CountedLatency) Reset() {
 	*x = CountedLatency{}
-	mi := &file_agent_proto_msgTypes[56]
+	mi := &file_agent_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5527,7 +5598,7 @@ func (x *CountedLatency) String() string {
 func (*CountedLatency) ProtoMessage() {}
 
 func (x *CountedLatency) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[56]
+	mi := &file_agent_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5540,7 +5611,7 @@ func (x *CountedLatency) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedLatency.ProtoReflect.Descriptor instead.
 func (*CountedLatency) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{56}
+	return file_agent_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *CountedLatency) GetCount() uint64 {
@@ -5574,7 +5645,7 @@ type CountedReplication struct {
 
 func (x *CountedReplication) Reset() {
 	*x = CountedReplication{}
-	mi := &file_agent_proto_msgTypes[57]
+	mi := &file_agent_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5586,7 +5657,7 @@ func (x *CountedReplication) String() string {
 func (*CountedReplication) ProtoMessage() {}
 
 func (x *CountedReplication) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[57]
+	mi := &file_agent_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5599,7 +5670,7 @@ func (x *CountedReplication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedReplication.ProtoReflect.Descriptor instead.
 func (*CountedReplication) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{57}
+	return file_agent_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *CountedReplication) GetDelay() *durationpb.Duration {
@@ -5628,7 +5699,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_agent_proto_msgTypes[58]
+	mi := &file_agent_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5640,7 +5711,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[58]
+	mi := &file_agent_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5653,7 +5724,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{58}
+	return file_agent_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ExplainRequest) GetInstance() string {
@@ -5691,7 +5762,7 @@ type ExplainReply struct {
 
 func (x *ExplainReply) Reset() {
 	*x = ExplainReply{}
-	mi := &file_agent_proto_msgTypes[59]
+	mi := &file_agent_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5703,7 +5774,7 @@ func (x *ExplainReply) String() string {
 func (*ExplainReply) ProtoMessage() {}
 
 func (x *ExplainReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[59]
+	mi := &file_agent_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5716,7 +5787,7 @@ func (x *ExplainReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReply.ProtoReflect.Descriptor instead.
 func (*ExplainReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{59}
+	return file_agent_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ExplainReply) GetInstance() string {
@@ -5801,7 +5872,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_agent_proto_msgTypes[60]
+	mi := &file_agent_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5813,7 +5884,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[60]
+	mi := &file_agent_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5826,7 +5897,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{60}
+	return file_agent_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Finding) GetKind() string {
@@ -5895,7 +5966,7 @@ type ProfileRequest struct {
 
 func (x *ProfileRequest) Reset() {
 	*x = ProfileRequest{}
-	mi := &file_agent_proto_msgTypes[61]
+	mi := &file_agent_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5907,7 +5978,7 @@ func (x *ProfileRequest) String() string {
 func (*ProfileRequest) ProtoMessage() {}
 
 func (x *ProfileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[61]
+	mi := &file_agent_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5920,7 +5991,7 @@ func (x *ProfileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileRequest.ProtoReflect.Descriptor instead.
 func (*ProfileRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{61}
+	return file_agent_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ProfileRequest) GetInstance() string {
@@ -5946,7 +6017,7 @@ type ProfileReply struct {
 
 func (x *ProfileReply) Reset() {
 	*x = ProfileReply{}
-	mi := &file_agent_proto_msgTypes[62]
+	mi := &file_agent_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5958,7 +6029,7 @@ func (x *ProfileReply) String() string {
 func (*ProfileReply) ProtoMessage() {}
 
 func (x *ProfileReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[62]
+	mi := &file_agent_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5971,7 +6042,7 @@ func (x *ProfileReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileReply.ProtoReflect.Descriptor instead.
 func (*ProfileReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{62}
+	return file_agent_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ProfileReply) GetInstance() string {
@@ -6038,7 +6109,7 @@ type ProfiledResource struct {
 
 func (x *ProfiledResource) Reset() {
 	*x = ProfiledResource{}
-	mi := &file_agent_proto_msgTypes[63]
+	mi := &file_agent_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6050,7 +6121,7 @@ func (x *ProfiledResource) String() string {
 func (*ProfiledResource) ProtoMessage() {}
 
 func (x *ProfiledResource) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[63]
+	mi := &file_agent_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6063,7 +6134,7 @@ func (x *ProfiledResource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfiledResource.ProtoReflect.Descriptor instead.
 func (*ProfiledResource) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{63}
+	return file_agent_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ProfiledResource) GetName() string {
@@ -6103,7 +6174,7 @@ type ProfiledHour struct {
 
 func (x *ProfiledHour) Reset() {
 	*x = ProfiledHour{}
-	mi := &file_agent_proto_msgTypes[64]
+	mi := &file_agent_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6115,7 +6186,7 @@ func (x *ProfiledHour) String() string {
 func (*ProfiledHour) ProtoMessage() {}
 
 func (x *ProfiledHour) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[64]
+	mi := &file_agent_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6128,7 +6199,7 @@ func (x *ProfiledHour) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfiledHour.ProtoReflect.Descriptor instead.
 func (*ProfiledHour) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{64}
+	return file_agent_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ProfiledHour) GetKnown() bool {
@@ -6174,7 +6245,7 @@ type PlanRequest struct {
 
 func (x *PlanRequest) Reset() {
 	*x = PlanRequest{}
-	mi := &file_agent_proto_msgTypes[65]
+	mi := &file_agent_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6186,7 +6257,7 @@ func (x *PlanRequest) String() string {
 func (*PlanRequest) ProtoMessage() {}
 
 func (x *PlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[65]
+	mi := &file_agent_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6199,7 +6270,7 @@ func (x *PlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRequest.ProtoReflect.Descriptor instead.
 func (*PlanRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{65}
+	return file_agent_proto_rawDescGZIP(), []int{66}
 }
 
 // PlanReply has moves that are to be made in their order, one at a time; whoever has made
@@ -6213,7 +6284,7 @@ type PlanReply struct {
 
 func (x *PlanReply) Reset() {
 	*x = PlanReply{}
-	mi := &file_agent_proto_msgTypes[66]
+	mi := &file_agent_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6225,7 +6296,7 @@ func (x *PlanReply) String() string {
 func (*PlanReply) ProtoMessage() {}
 
 func (x *PlanReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[66]
+	mi := &file_agent_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6238,7 +6309,7 @@ func (x *PlanReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReply.ProtoReflect.Descriptor instead.
 func (*PlanReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{66}
+	return file_agent_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *PlanReply) GetMoves() []*PlannedMove {
@@ -6277,7 +6348,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_agent_proto_msgTypes[67]
+	mi := &file_agent_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6289,7 +6360,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[67]
+	mi := &file_agent_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6302,7 +6373,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{67}
+	return file_agent_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *PlannedMove) GetInstance() string {
@@ -6387,7 +6458,7 @@ type AdviseRequest struct {
 
 func (x *AdviseRequest) Reset() {
 	*x = AdviseRequest{}
-	mi := &file_agent_proto_msgTypes[68]
+	mi := &file_agent_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6399,7 +6470,7 @@ func (x *AdviseRequest) String() string {
 func (*AdviseRequest) ProtoMessage() {}
 
 func (x *AdviseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[68]
+	mi := &file_agent_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6412,7 +6483,7 @@ func (x *AdviseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdviseRequest.ProtoReflect.Descriptor instead.
 func (*AdviseRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{68}
+	return file_agent_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *AdviseRequest) GetInstance() string {
@@ -6444,7 +6515,7 @@ type AdviseReply struct {
 
 func (x *AdviseReply) Reset() {
 	*x = AdviseReply{}
-	mi := &file_agent_proto_msgTypes[69]
+	mi := &file_agent_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6456,7 +6527,7 @@ func (x *AdviseReply) String() string {
 func (*AdviseReply) ProtoMessage() {}
 
 func (x *AdviseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[69]
+	mi := &file_agent_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6469,7 +6540,7 @@ func (x *AdviseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdviseReply.ProtoReflect.Descriptor instead.
 func (*AdviseReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{69}
+	return file_agent_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *AdviseReply) GetNodeName() string {
@@ -6522,7 +6593,7 @@ type NeedTogether struct {
 
 func (x *NeedTogether) Reset() {
 	*x = NeedTogether{}
-	mi := &file_agent_proto_msgTypes[70]
+	mi := &file_agent_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6534,7 +6605,7 @@ func (x *NeedTogether) String() string {
 func (*NeedTogether) ProtoMessage() {}
 
 func (x *NeedTogether) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[70]
+	mi := &file_agent_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6547,7 +6618,7 @@ func (x *NeedTogether) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NeedTogether.ProtoReflect.Descriptor instead.
 func (*NeedTogether) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{70}
+	return file_agent_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *NeedTogether) GetInstances() int32 {
@@ -6588,7 +6659,7 @@ type YoungProfile struct {
 
 func (x *YoungProfile) Reset() {
 	*x = YoungProfile{}
-	mi := &file_agent_proto_msgTypes[71]
+	mi := &file_agent_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6600,7 +6671,7 @@ func (x *YoungProfile) String() string {
 func (*YoungProfile) ProtoMessage() {}
 
 func (x *YoungProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[71]
+	mi := &file_agent_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6613,7 +6684,7 @@ func (x *YoungProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use YoungProfile.ProtoReflect.Descriptor instead.
 func (*YoungProfile) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{71}
+	return file_agent_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *YoungProfile) GetInstance() string {
@@ -6650,7 +6721,7 @@ type Advice struct {
 
 func (x *Advice) Reset() {
 	*x = Advice{}
-	mi := &file_agent_proto_msgTypes[72]
+	mi := &file_agent_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6662,7 +6733,7 @@ func (x *Advice) String() string {
 func (*Advice) ProtoMessage() {}
 
 func (x *Advice) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[72]
+	mi := &file_agent_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6675,7 +6746,7 @@ func (x *Advice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Advice.ProtoReflect.Descriptor instead.
 func (*Advice) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{72}
+	return file_agent_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Advice) GetInstance() string {
@@ -6744,7 +6815,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_agent_proto_msgTypes[73]
+	mi := &file_agent_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6756,7 +6827,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[73]
+	mi := &file_agent_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6769,7 +6840,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{73}
+	return file_agent_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ReachRequest) GetAddress() string {
@@ -6790,7 +6861,7 @@ type ReachReply struct {
 
 func (x *ReachReply) Reset() {
 	*x = ReachReply{}
-	mi := &file_agent_proto_msgTypes[74]
+	mi := &file_agent_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6802,7 +6873,7 @@ func (x *ReachReply) String() string {
 func (*ReachReply) ProtoMessage() {}
 
 func (x *ReachReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[74]
+	mi := &file_agent_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6815,7 +6886,7 @@ func (x *ReachReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachReply.ProtoReflect.Descriptor instead.
 func (*ReachReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{74}
+	return file_agent_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ReachReply) GetReached() bool {
@@ -6846,7 +6917,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_agent_proto_msgTypes[75]
+	mi := &file_agent_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6858,7 +6929,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[75]
+	mi := &file_agent_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6871,7 +6942,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{75}
+	return file_agent_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *HistoryRequest) GetInstance() string {
@@ -6915,7 +6986,7 @@ type HistoryReply struct {
 
 func (x *HistoryReply) Reset() {
 	*x = HistoryReply{}
-	mi := &file_agent_proto_msgTypes[76]
+	mi := &file_agent_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6927,7 +6998,7 @@ func (x *HistoryReply) String() string {
 func (*HistoryReply) ProtoMessage() {}
 
 func (x *HistoryReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[76]
+	mi := &file_agent_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6940,7 +7011,7 @@ func (x *HistoryReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryReply.ProtoReflect.Descriptor instead.
 func (*HistoryReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{76}
+	return file_agent_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *HistoryReply) GetInstance() string {
@@ -7002,7 +7073,7 @@ type RoleStep struct {
 
 func (x *RoleStep) Reset() {
 	*x = RoleStep{}
-	mi := &file_agent_proto_msgTypes[77]
+	mi := &file_agent_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7014,7 +7085,7 @@ func (x *RoleStep) String() string {
 func (*RoleStep) ProtoMessage() {}
 
 func (x *RoleStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[77]
+	mi := &file_agent_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7027,7 +7098,7 @@ func (x *RoleStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleStep.ProtoReflect.Descriptor instead.
 func (*RoleStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{77}
+	return file_agent_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *RoleStep) GetSince() *timestamppb.Timestamp {
@@ -7088,7 +7159,7 @@ type HistoryStep struct {
 
 func (x *HistoryStep) Reset() {
 	*x = HistoryStep{}
-	mi := &file_agent_proto_msgTypes[78]
+	mi := &file_agent_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7100,7 +7171,7 @@ func (x *HistoryStep) String() string {
 func (*HistoryStep) ProtoMessage() {}
 
 func (x *HistoryStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[78]
+	mi := &file_agent_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7113,7 +7184,7 @@ func (x *HistoryStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryStep.ProtoReflect.Descriptor instead.
 func (*HistoryStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{78}
+	return file_agent_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *HistoryStep) GetStart() *timestamppb.Timestamp {
@@ -7231,7 +7302,7 @@ type WhereRequest struct {
 
 func (x *WhereRequest) Reset() {
 	*x = WhereRequest{}
-	mi := &file_agent_proto_msgTypes[79]
+	mi := &file_agent_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7243,7 +7314,7 @@ func (x *WhereRequest) String() string {
 func (*WhereRequest) ProtoMessage() {}
 
 func (x *WhereRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[79]
+	mi := &file_agent_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7256,7 +7327,7 @@ func (x *WhereRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhereRequest.ProtoReflect.Descriptor instead.
 func (*WhereRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{79}
+	return file_agent_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *WhereRequest) GetInstance() string {
@@ -7283,7 +7354,7 @@ type WhereReply struct {
 
 func (x *WhereReply) Reset() {
 	*x = WhereReply{}
-	mi := &file_agent_proto_msgTypes[80]
+	mi := &file_agent_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7295,7 +7366,7 @@ func (x *WhereReply) String() string {
 func (*WhereReply) ProtoMessage() {}
 
 func (x *WhereReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[80]
+	mi := &file_agent_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7308,7 +7379,7 @@ func (x *WhereReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhereReply.ProtoReflect.Descriptor instead.
 func (*WhereReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{80}
+	return file_agent_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *WhereReply) GetInstance() string {
@@ -7343,7 +7414,7 @@ var File_agent_proto protoreflect.FileDescriptor
 
 const file_agent_proto_rawDesc = "" +
 	"\n" +
-	"\vagent.proto\x12\x10mooring.agent.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb7\x05\n" +
+	"\vagent.proto\x12\x10mooring.agent.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe8\x05\n" +
 	"\fApplyRequest\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\tR\x03uid\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12;\n" +
@@ -7355,7 +7426,8 @@ const file_agent_proto_rawDesc = "" +
 	"\areserve\x18\x0e \x01(\v2\x19.mooring.agent.v1.ReserveH\x00R\areserve\x122\n" +
 	"\x06resize\x18  \x01(\v2\x18.mooring.agent.v1.ResizeH\x00R\x06resize\x12<\n" +
 	"\n" +
-	"keep_cache\x18! \x01(\v2\x1b.mooring.agent.v1.KeepCacheH\x00R\tkeepCache\x12\x17\n" +
+	"keep_cache\x18! \x01(\v2\x1b.mooring.agent.v1.KeepCacheH\x00R\tkeepCache\x12/\n" +
+	"\x05burst\x18\" \x01(\v2\x17.mooring.agent.v1.BurstH\x00R\x05burst\x12\x17\n" +
 	"\adry_run\x18\x06 \x01(\bR\x06dryRun\x12\x14\n" +
 	"\x05force\x18\a \x01(\bR\x05force\x12\x1a\n" +
 	"\bwithdraw\x18\b \x01(\bR\bwithdraw\x12\x14\n" +
@@ -7458,7 +7530,9 @@ const file_agent_proto_rawDesc = "" +
 	"\fmemory_bytes\x18\x01 \x01(\x03R\vmemoryBytes\x12$\n" +
 	"\vcache_bytes\x18\x02 \x01(\x03H\x00R\n" +
 	"cacheBytes\x88\x01\x01B\x0e\n" +
-	"\f_cache_bytes\"E\n" +
+	"\f_cache_bytes\"!\n" +
+	"\x05Burst\x12\x18\n" +
+	"\apercent\x18\x01 \x01(\x03R\apercent\"E\n" +
 	"\tKeepCache\x12\x1d\n" +
 	"\n" +
 	"from_bytes\x18\x01 \x01(\x03R\tfromBytes\x12\x19\n" +
@@ -7745,7 +7819,7 @@ const file_agent_proto_rawDesc = "" +
 	"\x03run\x18\x18 \x01(\x04R\x03run\x12\x1e\n" +
 	"\n" +
 	"statements\x18\x19 \x01(\rR\n" +
-	"statements\"\x92\x04\n" +
+	"statements\"\xc4\x04\n" +
 	"\tResources\x12%\n" +
 	"\x0ecpu_millicores\x18\x01 \x01(\x03R\rcpuMillicores\x126\n" +
 	"\tcpu_usage\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\bcpuUsage\x12>\n" +
@@ -7758,7 +7832,8 @@ const file_agent_proto_rawDesc = "" +
 	"\fmemory_nodes\x18\t \x01(\tR\vmemoryNodes\x12I\n" +
 	"\n" +
 	"node_bytes\x18\n" +
-	" \x03(\v2*.mooring.agent.v1.Resources.NodeBytesEntryR\tnodeBytes\x1a<\n" +
+	" \x03(\v2*.mooring.agent.v1.Resources.NodeBytesEntryR\tnodeBytes\x120\n" +
+	"\x14cpu_burst_millicores\x18\v \x01(\x03R\x12cpuBurstMillicores\x1a<\n" +
 	"\x0eNodeBytesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x05R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"x\n" +
@@ -8088,7 +8163,7 @@ func file_agent_proto_rawDescGZIP() []byte {
 	return file_agent_proto_rawDescData
 }
 
-var file_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
+var file_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 94)
 var file_agent_proto_goTypes = []any{
 	(*ApplyRequest)(nil),          // 0: mooring.agent.v1.ApplyRequest
 	(*Policy)(nil),                // 1: mooring.agent.v1.Policy
@@ -8102,281 +8177,283 @@ var file_agent_proto_goTypes = []any{
 	(*GuardLimit)(nil),            // 9: mooring.agent.v1.GuardLimit
 	(*Resizing)(nil),              // 10: mooring.agent.v1.Resizing
 	(*Fit)(nil),                   // 11: mooring.agent.v1.Fit
-	(*KeepCache)(nil),             // 12: mooring.agent.v1.KeepCache
-	(*Reserve)(nil),               // 13: mooring.agent.v1.Reserve
-	(*Fitting)(nil),               // 14: mooring.agent.v1.Fitting
-	(*Placement)(nil),             // 15: mooring.agent.v1.Placement
-	(*Size)(nil),                  // 16: mooring.agent.v1.Size
-	(*FaultSpec)(nil),             // 17: mooring.agent.v1.FaultSpec
-	(*StatusRequest)(nil),         // 18: mooring.agent.v1.StatusRequest
-	(*WatchRequest)(nil),          // 19: mooring.agent.v1.WatchRequest
-	(*CapabilitiesRequest)(nil),   // 20: mooring.agent.v1.CapabilitiesRequest
-	(*CapabilitiesReply)(nil),     // 21: mooring.agent.v1.CapabilitiesReply
-	(*StatusReply)(nil),           // 22: mooring.agent.v1.StatusReply
-	(*Pool)(nil),                  // 23: mooring.agent.v1.Pool
-	(*PoolPlace)(nil),             // 24: mooring.agent.v1.PoolPlace
-	(*PoolMove)(nil),              // 25: mooring.agent.v1.PoolMove
-	(*PoolMoved)(nil),             // 26: mooring.agent.v1.PoolMoved
-	(*LastMove)(nil),              // 27: mooring.agent.v1.LastMove
-	(*StatementTimes)(nil),        // 28: mooring.agent.v1.StatementTimes
-	(*Instance)(nil),              // 29: mooring.agent.v1.Instance
-	(*Load)(nil),                  // 30: mooring.agent.v1.Load
-	(*TLSText)(nil),               // 31: mooring.agent.v1.TLSText
-	(*Active)(nil),                // 32: mooring.agent.v1.Active
-	(*ActiveProbe)(nil),           // 33: mooring.agent.v1.ActiveProbe
-	(*Traffic)(nil),               // 34: mooring.agent.v1.Traffic
-	(*Distribution)(nil),          // 35: mooring.agent.v1.Distribution
-	(*Transactions)(nil),          // 36: mooring.agent.v1.Transactions
-	(*OpenWork)(nil),              // 37: mooring.agent.v1.OpenWork
-	(*ErrorCount)(nil),            // 38: mooring.agent.v1.ErrorCount
-	(*Digest)(nil),                // 39: mooring.agent.v1.Digest
-	(*RecordsRequest)(nil),        // 40: mooring.agent.v1.RecordsRequest
-	(*Record)(nil),                // 41: mooring.agent.v1.Record
-	(*Resources)(nil),             // 42: mooring.agent.v1.Resources
-	(*Operation)(nil),             // 43: mooring.agent.v1.Operation
-	(*Fault)(nil),                 // 44: mooring.agent.v1.Fault
-	(*Capability)(nil),            // 45: mooring.agent.v1.Capability
-	(*Collector)(nil),             // 46: mooring.agent.v1.Collector
-	(*NumaNode)(nil),              // 47: mooring.agent.v1.NumaNode
-	(*HugePages)(nil),             // 48: mooring.agent.v1.HugePages
-	(*Probe)(nil),                 // 49: mooring.agent.v1.Probe
-	(*CountersRequest)(nil),       // 50: mooring.agent.v1.CountersRequest
-	(*CountersReply)(nil),         // 51: mooring.agent.v1.CountersReply
-	(*Counters)(nil),              // 52: mooring.agent.v1.Counters
-	(*CountedCalls)(nil),          // 53: mooring.agent.v1.CountedCalls
-	(*CountedHistogram)(nil),      // 54: mooring.agent.v1.CountedHistogram
-	(*CountedDigest)(nil),         // 55: mooring.agent.v1.CountedDigest
-	(*CountedLatency)(nil),        // 56: mooring.agent.v1.CountedLatency
-	(*CountedReplication)(nil),    // 57: mooring.agent.v1.CountedReplication
-	(*ExplainRequest)(nil),        // 58: mooring.agent.v1.ExplainRequest
-	(*ExplainReply)(nil),          // 59: mooring.agent.v1.ExplainReply
-	(*Finding)(nil),               // 60: mooring.agent.v1.Finding
-	(*ProfileRequest)(nil),        // 61: mooring.agent.v1.ProfileRequest
-	(*ProfileReply)(nil),          // 62: mooring.agent.v1.ProfileReply
-	(*ProfiledResource)(nil),      // 63: mooring.agent.v1.ProfiledResource
-	(*ProfiledHour)(nil),          // 64: mooring.agent.v1.ProfiledHour
-	(*PlanRequest)(nil),           // 65: mooring.agent.v1.PlanRequest
-	(*PlanReply)(nil),             // 66: mooring.agent.v1.PlanReply
-	(*PlannedMove)(nil),           // 67: mooring.agent.v1.PlannedMove
-	(*AdviseRequest)(nil),         // 68: mooring.agent.v1.AdviseRequest
-	(*AdviseReply)(nil),           // 69: mooring.agent.v1.AdviseReply
-	(*NeedTogether)(nil),          // 70: mooring.agent.v1.NeedTogether
-	(*YoungProfile)(nil),          // 71: mooring.agent.v1.YoungProfile
-	(*Advice)(nil),                // 72: mooring.agent.v1.Advice
-	(*ReachRequest)(nil),          // 73: mooring.agent.v1.ReachRequest
-	(*ReachReply)(nil),            // 74: mooring.agent.v1.ReachReply
-	(*HistoryRequest)(nil),        // 75: mooring.agent.v1.HistoryRequest
-	(*HistoryReply)(nil),          // 76: mooring.agent.v1.HistoryReply
-	(*RoleStep)(nil),              // 77: mooring.agent.v1.RoleStep
-	(*HistoryStep)(nil),           // 78: mooring.agent.v1.HistoryStep
-	(*WhereRequest)(nil),          // 79: mooring.agent.v1.WhereRequest
-	(*WhereReply)(nil),            // 80: mooring.agent.v1.WhereReply
-	nil,                           // 81: mooring.agent.v1.FaultSpec.ParamsEntry
-	nil,                           // 82: mooring.agent.v1.ActiveProbe.FailuresEntry
-	nil,                           // 83: mooring.agent.v1.Distribution.NativeEntry
-	nil,                           // 84: mooring.agent.v1.Resources.NodeBytesEntry
-	nil,                           // 85: mooring.agent.v1.Fault.ParamsEntry
-	nil,                           // 86: mooring.agent.v1.Probe.LostEntry
-	nil,                           // 87: mooring.agent.v1.Counters.ErrorCodesEntry
-	nil,                           // 88: mooring.agent.v1.Counters.WaitsEntry
-	nil,                           // 89: mooring.agent.v1.CountedHistogram.BucketsEntry
-	nil,                           // 90: mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	nil,                           // 91: mooring.agent.v1.HistoryStep.WaitsEntry
-	nil,                           // 92: mooring.agent.v1.WhereReply.SharesEntry
-	(*durationpb.Duration)(nil),   // 93: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 94: google.protobuf.Timestamp
+	(*Burst)(nil),                 // 12: mooring.agent.v1.Burst
+	(*KeepCache)(nil),             // 13: mooring.agent.v1.KeepCache
+	(*Reserve)(nil),               // 14: mooring.agent.v1.Reserve
+	(*Fitting)(nil),               // 15: mooring.agent.v1.Fitting
+	(*Placement)(nil),             // 16: mooring.agent.v1.Placement
+	(*Size)(nil),                  // 17: mooring.agent.v1.Size
+	(*FaultSpec)(nil),             // 18: mooring.agent.v1.FaultSpec
+	(*StatusRequest)(nil),         // 19: mooring.agent.v1.StatusRequest
+	(*WatchRequest)(nil),          // 20: mooring.agent.v1.WatchRequest
+	(*CapabilitiesRequest)(nil),   // 21: mooring.agent.v1.CapabilitiesRequest
+	(*CapabilitiesReply)(nil),     // 22: mooring.agent.v1.CapabilitiesReply
+	(*StatusReply)(nil),           // 23: mooring.agent.v1.StatusReply
+	(*Pool)(nil),                  // 24: mooring.agent.v1.Pool
+	(*PoolPlace)(nil),             // 25: mooring.agent.v1.PoolPlace
+	(*PoolMove)(nil),              // 26: mooring.agent.v1.PoolMove
+	(*PoolMoved)(nil),             // 27: mooring.agent.v1.PoolMoved
+	(*LastMove)(nil),              // 28: mooring.agent.v1.LastMove
+	(*StatementTimes)(nil),        // 29: mooring.agent.v1.StatementTimes
+	(*Instance)(nil),              // 30: mooring.agent.v1.Instance
+	(*Load)(nil),                  // 31: mooring.agent.v1.Load
+	(*TLSText)(nil),               // 32: mooring.agent.v1.TLSText
+	(*Active)(nil),                // 33: mooring.agent.v1.Active
+	(*ActiveProbe)(nil),           // 34: mooring.agent.v1.ActiveProbe
+	(*Traffic)(nil),               // 35: mooring.agent.v1.Traffic
+	(*Distribution)(nil),          // 36: mooring.agent.v1.Distribution
+	(*Transactions)(nil),          // 37: mooring.agent.v1.Transactions
+	(*OpenWork)(nil),              // 38: mooring.agent.v1.OpenWork
+	(*ErrorCount)(nil),            // 39: mooring.agent.v1.ErrorCount
+	(*Digest)(nil),                // 40: mooring.agent.v1.Digest
+	(*RecordsRequest)(nil),        // 41: mooring.agent.v1.RecordsRequest
+	(*Record)(nil),                // 42: mooring.agent.v1.Record
+	(*Resources)(nil),             // 43: mooring.agent.v1.Resources
+	(*Operation)(nil),             // 44: mooring.agent.v1.Operation
+	(*Fault)(nil),                 // 45: mooring.agent.v1.Fault
+	(*Capability)(nil),            // 46: mooring.agent.v1.Capability
+	(*Collector)(nil),             // 47: mooring.agent.v1.Collector
+	(*NumaNode)(nil),              // 48: mooring.agent.v1.NumaNode
+	(*HugePages)(nil),             // 49: mooring.agent.v1.HugePages
+	(*Probe)(nil),                 // 50: mooring.agent.v1.Probe
+	(*CountersRequest)(nil),       // 51: mooring.agent.v1.CountersRequest
+	(*CountersReply)(nil),         // 52: mooring.agent.v1.CountersReply
+	(*Counters)(nil),              // 53: mooring.agent.v1.Counters
+	(*CountedCalls)(nil),          // 54: mooring.agent.v1.CountedCalls
+	(*CountedHistogram)(nil),      // 55: mooring.agent.v1.CountedHistogram
+	(*CountedDigest)(nil),         // 56: mooring.agent.v1.CountedDigest
+	(*CountedLatency)(nil),        // 57: mooring.agent.v1.CountedLatency
+	(*CountedReplication)(nil),    // 58: mooring.agent.v1.CountedReplication
+	(*ExplainRequest)(nil),        // 59: mooring.agent.v1.ExplainRequest
+	(*ExplainReply)(nil),          // 60: mooring.agent.v1.ExplainReply
+	(*Finding)(nil),               // 61: mooring.agent.v1.Finding
+	(*ProfileRequest)(nil),        // 62: mooring.agent.v1.ProfileRequest
+	(*ProfileReply)(nil),          // 63: mooring.agent.v1.ProfileReply
+	(*ProfiledResource)(nil),      // 64: mooring.agent.v1.ProfiledResource
+	(*ProfiledHour)(nil),          // 65: mooring.agent.v1.ProfiledHour
+	(*PlanRequest)(nil),           // 66: mooring.agent.v1.PlanRequest
+	(*PlanReply)(nil),             // 67: mooring.agent.v1.PlanReply
+	(*PlannedMove)(nil),           // 68: mooring.agent.v1.PlannedMove
+	(*AdviseRequest)(nil),         // 69: mooring.agent.v1.AdviseRequest
+	(*AdviseReply)(nil),           // 70: mooring.agent.v1.AdviseReply
+	(*NeedTogether)(nil),          // 71: mooring.agent.v1.NeedTogether
+	(*YoungProfile)(nil),          // 72: mooring.agent.v1.YoungProfile
+	(*Advice)(nil),                // 73: mooring.agent.v1.Advice
+	(*ReachRequest)(nil),          // 74: mooring.agent.v1.ReachRequest
+	(*ReachReply)(nil),            // 75: mooring.agent.v1.ReachReply
+	(*HistoryRequest)(nil),        // 76: mooring.agent.v1.HistoryRequest
+	(*HistoryReply)(nil),          // 77: mooring.agent.v1.HistoryReply
+	(*RoleStep)(nil),              // 78: mooring.agent.v1.RoleStep
+	(*HistoryStep)(nil),           // 79: mooring.agent.v1.HistoryStep
+	(*WhereRequest)(nil),          // 80: mooring.agent.v1.WhereRequest
+	(*WhereReply)(nil),            // 81: mooring.agent.v1.WhereReply
+	nil,                           // 82: mooring.agent.v1.FaultSpec.ParamsEntry
+	nil,                           // 83: mooring.agent.v1.ActiveProbe.FailuresEntry
+	nil,                           // 84: mooring.agent.v1.Distribution.NativeEntry
+	nil,                           // 85: mooring.agent.v1.Resources.NodeBytesEntry
+	nil,                           // 86: mooring.agent.v1.Fault.ParamsEntry
+	nil,                           // 87: mooring.agent.v1.Probe.LostEntry
+	nil,                           // 88: mooring.agent.v1.Counters.ErrorCodesEntry
+	nil,                           // 89: mooring.agent.v1.Counters.WaitsEntry
+	nil,                           // 90: mooring.agent.v1.CountedHistogram.BucketsEntry
+	nil,                           // 91: mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	nil,                           // 92: mooring.agent.v1.HistoryStep.WaitsEntry
+	nil,                           // 93: mooring.agent.v1.WhereReply.SharesEntry
+	(*durationpb.Duration)(nil),   // 94: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 95: google.protobuf.Timestamp
 }
 var file_agent_proto_depIdxs = []int32{
-	15,  // 0: mooring.agent.v1.ApplyRequest.placement:type_name -> mooring.agent.v1.Placement
-	16,  // 1: mooring.agent.v1.ApplyRequest.size:type_name -> mooring.agent.v1.Size
-	17,  // 2: mooring.agent.v1.ApplyRequest.fault:type_name -> mooring.agent.v1.FaultSpec
+	16,  // 0: mooring.agent.v1.ApplyRequest.placement:type_name -> mooring.agent.v1.Placement
+	17,  // 1: mooring.agent.v1.ApplyRequest.size:type_name -> mooring.agent.v1.Size
+	18,  // 2: mooring.agent.v1.ApplyRequest.fault:type_name -> mooring.agent.v1.FaultSpec
 	1,   // 3: mooring.agent.v1.ApplyRequest.policy:type_name -> mooring.agent.v1.Policy
 	11,  // 4: mooring.agent.v1.ApplyRequest.fit:type_name -> mooring.agent.v1.Fit
-	13,  // 5: mooring.agent.v1.ApplyRequest.reserve:type_name -> mooring.agent.v1.Reserve
+	14,  // 5: mooring.agent.v1.ApplyRequest.reserve:type_name -> mooring.agent.v1.Reserve
 	8,   // 6: mooring.agent.v1.ApplyRequest.resize:type_name -> mooring.agent.v1.Resize
-	12,  // 7: mooring.agent.v1.ApplyRequest.keep_cache:type_name -> mooring.agent.v1.KeepCache
-	3,   // 8: mooring.agent.v1.Policy.instances:type_name -> mooring.agent.v1.Declared
-	2,   // 9: mooring.agent.v1.Policy.lines:type_name -> mooring.agent.v1.Lines
-	6,   // 10: mooring.agent.v1.Declared.statements:type_name -> mooring.agent.v1.StatementsPolicy
-	5,   // 11: mooring.agent.v1.Declared.probe:type_name -> mooring.agent.v1.ActiveProbeSpec
-	4,   // 12: mooring.agent.v1.Declared.directories:type_name -> mooring.agent.v1.Directory
-	93,  // 13: mooring.agent.v1.ActiveProbeSpec.read:type_name -> google.protobuf.Duration
-	93,  // 14: mooring.agent.v1.ActiveProbeSpec.write_period:type_name -> google.protobuf.Duration
-	93,  // 15: mooring.agent.v1.StatementsPolicy.slow:type_name -> google.protobuf.Duration
-	44,  // 16: mooring.agent.v1.ApplyReply.fault:type_name -> mooring.agent.v1.Fault
-	42,  // 17: mooring.agent.v1.ApplyReply.resources:type_name -> mooring.agent.v1.Resources
-	14,  // 18: mooring.agent.v1.ApplyReply.fitting:type_name -> mooring.agent.v1.Fitting
-	27,  // 19: mooring.agent.v1.ApplyReply.last_move:type_name -> mooring.agent.v1.LastMove
-	10,  // 20: mooring.agent.v1.ApplyReply.resizing:type_name -> mooring.agent.v1.Resizing
-	16,  // 21: mooring.agent.v1.Resize.size:type_name -> mooring.agent.v1.Size
-	93,  // 22: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
-	9,   // 23: mooring.agent.v1.Resize.limits:type_name -> mooring.agent.v1.GuardLimit
-	93,  // 24: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
-	16,  // 25: mooring.agent.v1.Resizing.from:type_name -> mooring.agent.v1.Size
-	16,  // 26: mooring.agent.v1.Resizing.to:type_name -> mooring.agent.v1.Size
-	94,  // 27: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
-	94,  // 28: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
-	16,  // 29: mooring.agent.v1.Reserve.size:type_name -> mooring.agent.v1.Size
-	93,  // 30: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
-	81,  // 31: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
-	93,  // 32: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
-	94,  // 33: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
-	93,  // 34: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
-	93,  // 35: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
-	45,  // 36: mooring.agent.v1.CapabilitiesReply.capabilities:type_name -> mooring.agent.v1.Capability
-	94,  // 37: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
-	29,  // 38: mooring.agent.v1.StatusReply.instances:type_name -> mooring.agent.v1.Instance
-	44,  // 39: mooring.agent.v1.StatusReply.faults:type_name -> mooring.agent.v1.Fault
-	45,  // 40: mooring.agent.v1.StatusReply.capabilities:type_name -> mooring.agent.v1.Capability
-	46,  // 41: mooring.agent.v1.StatusReply.collectors:type_name -> mooring.agent.v1.Collector
-	47,  // 42: mooring.agent.v1.StatusReply.nodes:type_name -> mooring.agent.v1.NumaNode
-	49,  // 43: mooring.agent.v1.StatusReply.probe:type_name -> mooring.agent.v1.Probe
-	23,  // 44: mooring.agent.v1.StatusReply.pool:type_name -> mooring.agent.v1.Pool
-	24,  // 45: mooring.agent.v1.Pool.places:type_name -> mooring.agent.v1.PoolPlace
-	25,  // 46: mooring.agent.v1.Pool.moves:type_name -> mooring.agent.v1.PoolMove
-	26,  // 47: mooring.agent.v1.Pool.last:type_name -> mooring.agent.v1.PoolMoved
-	94,  // 48: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
-	94,  // 49: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
-	27,  // 50: mooring.agent.v1.PoolMoved.clients:type_name -> mooring.agent.v1.LastMove
-	94,  // 51: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
-	94,  // 52: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
-	28,  // 53: mooring.agent.v1.LastMove.before:type_name -> mooring.agent.v1.StatementTimes
-	28,  // 54: mooring.agent.v1.LastMove.during:type_name -> mooring.agent.v1.StatementTimes
-	28,  // 55: mooring.agent.v1.LastMove.after:type_name -> mooring.agent.v1.StatementTimes
-	93,  // 56: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
-	93,  // 57: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
-	42,  // 58: mooring.agent.v1.Instance.resources:type_name -> mooring.agent.v1.Resources
-	43,  // 59: mooring.agent.v1.Instance.operations:type_name -> mooring.agent.v1.Operation
-	34,  // 60: mooring.agent.v1.Instance.traffic:type_name -> mooring.agent.v1.Traffic
-	36,  // 61: mooring.agent.v1.Instance.transactions:type_name -> mooring.agent.v1.Transactions
-	37,  // 62: mooring.agent.v1.Instance.open:type_name -> mooring.agent.v1.OpenWork
-	38,  // 63: mooring.agent.v1.Instance.errors:type_name -> mooring.agent.v1.ErrorCount
-	39,  // 64: mooring.agent.v1.Instance.digests:type_name -> mooring.agent.v1.Digest
-	32,  // 65: mooring.agent.v1.Instance.active:type_name -> mooring.agent.v1.Active
-	31,  // 66: mooring.agent.v1.Instance.tls_text:type_name -> mooring.agent.v1.TLSText
-	30,  // 67: mooring.agent.v1.Instance.load:type_name -> mooring.agent.v1.Load
-	27,  // 68: mooring.agent.v1.Instance.last_move:type_name -> mooring.agent.v1.LastMove
-	10,  // 69: mooring.agent.v1.Instance.resizing:type_name -> mooring.agent.v1.Resizing
-	93,  // 70: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
-	93,  // 71: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
-	93,  // 72: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
-	93,  // 73: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
-	33,  // 74: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
-	94,  // 75: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
-	93,  // 76: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
-	82,  // 77: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
-	93,  // 78: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
-	93,  // 79: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
-	93,  // 80: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
-	83,  // 81: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
-	35,  // 82: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
-	93,  // 83: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
-	93,  // 84: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
-	94,  // 85: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
-	35,  // 86: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
-	94,  // 87: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
-	93,  // 88: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
-	93,  // 89: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
-	93,  // 90: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
-	93,  // 91: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
-	93,  // 92: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
-	84,  // 93: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
-	93,  // 94: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
-	85,  // 95: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
-	94,  // 96: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
-	94,  // 97: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
-	94,  // 98: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
-	94,  // 99: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
-	93,  // 100: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
-	48,  // 101: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
-	86,  // 102: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
-	94,  // 103: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
-	49,  // 104: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
-	52,  // 105: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
-	53,  // 106: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
-	93,  // 107: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
-	93,  // 108: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
-	55,  // 109: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
-	87,  // 110: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
-	93,  // 111: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
-	88,  // 112: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
-	56,  // 113: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
-	56,  // 114: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
-	57,  // 115: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
-	93,  // 116: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
-	54,  // 117: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	89,  // 118: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
-	53,  // 119: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
-	93,  // 120: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
-	54,  // 121: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	93,  // 122: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
-	93,  // 123: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
-	94,  // 124: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
-	94,  // 125: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
-	93,  // 126: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
-	60,  // 127: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
-	94,  // 128: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
-	94,  // 129: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
-	94,  // 130: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
-	63,  // 131: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
-	64,  // 132: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
-	67,  // 133: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
-	93,  // 134: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
-	94,  // 135: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
-	94,  // 136: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
-	72,  // 137: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
-	71,  // 138: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
-	70,  // 139: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
-	94,  // 140: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	94,  // 141: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	94,  // 142: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
-	78,  // 143: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	60,  // 144: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
-	77,  // 145: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
-	94,  // 146: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
-	94,  // 147: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
-	94,  // 148: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
-	93,  // 149: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
-	93,  // 150: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
-	93,  // 151: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
-	90,  // 152: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	93,  // 153: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
-	91,  // 154: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
-	57,  // 155: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
-	92,  // 156: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
-	93,  // 157: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
-	93,  // 158: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
-	0,   // 159: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
-	18,  // 160: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
-	19,  // 161: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
-	20,  // 162: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
-	50,  // 163: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
-	58,  // 164: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
-	61,  // 165: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
-	65,  // 166: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
-	68,  // 167: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
-	75,  // 168: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
-	40,  // 169: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
-	73,  // 170: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
-	79,  // 171: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
-	7,   // 172: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
-	22,  // 173: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
-	22,  // 174: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
-	21,  // 175: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
-	51,  // 176: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
-	59,  // 177: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
-	62,  // 178: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
-	66,  // 179: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
-	69,  // 180: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
-	76,  // 181: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
-	41,  // 182: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
-	74,  // 183: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
-	80,  // 184: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
-	172, // [172:185] is the sub-list for method output_type
-	159, // [159:172] is the sub-list for method input_type
-	159, // [159:159] is the sub-list for extension type_name
-	159, // [159:159] is the sub-list for extension extendee
-	0,   // [0:159] is the sub-list for field type_name
+	13,  // 7: mooring.agent.v1.ApplyRequest.keep_cache:type_name -> mooring.agent.v1.KeepCache
+	12,  // 8: mooring.agent.v1.ApplyRequest.burst:type_name -> mooring.agent.v1.Burst
+	3,   // 9: mooring.agent.v1.Policy.instances:type_name -> mooring.agent.v1.Declared
+	2,   // 10: mooring.agent.v1.Policy.lines:type_name -> mooring.agent.v1.Lines
+	6,   // 11: mooring.agent.v1.Declared.statements:type_name -> mooring.agent.v1.StatementsPolicy
+	5,   // 12: mooring.agent.v1.Declared.probe:type_name -> mooring.agent.v1.ActiveProbeSpec
+	4,   // 13: mooring.agent.v1.Declared.directories:type_name -> mooring.agent.v1.Directory
+	94,  // 14: mooring.agent.v1.ActiveProbeSpec.read:type_name -> google.protobuf.Duration
+	94,  // 15: mooring.agent.v1.ActiveProbeSpec.write_period:type_name -> google.protobuf.Duration
+	94,  // 16: mooring.agent.v1.StatementsPolicy.slow:type_name -> google.protobuf.Duration
+	45,  // 17: mooring.agent.v1.ApplyReply.fault:type_name -> mooring.agent.v1.Fault
+	43,  // 18: mooring.agent.v1.ApplyReply.resources:type_name -> mooring.agent.v1.Resources
+	15,  // 19: mooring.agent.v1.ApplyReply.fitting:type_name -> mooring.agent.v1.Fitting
+	28,  // 20: mooring.agent.v1.ApplyReply.last_move:type_name -> mooring.agent.v1.LastMove
+	10,  // 21: mooring.agent.v1.ApplyReply.resizing:type_name -> mooring.agent.v1.Resizing
+	17,  // 22: mooring.agent.v1.Resize.size:type_name -> mooring.agent.v1.Size
+	94,  // 23: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
+	9,   // 24: mooring.agent.v1.Resize.limits:type_name -> mooring.agent.v1.GuardLimit
+	94,  // 25: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
+	17,  // 26: mooring.agent.v1.Resizing.from:type_name -> mooring.agent.v1.Size
+	17,  // 27: mooring.agent.v1.Resizing.to:type_name -> mooring.agent.v1.Size
+	95,  // 28: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
+	95,  // 29: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
+	17,  // 30: mooring.agent.v1.Reserve.size:type_name -> mooring.agent.v1.Size
+	94,  // 31: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
+	82,  // 32: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
+	94,  // 33: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
+	95,  // 34: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
+	94,  // 35: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
+	94,  // 36: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
+	46,  // 37: mooring.agent.v1.CapabilitiesReply.capabilities:type_name -> mooring.agent.v1.Capability
+	95,  // 38: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
+	30,  // 39: mooring.agent.v1.StatusReply.instances:type_name -> mooring.agent.v1.Instance
+	45,  // 40: mooring.agent.v1.StatusReply.faults:type_name -> mooring.agent.v1.Fault
+	46,  // 41: mooring.agent.v1.StatusReply.capabilities:type_name -> mooring.agent.v1.Capability
+	47,  // 42: mooring.agent.v1.StatusReply.collectors:type_name -> mooring.agent.v1.Collector
+	48,  // 43: mooring.agent.v1.StatusReply.nodes:type_name -> mooring.agent.v1.NumaNode
+	50,  // 44: mooring.agent.v1.StatusReply.probe:type_name -> mooring.agent.v1.Probe
+	24,  // 45: mooring.agent.v1.StatusReply.pool:type_name -> mooring.agent.v1.Pool
+	25,  // 46: mooring.agent.v1.Pool.places:type_name -> mooring.agent.v1.PoolPlace
+	26,  // 47: mooring.agent.v1.Pool.moves:type_name -> mooring.agent.v1.PoolMove
+	27,  // 48: mooring.agent.v1.Pool.last:type_name -> mooring.agent.v1.PoolMoved
+	95,  // 49: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
+	95,  // 50: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
+	28,  // 51: mooring.agent.v1.PoolMoved.clients:type_name -> mooring.agent.v1.LastMove
+	95,  // 52: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
+	95,  // 53: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
+	29,  // 54: mooring.agent.v1.LastMove.before:type_name -> mooring.agent.v1.StatementTimes
+	29,  // 55: mooring.agent.v1.LastMove.during:type_name -> mooring.agent.v1.StatementTimes
+	29,  // 56: mooring.agent.v1.LastMove.after:type_name -> mooring.agent.v1.StatementTimes
+	94,  // 57: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
+	94,  // 58: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
+	43,  // 59: mooring.agent.v1.Instance.resources:type_name -> mooring.agent.v1.Resources
+	44,  // 60: mooring.agent.v1.Instance.operations:type_name -> mooring.agent.v1.Operation
+	35,  // 61: mooring.agent.v1.Instance.traffic:type_name -> mooring.agent.v1.Traffic
+	37,  // 62: mooring.agent.v1.Instance.transactions:type_name -> mooring.agent.v1.Transactions
+	38,  // 63: mooring.agent.v1.Instance.open:type_name -> mooring.agent.v1.OpenWork
+	39,  // 64: mooring.agent.v1.Instance.errors:type_name -> mooring.agent.v1.ErrorCount
+	40,  // 65: mooring.agent.v1.Instance.digests:type_name -> mooring.agent.v1.Digest
+	33,  // 66: mooring.agent.v1.Instance.active:type_name -> mooring.agent.v1.Active
+	32,  // 67: mooring.agent.v1.Instance.tls_text:type_name -> mooring.agent.v1.TLSText
+	31,  // 68: mooring.agent.v1.Instance.load:type_name -> mooring.agent.v1.Load
+	28,  // 69: mooring.agent.v1.Instance.last_move:type_name -> mooring.agent.v1.LastMove
+	10,  // 70: mooring.agent.v1.Instance.resizing:type_name -> mooring.agent.v1.Resizing
+	94,  // 71: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
+	94,  // 72: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
+	94,  // 73: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
+	94,  // 74: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
+	34,  // 75: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
+	95,  // 76: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
+	94,  // 77: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
+	83,  // 78: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
+	94,  // 79: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
+	94,  // 80: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
+	94,  // 81: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
+	84,  // 82: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
+	36,  // 83: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
+	94,  // 84: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
+	94,  // 85: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
+	95,  // 86: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
+	36,  // 87: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
+	95,  // 88: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
+	94,  // 89: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
+	94,  // 90: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
+	94,  // 91: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
+	94,  // 92: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
+	94,  // 93: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
+	85,  // 94: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
+	94,  // 95: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
+	86,  // 96: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
+	95,  // 97: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
+	95,  // 98: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
+	95,  // 99: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
+	95,  // 100: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
+	94,  // 101: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
+	49,  // 102: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
+	87,  // 103: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
+	95,  // 104: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
+	50,  // 105: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
+	53,  // 106: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
+	54,  // 107: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
+	94,  // 108: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
+	94,  // 109: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
+	56,  // 110: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
+	88,  // 111: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
+	94,  // 112: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
+	89,  // 113: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
+	57,  // 114: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
+	57,  // 115: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
+	58,  // 116: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
+	94,  // 117: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
+	55,  // 118: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	90,  // 119: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
+	54,  // 120: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
+	94,  // 121: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
+	55,  // 122: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	94,  // 123: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
+	94,  // 124: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
+	95,  // 125: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
+	95,  // 126: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
+	94,  // 127: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
+	61,  // 128: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
+	95,  // 129: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
+	95,  // 130: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
+	95,  // 131: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
+	64,  // 132: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
+	65,  // 133: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
+	68,  // 134: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
+	94,  // 135: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
+	95,  // 136: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
+	95,  // 137: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
+	73,  // 138: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
+	72,  // 139: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
+	71,  // 140: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
+	95,  // 141: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	95,  // 142: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	95,  // 143: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
+	79,  // 144: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	61,  // 145: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
+	78,  // 146: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
+	95,  // 147: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
+	95,  // 148: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
+	95,  // 149: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
+	94,  // 150: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
+	94,  // 151: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
+	94,  // 152: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
+	91,  // 153: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	94,  // 154: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
+	92,  // 155: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
+	58,  // 156: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
+	93,  // 157: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
+	94,  // 158: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
+	94,  // 159: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
+	0,   // 160: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
+	19,  // 161: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
+	20,  // 162: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
+	21,  // 163: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
+	51,  // 164: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
+	59,  // 165: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
+	62,  // 166: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
+	66,  // 167: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
+	69,  // 168: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
+	76,  // 169: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
+	41,  // 170: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
+	74,  // 171: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
+	80,  // 172: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
+	7,   // 173: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
+	23,  // 174: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
+	23,  // 175: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
+	22,  // 176: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
+	52,  // 177: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
+	60,  // 178: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
+	63,  // 179: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
+	67,  // 180: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
+	70,  // 181: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
+	77,  // 182: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
+	42,  // 183: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
+	75,  // 184: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
+	81,  // 185: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
+	173, // [173:186] is the sub-list for method output_type
+	160, // [160:173] is the sub-list for method input_type
+	160, // [160:160] is the sub-list for extension type_name
+	160, // [160:160] is the sub-list for extension extendee
+	0,   // [0:160] is the sub-list for field type_name
 }
 
 func init() { file_agent_proto_init() }
@@ -8393,25 +8470,26 @@ func file_agent_proto_init() {
 		(*ApplyRequest_Reserve)(nil),
 		(*ApplyRequest_Resize)(nil),
 		(*ApplyRequest_KeepCache)(nil),
+		(*ApplyRequest_Burst)(nil),
 	}
 	file_agent_proto_msgTypes[11].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[15].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[16].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[24].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[29].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[17].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[25].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[30].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[32].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[52].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[77].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[31].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[33].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[53].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[78].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[80].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[79].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[81].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_proto_rawDesc), len(file_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   93,
+			NumMessages:   94,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -300,3 +300,14 @@ func TestProbes(t *testing.T) {
 		require.NoDirExists(t, filepath.Join(root2, probeName))
 	})
 }
+
+func TestABurstIsTakenAwayBeforeALimitBelowIt(t *testing.T) {
+	g := group2(t)
+	burstsAndShrinks(t, g, child2, parent2)
+}
+
+func TestNoWriteOfAResizeBreaksARuleOfTheKernel(t *testing.T) {
+	g := group2(t)
+	startIn(t, 8, child2)
+	anyResizeIsTakenBackAnywhere(t, g, [2][2]string{{parent2 + "/cpu.max", child2 + "/cpu.max"}, {parent2 + "/memory.max", child2 + "/memory.max"}})
+}

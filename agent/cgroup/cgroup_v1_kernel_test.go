@@ -386,3 +386,17 @@ func TestV1PageCacheIsTakenAStepAtATime(t *testing.T) {
 	require.InDelta(t, 48*mib, before.MemoryUsageBytes-after.MemoryUsageBytes, float64(32*mib), "the rest stays")
 	require.Zero(t, after.MemoryLimitBytes)
 }
+
+func TestV1ABurstIsTakenAwayBeforeALimitBelowIt(t *testing.T) {
+	g, dirs := group1(t)
+	burstsAndShrinks(t, g, dirs["cpu"], filepath.Dir(dirs["cpu"]))
+}
+
+func TestV1NoWriteOfAResizeBreaksARuleOfTheKernel(t *testing.T) {
+	g, dirs := group1(t)
+	startIn1(t, 8, dirs)
+	anyResizeIsTakenBackAnywhere(t, g, [2][2]string{
+		{dirs["cpu"] + "/../cpu.cfs_quota_us", dirs["cpu"] + "/cpu.cfs_quota_us"},
+		{dirs["memory"] + "/../memory.limit_in_bytes", dirs["memory"] + "/memory.limit_in_bytes"},
+	})
+}

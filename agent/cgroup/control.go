@@ -32,7 +32,7 @@ func controlOf(file string) (control, bool) {
 	switch file {
 	case "cpu.max":
 		return control{class: change.File, check: checkCPUMax, same: sameCPUMax}, true
-	case "cpu.weight", "cpu.shares", "cpu.cfs_quota_us":
+	case "cpu.weight", "cpu.shares", "cpu.cfs_quota_us", "cpu.max.burst", "cpu.cfs_burst_us":
 		return control{class: change.File, check: checkNumber, same: sameNumber}, true
 	case "memory.max", "memory.high", "memory.limit_in_bytes", "memory.memsw.limit_in_bytes":
 		return control{class: change.File, check: checkBytes, same: sameBytes}, true

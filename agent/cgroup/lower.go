@@ -1,6 +1,7 @@
 package cgroup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -27,6 +28,10 @@ func (g *Group) CPUControl() (file change.FileChange, periodMicros, millicores i
 	own, err := g.fs.readCPULimit(at.dir)
 	if err != nil {
 		return file, 0, 0, err
+	}
+	// The kernel would refuse a limit below it, or not leave it as it is; see Burst.
+	if burst, err := g.fs.readBurst(at.dir, own); err != nil || burst > 0 {
+		return file, 0, 0, cmp.Or(err, fmt.Errorf("it saves up CPU time (%s): end that first, with `mooringctl resize INSTANCE --cpu-burst 0` or by whoever has set it", g.fs.burstFile()))
 	}
 	over, err := g.ancestors(g.controllerKey("cpu"), at)
 	if err != nil {

@@ -16,6 +16,9 @@ type Stat struct {
 	// none. A cgroup above it may hold it to less.
 	CPUMillicores    int64
 	MemoryLimitBytes int64
+	// CPUBurstMillicores is how far it may go above its CPU limit for one period, by what it has
+	// left of it before.
+	CPUBurstMillicores int64
 	// CPUUsage is the CPU time used since the cgroup was made, CPUThrottled
 	// the time it was held back by its limit. On version 1 CPUUsage is 0
 	// where the cpuacct controller's directory is not known.
@@ -130,6 +133,9 @@ func (g *Group) stat2(s *Stat) error {
 		return err
 	}
 	s.CPUMillicores = limit.millicores()
+	if s.CPUBurstMillicores, err = g.fs.readBurst(dir, limit); err != nil {
+		return err
+	}
 	if s.MemoryLimitBytes, err = g.fs.readMemoryLimit(dir); err != nil {
 		return err
 	}
@@ -187,6 +193,9 @@ func (g *Group) stat1(s *Stat) error {
 		return err
 	}
 	s.CPUMillicores = limit.millicores()
+	if s.CPUBurstMillicores, err = g.fs.readBurst(g.places["cpu"].dir, limit); err != nil {
+		return err
+	}
 
 	dir := g.places["memory"].dir
 	keys, err := readKeys(filepath.Join(dir, "memory.stat"))

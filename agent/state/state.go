@@ -146,6 +146,8 @@ func (d *Declared) OneNode() bool { return d.Placed() && d.NUMA != NUMAMinimalNo
 type Resources struct {
 	// CPUMillicores is the CPU limit; 0 means none.
 	CPUMillicores int64 `json:"cpuMillicores"`
+	// CPUBurstMillicores is how far it may go above that for a moment, by what it has left before.
+	CPUBurstMillicores int64 `json:"cpuBurstMillicores,omitempty"`
 	// CPUUsage is the CPU time used since the cgroup was made.
 	CPUUsage time.Duration `json:"cpuUsage"`
 	// CPUThrottled is the time the cgroup was held back by its limit.

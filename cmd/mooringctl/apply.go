@@ -60,8 +60,12 @@ func (c *client) printReply(r *agentpb.ApplyRequest, reply *agentpb.ApplyReply) 
 }
 
 func (c *client) printResources(instance string, has *agentpb.Resources) {
-	fmt.Fprintf(c.out, "%s: CPU %s, memory %s (in use %s), cpus %s, memory nodes %s\n", instance,
-		cpu(has.GetCpuMillicores()), limit(has.GetMemoryLimitBytes()), size(has.GetMemoryInUseBytes()), has.GetCpus(), has.GetMemoryNodes())
+	burst := ""
+	if b := has.GetCpuBurstMillicores(); b > 0 {
+		burst = " (burst " + cpu(b) + ")"
+	}
+	fmt.Fprintf(c.out, "%s: CPU %s%s, memory %s (in use %s), cpus %s, memory nodes %s\n", instance,
+		cpu(has.GetCpuMillicores()), burst, limit(has.GetMemoryLimitBytes()), size(has.GetMemoryInUseBytes()), has.GetCpus(), has.GetMemoryNodes())
 }
 
 func (c *client) pinCommand() *cobra.Command {
@@ -112,7 +116,7 @@ func (c *client) pinCommand() *cobra.Command {
 }
 
 func (c *client) resizeCommand() *cobra.Command {
-	var cpuFlag, memoryFlag string
+	var cpuFlag, memoryFlag, burst string
 	var dry, force, raw, cache, aboveRed, atOnce, abort bool
 	var length, within time.Duration
 	var guards []string
@@ -126,10 +130,22 @@ func (c *client) resizeCommand() *cobra.Command {
 			"The agent carries that on by itself, as does the next one after it: whoever interrupts mooringctl stops nothing. `resize INSTANCE`\n" +
 			"alone shows how far it is, and `resize INSTANCE --abort` gives the instance back what it had.",
 		Example: "  mooringctl resize orders-db --cpu 2 --memory 8Gi\n  mooringctl resize orders-db --cpu 1500m\n" +
-			"  mooringctl resize orders-db --memory 4Gi --cache   # the buffer pool with it",
+			"  mooringctl resize orders-db --memory 4Gi --cache   # the buffer pool with it\n  mooringctl resize orders-db --cpu-burst 50%",
 		Args: exactly("an INSTANCE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s := &agentpb.Size{}
+			if cmd.Flags().Changed("cpu-burst") {
+				percent, err := strconv.ParseInt(strings.TrimSuffix(burst, "%"), 10, 64)
+				if err != nil || percent != 0 && !strings.HasSuffix(burst, "%") {
+					return fmt.Errorf("--cpu-burst %q is not a share of the CPU limit; write it such as 50%%, or 0", burst)
+				}
+				if cpuFlag != "" || memoryFlag != "" || abort {
+					return errors.New("--cpu-burst is a request of its own: leave --cpu, --memory and --abort out")
+				}
+				return c.apply(cmd.Context(), &agentpb.ApplyRequest{
+					Uid: newUID("burst"), Instance: args[0], DryRun: dry, Desired: &agentpb.ApplyRequest_Burst{Burst: &agentpb.Burst{Percent: percent}},
+				})
+			}
 			if abort {
 				if cpuFlag != "" || memoryFlag != "" || dry {
 					return errors.New("--abort takes back what is under way: leave the other flags out")
@@ -182,6 +198,7 @@ func (c *client) resizeCommand() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&cpuFlag, "cpu", "", "CPU limit in cores, such as 2 or 1500m")
+	f.StringVar(&burst, "cpu-burst", "", "share of its CPU limit that it may save up and use above that later, such as 50%; 0 for none")
 	f.StringVar(&memoryFlag, "memory", "", "memory limit, such as 4Gi or 512Mi")
 	f.BoolVar(&cache, "cache", false, "keep the share that the server's own cache has of the memory limit; but for TiKV it takes a login (--probe-logins of the agent, or the policy's spec.probe)")
 	f.DurationVar(&length, "soak", 0, "watch it this long at its new size; takes --guard")

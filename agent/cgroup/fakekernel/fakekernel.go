@@ -53,9 +53,7 @@ func keep(dir, file, value string) (string, error) {
 	case "memory.limit_in_bytes", "memory.memsw.limit_in_bytes":
 		return limit1(dir, file, value)
 	case "cpu.max":
-		if strings.HasPrefix(value, "-") {
-			return "", unix.EINVAL
-		}
+		return value, quota2(dir, value)
 	case "io.max":
 		return disks2(dir, value), nil
 	case "cpu.cfs_quota_us":
@@ -137,6 +135,19 @@ func disks2(dir, value string) string {
 		device += " " + key + "=" + cmp.Or(has[key], "max")
 	}
 	return strings.Join(append(lines, device), "\n")
+}
+
+// quota2 refuses a CPU limit of version 2 below the burst, and else leaves a thousandth of that.
+func quota2(dir, value string) error {
+	quota, _, _ := strings.Cut(value, " ")
+	burst := number(dir, "cpu.max.burst")
+	if n, err := strconv.ParseInt(quota, 10, 64); err == nil && n < burst {
+		return unix.EINVAL
+	}
+	if burst == 0 {
+		return nil
+	}
+	return put(dir, "cpu.max.burst", strconv.FormatInt(burst/1000, 10))
 }
 
 // quota1 refuses a CPU limit of version 1 above the parent's or below a child's.

@@ -1,0 +1,86 @@
+package agent
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/cgroup"
+	"github.com/mooring-dev/mooring/agent/cgroup/fakekernel"
+	"github.com/mooring-dev/mooring/chaos"
+)
+
+// bursting is an instance with 500m CPU on a kernel that lets it save up CPU time.
+func bursting(t *testing.T) (*fixture, *Agent, string) {
+	f := newFixture(t)
+	f.files.Write = fakekernel.Write
+	f.instance(t, "/db/orders", "orders")
+	file := f.root + "/cgroup/db/orders/cpu.max.burst"
+	write(t, file, "0\n")
+	return f, f.agent(t), file
+}
+
+func TestABurstKeepsItsShareOfTheLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, a, file := bursting(t)
+		has := func() string {
+			a.tick(t.Context())
+			a.holdBursts(t.Context(), a.Snapshot())
+			return strings.TrimSpace(f.content(t)[file])
+		}
+		out, err := a.Burst(t.Context(), "orders", 80, ResizeOptions{})
+		require.NoError(t, err)
+		require.EqualValues(t, 400, out.Resources.CPUBurstMillicores)
+		for _, to := range []struct {
+			millicores int64
+			burst      string
+		}{{100, "8000"}, {2000, "160000"}} { // the first is below the burst that it had
+			_, err = a.Resize(t.Context(), "orders", cgroup.Size{CPUMillicores: &to.millicores}, ResizeOptions{})
+			require.NoError(t, err)
+			require.Equal(t, to.burst, has())
+		}
+
+		write(t, file, "160\n") // as after a container runtime has written the same limit again
+		require.Equal(t, "160", has(), "nobody is fought")
+		time.Sleep(burstAgain)
+		require.Equal(t, "160000", has())
+		write(t, file, "50000\n")
+		time.Sleep(burstAgain)
+		require.Equal(t, "50000", has(), "what somebody else sets is theirs")
+
+		a.Close()
+		write(t, file, "0\n")
+		a = f.agent(t)
+		require.Equal(t, "160000", has(), "the next agent knows of it")
+		_, _, err = a.StartFault(t.Context(), chaos.Spec{UID: "f1", Kind: "cpu-throttle", Instance: "orders", Duration: time.Second, Params: map[string]string{"cpu": "0.2"}}, FaultOptions{DryRun: true})
+		require.ErrorContains(t, err, "--cpu-burst 0")
+		_, err = a.Burst(t.Context(), "orders", 0, ResizeOptions{})
+		require.NoError(t, err)
+		time.Sleep(burstAgain)
+		require.Equal(t, "0", has())
+	})
+}
+
+func TestABurstThatCannotBeIsRefused(t *testing.T) {
+	f, a, file := bursting(t)
+	refusal := func(percent int64) error {
+		before := f.content(t)
+		_, err := a.Burst(t.Context(), "orders", percent, ResizeOptions{})
+		require.Equal(t, before, f.content(t))
+		return err
+	}
+	require.ErrorContains(t, refusal(101), "0 to 100 %")
+	require.NoError(t, os.Remove(file))
+	require.ErrorContains(t, refusal(50), "this kernel lets nobody save up CPU time")
+	write(t, f.root+"/cgroup/db/orders/cpu.max", "max 100000\n")
+	require.ErrorContains(t, refusal(50), "it has no CPU limit")
+	f.result.Instances[0].Source = "kubernetes"
+	a.pods, a.cfg.Kubernetes, a.api = &follower{}, true, server{ServesResize: pointer(true)}
+	a.desired.changed.Store(true) // which has it look at once
+	a.tick(t.Context())
+	require.ErrorContains(t, refusal(50), "written by its kubelet")
+}
