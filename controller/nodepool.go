@@ -95,6 +95,9 @@ func poolLines(p *v1alpha1.NodePool) *agentpb.Lines {
 		NodePool: p.Name, Class: strings.ToLower(string(cmp.Or(p.Spec.Density, v1alpha1.Standard))), Cpu: shares(p.Spec.CPU), Memory: shares(p.Spec.Memory),
 		Rebalance: p.Spec.Rebalance == v1alpha1.RebalanceQuietHours,
 	}
+	if p.Spec.Density == v1alpha1.ReplicaHeavy {
+		out.Class = "replica-heavy"
+	}
 	if c := p.Spec.CPUOvercommitPercent; c != nil {
 		out.CpuOvercommit = float64(*c) / 100
 	}

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/pool"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -269,4 +270,16 @@ func TestRoomThatIsTakenMeanwhileHasAllTakenBack(t *testing.T) {
 		require.Equal(t, "1Gi/1Gi", w.memory(i))
 	}
 	require.NotContains(t, k.order, "pg-2", "the kubelet was never asked for what does not fit")
+}
+
+func TestAgentsKnowEachDensity(t *testing.T) {
+	var classes []string
+	for _, c := range pool.Classes() {
+		classes = append(classes, c.Name)
+	}
+	var told []string
+	for _, d := range []v1alpha1.Density{v1alpha1.Dedicated, v1alpha1.Standard, v1alpha1.ReplicaHeavy, v1alpha1.Dense} {
+		told = append(told, poolLines(&v1alpha1.NodePool{Spec: v1alpha1.NodePoolSpec{Density: d}}).GetClass())
+	}
+	require.Equal(t, classes, told)
 }

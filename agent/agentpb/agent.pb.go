@@ -405,7 +405,7 @@ type Lines struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// node_pool is the NodePool that says so.
 	NodePool string `protobuf:"bytes,1,opt,name=node_pool,json=nodePool,proto3" json:"node_pool,omitempty"`
-	// class is the density class: "dedicated", "standard" or "dense".
+	// class is the density class: "dedicated", "standard", "replica-heavy" or "dense".
 	Class string `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`
 	// cpu_overcommit is how often each processor may be promised; the class says so where it
 	// is 0.

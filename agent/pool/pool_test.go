@@ -64,7 +64,7 @@ func TestRulesThatCannotBeAreRefused(t *testing.T) {
 		rules Rules
 		says  string
 	}{
-		"a class nobody knows": {rules("cosy"), "dedicated, standard, dense"},
+		"a class nobody knows": {rules("cosy"), "dedicated, standard, replica-heavy, dense"},
 		"two lines":            {Rules{CPU: []float64{0.5, 0.6}, Memory: Default().Memory}, "three shares"},
 		"out of order":         {Rules{CPU: []float64{0.5, 0.4, 0.6}, Memory: Default().Memory}, "CPU"},
 		"blue is nothing":      {Rules{CPU: Default().CPU, Memory: []float64{0, 0.4, 0.6}}, "memory"},

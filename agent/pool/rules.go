@@ -19,6 +19,7 @@ type Class struct {
 var classes = []Class{
 	{"dedicated", 1, "each processor is promised once: one or two large databases"},
 	{"standard", 1.5, "up to eight databases"},
+	{"replica-heavy", 2.5, "mostly replicas, few of which are busy at a time"},
 	{"dense", 3, "tests and many small databases"},
 }
 

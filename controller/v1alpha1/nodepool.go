@@ -22,14 +22,15 @@ const (
 const LetInAnnotation = "mooring.dev/let-in"
 
 // Density says how densely nodes are filled.
-// +kubebuilder:validation:Enum=Dedicated;Standard;Dense
+// +kubebuilder:validation:Enum=Dedicated;Standard;ReplicaHeavy;Dense
 type Density string
 
 // The densities.
 const (
-	Dedicated Density = "Dedicated"
-	Standard  Density = "Standard"
-	Dense     Density = "Dense"
+	Dedicated    Density = "Dedicated"
+	Standard     Density = "Standard"
+	ReplicaHeavy Density = "ReplicaHeavy"
+	Dense        Density = "Dense"
 )
 
 // Rebalance says what becomes of moves between NUMA nodes that agents propose.
@@ -75,7 +76,7 @@ type NodePoolSpec struct {
 	// +required
 	NodeSelector metav1.LabelSelector `json:"nodeSelector"`
 	// density says how often each processor may be promised: Dedicated once, Standard one and
-	// a half times, Dense three times. Memory is promised once in each.
+	// a half times, ReplicaHeavy two and a half times, Dense three times. Memory is promised once in each.
 	// +optional
 	// +kubebuilder:default=Standard
 	Density Density `json:"density,omitempty"`

@@ -199,10 +199,11 @@ spec:
                 default: Standard
                 description: |-
                   density says how often each processor may be promised: Dedicated once, Standard one and
-                  a half times, Dense three times. Memory is promised once in each.
+                  a half times, ReplicaHeavy two and a half times, Dense three times. Memory is promised once in each.
                 enum:
                 - Dedicated
                 - Standard
+                - ReplicaHeavy
                 - Dense
                 type: string
               memory:
