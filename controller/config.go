@@ -27,6 +27,8 @@ const (
 	// takenBackWithin bounds the look whether the kill switch was taken back a moment ago: faults
 	// are ended also where the API server does not answer.
 	takenBackWithin = time.Second / 2
+	// agentsFirst is how long records wait for the agents.
+	agentsFirst = 2 * time.Second
 	// abortWithin bounds the writing of records, and abortAtOnce how many are written at the same time.
 	abortWithin = 2 * time.Second
 	abortAtOnce = 128
@@ -93,13 +95,20 @@ func (r *reconciler) config(ctx context.Context, k key) (time.Duration, error) {
 		set(metav1.ConditionFalse, "Off", "experiments may begin where policies allow them")
 		return 0, r.tellHalt(ctx, &c, after)
 	}
-	// The agents are told at once, and the records written beside that. An experiment whose fault
-	// is over before it was aborted knows by halted who ended it.
+	// The agents are told at once, and the records written when that is done or takes long: each
+	// experiment that is aborted ends its faults once more. One whose fault is over before it was
+	// aborted knows by halted who ended it.
 	var waits, left, silent []string
 	var err error
+	first, told := context.WithTimeout(ctx, agentsFirst)
+	defer told()
 	both := []func(){
-		func() { left, silent, err = r.haltNodes(ctx) },
 		func() {
+			defer told()
+			left, silent, err = r.haltNodes(ctx)
+		},
+		func() {
+			<-first.Done()
 			within, cancel := context.WithTimeout(ctx, abortWithin)
 			defer cancel()
 			waits = append(r.abortAll(within, experiments.Items), r.abortWorkflows(within, workflows.Items)...)
@@ -124,7 +133,12 @@ func (r *reconciler) config(ctx context.Context, k key) (time.Duration, error) {
 	default:
 		set(metav1.ConditionTrue, reasonHalted, "no fault is in force, and none begins until halt is taken back")
 	}
-	return again, r.tellHalt(ctx, &c, after)
+	// A turn that fails has the next one wait longer each time, and faults may begin meanwhile.
+	if err := r.tellHalt(ctx, &c, after); err != nil {
+		r.log.Warn("the state of the kill switch is not on record", "component", "chaos", "err", err)
+		return time.Second, nil
+	}
+	return again, nil
 }
 
 func (r *reconciler) tellHalt(ctx context.Context, c, after *v1alpha1.MooringConfig) error {

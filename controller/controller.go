@@ -110,7 +110,10 @@ func New(o Options) (*Controller, error) {
 	c.wait("the API server")
 	c.lanes = newLanes()
 	c.metrics = newMetrics(c.registry)
-	c.fleet = fleet.New(fleet.Options{TLSDir: o.TLSDir, ServerName: o.AgentName, OnChange: func(node string) { c.source.agent(node) }, Log: o.Log})
+	c.fleet = fleet.New(fleet.Options{
+		TLSDir: o.TLSDir, ServerName: o.AgentName, Log: o.Log,
+		OnChange: func(node string) { c.source.agent(node) }, OnFaults: func(node string) { c.source.faults(node) },
+	})
 	c.r = &reconciler{
 		endpoints: c.fleet.Set, agents: c.fleet, metrics: c.metrics, log: o.Log, now: time.Now, renewed: map[string]time.Time{}, watched: map[types.UID]*vigil{}, rollout: newRollout(),
 		place: agentPlace{namespace: o.Namespace, selector: selector, port: o.AgentPort}, identity: o.Identity,

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -261,9 +262,9 @@ func digest(p *agentpb.Policy) string {
 
 // ourFault is the form of the fault uids that this package gives: an experiment's
 // uid, the beginning of a pod's, and which attempt it is.
-func ourFault() *regexp.Regexp {
+var ourFault = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^([0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12})-[0-9a-f]{1,8}(-r[0-9]+)?$`)
-}
+})
 
 // withdrawOrphans ends faults on a node that were begun by a controller and that
 // no experiment stands for any more. That can be left behind by a request that

@@ -228,6 +228,18 @@ func (s *source) agent(node string) {
 	s.experiments(ctx, node)
 }
 
+// faults handles news of a node's faults alone. Policies are spared: there may be thousands of such
+// news at once, as from the kill switch, and each policy would describe all its instances for each.
+func (s *source) faults(node string) {
+	if !s.leading.Load() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	s.add.Add(key{kind: kindNode, name: node})
+	s.experiments(ctx, node)
+}
+
 // experiments wakes the experiments that have a fault on a node, or were created just now. Who
 // waits for longer looks by itself.
 func (s *source) experiments(ctx context.Context, node string) {

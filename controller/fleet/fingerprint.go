@@ -9,9 +9,19 @@ import (
 )
 
 // fingerprint sums up what of a status a controller acts on, so that figures
-// which move all the time do not wake it.
-func fingerprint(r *agentpb.StatusReply) uint64 {
-	h := sum{fnv.New64a()}
+// which move all the time do not wake it. Faults have a sum of their own: much less depends on them,
+// and each hit changes it.
+func fingerprint(r *agentpb.StatusReply) (node, faults uint64) {
+	h, broken := sum{fnv.New64a()}, sum{fnv.New64a()}
+	under := map[string]bool{}
+	for _, f := range r.GetFaults() {
+		broken.text(f.GetUid(), f.GetPhase(), f.GetReason(), f.GetError())
+		broken.text(f.GetResidue()...)
+		broken.number(truth(f.GetVerified()), int64(f.GetHits()), f.GetDeadline().GetSeconds(), f.GetEnded().GetSeconds())
+		if f.GetPhase() != "ended" {
+			under[f.GetInstance()] = true
+		}
+	}
 	h.text(r.GetPolicyDigest(), r.GetLimitsWriter(), r.GetVersion())
 	for _, in := range r.GetInstances() {
 		h.text(in.GetId(), in.GetPodUid(), in.GetContainer(), in.GetShared(), in.GetError(), in.GetPolicy(), in.GetNuma(), in.GetNumaNodes(), in.GetPlacementError(), in.GetCores(), in.GetCoresError(), in.GetRole(), in.GetCluster(), in.GetActive().GetRole())
@@ -24,11 +34,8 @@ func fingerprint(r *agentpb.StatusReply) uint64 {
 			up = truth(a.GetUp())
 		}
 		h.number(node, up, in.GetResources().GetCpuMillicores(), in.GetResources().GetMemoryLimitBytes())
-	}
-	for _, f := range r.GetFaults() {
-		h.text(f.GetUid(), f.GetPhase(), f.GetReason(), f.GetError())
-		h.text(f.GetResidue()...)
-		h.number(truth(f.GetVerified()), int64(f.GetHits()), f.GetDeadline().GetSeconds(), f.GetEnded().GetSeconds())
+		// One that is not well may be dead once no fault explains that.
+		h.number(truth((up == 0 || in.GetError() != "" || in.GetShared() != "") && under[in.GetId()]))
 	}
 	for _, c := range r.GetCapabilities() {
 		h.text(c.GetName(), c.GetDetail())
@@ -37,7 +44,7 @@ func fingerprint(r *agentpb.StatusReply) uint64 {
 		}
 	}
 	h.text(r.GetUnresolved()...)
-	return h.Sum64()
+	return h.Sum64(), broken.Sum64()
 }
 
 func truth(b bool) int64 {

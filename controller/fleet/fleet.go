@@ -54,6 +54,8 @@ type Options struct {
 	// OnChange is called with a node's name when its agent has something new to
 	// say or can or cannot be reached any more. It must not block. It may be nil.
 	OnChange func(node string)
+	// OnFaults is called in its place where all that is new is about faults. OnChange is, where it is nil.
+	OnFaults func(node string)
 	Log      *slog.Logger
 }
 
@@ -61,6 +63,7 @@ type Options struct {
 type Fleet struct {
 	files    *files
 	onChange func(string)
+	onFaults func(string)
 	log      *slog.Logger
 	stale    time.Duration
 	pause    time.Duration
@@ -79,11 +82,14 @@ type Fleet struct {
 func New(o Options) *Fleet {
 	f := &Fleet{
 		files:    &files{dir: o.TLSDir, serverName: o.ServerName, log: o.Log},
-		onChange: o.OnChange, log: o.Log, stale: staleAfter, pause: firstPause,
+		onChange: o.OnChange, onFaults: o.OnFaults, log: o.Log, stale: staleAfter, pause: firstPause,
 		endpoints: map[string]Endpoint{}, peers: map[string]*peer{}, heard: map[string]time.Time{},
 	}
 	if f.onChange == nil {
 		f.onChange = func(string) {}
+	}
+	if f.onFaults == nil {
+		f.onFaults = f.onChange
 	}
 	return f
 }

@@ -40,10 +40,10 @@ type peer struct {
 
 	mu sync.Mutex
 	// client is nil until the first status of a session proved who answers.
-	client agentpb.AgentClient
-	last   Status
-	print  uint64
-	fail   *Error
+	client        agentpb.AgentClient
+	last          Status
+	print, faults uint64
+	fail          *Error
 }
 
 // status returns the last status of the session, or why there is none.
@@ -181,11 +181,12 @@ func (p *peer) heard(client agentpb.AgentClient, session uint64, r *agentpb.Stat
 	s := Status{Reply: r, At: time.Now(), Session: session}
 	s.Ahead = ahead(r, s.At, was.Ahead)
 	shift(r, -s.Ahead)
-	print := fingerprint(r)
+	print, faults := fingerprint(r)
 	p.mu.Lock()
 	first := p.client == nil
 	news := first || print != p.print || s.Ahead != was.Ahead
-	p.client, p.last, p.print, p.fail = client, s, print, nil
+	broken := faults != p.faults
+	p.client, p.last, p.print, p.faults, p.fail = client, s, print, faults, nil
 	p.mu.Unlock()
 	p.fleet.hears(p.node, s.At)
 	if s.Ahead != was.Ahead && s.Ahead != 0 {
@@ -196,6 +197,8 @@ func (p *peer) heard(client agentpb.AgentClient, session uint64, r *agentpb.Stat
 	}
 	if news {
 		p.fleet.onChange(p.node)
+	} else if broken {
+		p.fleet.onFaults(p.node)
 	}
 }
 
