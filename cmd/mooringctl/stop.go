@@ -10,7 +10,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/grpc/codes"
@@ -134,21 +133,18 @@ func (c *client) haltAgents(ctx context.Context, o fleet.Options, agents []strin
 		Error string   `json:"error,omitempty"`
 	}
 	results := make([]result, len(agents))
-	// All at once: those that do not answer must not hold up those that do.
-	var wg sync.WaitGroup
+	addresses := slices.Clone(agents)
 	for i, a := range agents {
-		wg.Go(func() {
-			if _, _, err := net.SplitHostPort(a); err != nil {
-				a = net.JoinHostPort(strings.Trim(a, "[]"), agentPort)
-			}
-			ended, err := fleet.Halt(ctx, o, a)
-			results[i] = result{Agent: a, Ended: ended}
-			if err != nil {
-				results[i].Error = strings.ReplaceAll(fleet.Text(err), "\n", "; ")
-			}
-		})
+		if _, _, err := net.SplitHostPort(a); err != nil {
+			addresses[i] = net.JoinHostPort(strings.Trim(a, "[]"), agentPort)
+		}
 	}
-	wg.Wait()
+	for i, h := range fleet.Halt(ctx, o, addresses) {
+		results[i] = result{Agent: addresses[i], Ended: h.Ended}
+		if h.Err != nil {
+			results[i].Error = strings.ReplaceAll(fleet.Text(h.Err), "\n", "; ")
+		}
+	}
 	// What did not work stands last, where it is seen.
 	slices.SortStableFunc(results, func(a, b result) int { return min(1, len(a.Error)) - min(1, len(b.Error)) })
 	t, failed := c.table("AGENT", "ENDED", "ERROR"), 0

@@ -1,36 +1,81 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
+	"time"
 
 	"google.golang.org/grpc"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 )
 
-// Halt ends every fault on the agent at address, which is host:port, and returns the uids
-// of those it ended. It is for when no controller can do it: it acts in the term of the
-// controller that the agent heard last, whom it does not fence off. It waits until the
-// faults are over, at most until ctx ends. OnChange of o is not used.
-func Halt(ctx context.Context, o Options, address string) (ended []string, err error) {
-	h := &handshaker{files: &files{dir: o.TLSDir, serverName: o.ServerName, log: o.Log}}
+// Halted is what came of Halt for one agent.
+type Halted struct {
+	// Ended are the uids of the faults that were ended; there may be some beside an error.
+	Ended []string
+	Err   error
+}
+
+// errNoAnswer is of an agent that has said nothing for as long as no other has either.
+var errNoAnswer = errors.New("it does not answer")
+
+// Halt ends every fault on the agents at addresses, which are host:port, and returns what came of that
+// in their order. It is for when no controller can do it: it acts in the term of the controller that
+// each agent heard last, whom it does not fence off. It waits until the faults are over, at most until
+// ctx ends. OnChange of o is not used.
+//
+// All are asked at once, so that those that do not answer hold up nobody. Thousands of handshakes take
+// their time, and all end at about the same moment: so none is given up while others still answer.
+func Halt(ctx context.Context, o Options, addresses []string) []Halted {
+	return haltWithin(ctx, o, addresses, connectTimeout)
+}
+
+// haltWithin is Halt that waits for so long after the last answer.
+func haltWithin(ctx context.Context, o Options, addresses []string, patience time.Duration) []Halted {
+	answering, giveUp := context.WithCancelCause(ctx)
+	defer giveUp(nil)
+	quiet := time.AfterFunc(patience, func() { giveUp(errNoAnswer) })
+	defer quiet.Stop()
+	shared := &files{dir: o.TLSDir, serverName: o.ServerName, log: o.Log}
+	all := make([]Halted, len(addresses))
+	var wg sync.WaitGroup
+	for i, address := range addresses {
+		wg.Go(func() {
+			// An agent hangs up on a handshake that takes long, and refuses a term that has just ended.
+			for range 2 {
+				ended, err := haltOne(ctx, answering, &handshaker{files: shared}, address, func() { quiet.Reset(patience) })
+				ended = append(all[i].Ended, ended...)
+				slices.Sort(ended)
+				all[i] = Halted{slices.Compact(ended), err}
+				if err == nil || answering.Err() != nil {
+					return
+				}
+			}
+		})
+	}
+	wg.Wait()
+	return all
+}
+
+// haltOne waits for an agent's first answer until answering ends, and tells when that came.
+func haltOne(ctx, answering context.Context, h *handshaker, address string, answered func()) (ended []string, err error) {
 	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(h), grpc.WithDisableServiceConfig(), grpc.WithNoProxy(),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxReply)))
+		grpc.WithReadBufferSize(buffer), grpc.WithWriteBufferSize(buffer), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxReply)))
 	if err != nil {
 		return nil, fmt.Errorf("connect: %w", err)
 	}
 	defer conn.Close()
 	client := agentpb.NewAgentClient(conn)
-	// A node that is gone answers nothing, and there may be many of them.
-	soon, cancel := context.WithTimeout(ctx, connectTimeout)
-	defer cancel()
-	s, err := client.Status(soon, &agentpb.StatusRequest{})
+	s, err := client.Status(answering, &agentpb.StatusRequest{})
 	if err != nil {
-		return nil, &Error{Node: address, Reason: reasonOf(err, h.failure()), Err: err}
+		return nil, &Error{Node: address, Reason: reasonOf(err, h.failure()), Err: cmp.Or(context.Cause(answering), err)}
 	}
+	answered()
 	var errs []error
 	for _, w := range Withdraw(ctx, client, max(1, s.GetEpoch()), s.GetFaults()) {
 		f := w.Fault

@@ -2,7 +2,9 @@ package fleet
 
 import (
 	"context"
+	"io"
 	"log/slog"
+	"net"
 	"testing"
 	"time"
 
@@ -19,9 +21,9 @@ func TestHaltEndsWhatIsInForce(t *testing.T) {
 	faults := []*agentpb.Fault{{Uid: "old", Phase: "ended"}, {Uid: "a", Phase: "active"}, {Uid: "b", Phase: "stuck"}, {Uid: "no", Kind: "freeze", Phase: "active"}}
 	agent.set(func(r *agentpb.StatusReply) { r.Epoch, r.Faults = 41, faults })
 
-	ended, err := Halt(t.Context(), o, agent.address)
-	require.ErrorContains(t, err, `end freeze "no": it says no`)
-	require.Equal(t, []string{"a", "b"}, ended)
+	h := Halt(t.Context(), o, []string{agent.address})[0]
+	require.ErrorContains(t, h.Err, `end freeze "no": it says no`)
+	require.Equal(t, []string{"a", "b"}, h.Ended)
 	for _, r := range agent.asked {
 		require.True(t, r.GetWithdraw())
 		require.EqualValues(t, 41, r.GetEpoch(), "whoever leads is not fenced off")
@@ -29,16 +31,59 @@ func TestHaltEndsWhatIsInForce(t *testing.T) {
 
 	t.Run("an agent of another authority is given no orders", func(t *testing.T) {
 		stranger := newFakeAgent(t, "", newAuthority(t), "mooring-agent", time.Hour)
-		_, err := Halt(t.Context(), o, stranger.address)
-		require.Error(t, err)
+		require.Error(t, Halt(t.Context(), o, []string{stranger.address})[0].Err)
 		require.Empty(t, stranger.asked)
 	})
 	t.Run("nobody there", func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
-		_, err := Halt(ctx, o, "127.0.0.1:1")
 		var e *Error
-		require.ErrorAs(t, err, &e)
+		require.ErrorAs(t, Halt(ctx, o, []string{"127.0.0.1:1"})[0].Err, &e)
 		require.Equal(t, Unreachable, e.Reason)
 	})
+}
+
+// TestHaltGivesUpNobodyWhileOthersAnswer has agents answer one after the other, the last of them long
+// after the time that each is waited for, and one never. The first hangs up once.
+func TestHaltGivesUpNobodyWhileOthersAnswer(t *testing.T) {
+	const patience, apart = 4 * time.Second, time.Second
+	ca, dir := newAuthority(t), t.TempDir()
+	ca.write(dir, "mooring-controller", time.Hour)
+	agent := newFakeAgent(t, "", ca, "mooring-agent", time.Hour)
+	agent.set(func(r *agentpb.StatusReply) { r.Faults = []*agentpb.Fault{{Uid: "a", Phase: "active"}} })
+	var addresses []string
+	for i := range 7 {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		require.NoError(t, err)
+		t.Cleanup(func() { l.Close() })
+		if addresses = append(addresses, l.Addr().String()); i < 6 {
+			go passOn(l, agent.address, time.Duration(i)*apart, i == 0)
+		}
+	}
+	all := haltWithin(t.Context(), Options{TLSDir: dir, ServerName: "mooring-agent", Log: slog.New(slog.DiscardHandler)}, addresses, patience)
+	for _, h := range all[:6] {
+		require.Equal(t, Halted{Ended: []string{"a"}}, h)
+	}
+	require.ErrorIs(t, all[6].Err, errNoAnswer)
+}
+
+// passOn joins a caller of l with an address after a while.
+func passOn(l net.Listener, address string, after time.Duration, hangsUp bool) {
+	in, err := l.Accept()
+	if err == nil && hangsUp {
+		in.Close()
+		in, err = l.Accept()
+	}
+	if err != nil {
+		return
+	}
+	defer in.Close()
+	time.Sleep(after)
+	out, err := net.Dial("tcp", address)
+	if err != nil {
+		return
+	}
+	defer out.Close()
+	go func() { _, _ = io.Copy(in, out) }()
+	_, _ = io.Copy(out, in)
 }
