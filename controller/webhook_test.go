@@ -178,6 +178,7 @@ func TestNobodyHasPodsDeletedWhoMayNot(t *testing.T) {
 	require.NoError(t, w.kube.Create(t.Context(), t3.DeepCopy()))
 	o := &v1alpha1.ChaosWorkflow{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "w", UID: "w"}, Spec: v1alpha1.ChaosWorkflowSpec{
 		Experiments: []v1alpha1.WorkflowExperiment{{Name: "a", Template: "t", Policy: "pg"}}, Steps: []v1alpha1.WorkflowStep{{Name: "s", Run: []string{"a"}}},
+		Rights: &v1alpha1.WorkflowRights{DeletePods: true},
 	}}
 	nightly := &v1alpha1.ChaosSchedule{ObjectMeta: s.ObjectMeta, Spec: v1alpha1.ChaosScheduleSpec{Schedule: "@daily", Workflow: &o.Spec}}
 	unready := o.DeepCopy() // of which there would only be a warning otherwise

@@ -228,11 +228,30 @@ func (r *reconciler) workflowExperiment(ctx context.Context, w *v1alpha1.ChaosWo
 	if err != nil {
 		return nil, refuse("InvalidTemplate", "%s", err), nil
 	}
+	if no := beyondRights(w, &spec.Fault); no != nil {
+		return nil, no, nil
+	}
 	e := &v1alpha1.ChaosExperiment{ObjectMeta: metav1.ObjectMeta{Namespace: w.Namespace, Name: name, Labels: folderOf(w)}, Spec: spec}
 	if err := controllerutil.SetControllerReference(w, e, r.kube.Scheme()); err != nil {
 		return nil, nil, fmt.Errorf("own experiment %q: %w", name, err)
 	}
 	return e, nil, nil
+}
+
+// beyondRights refuses a fault that takes a right of which the workflow does not speak: nobody has asked
+// whether its creator has that, and the controller, which creates the experiment, does.
+func beyondRights(w *v1alpha1.ChaosWorkflow, f *v1alpha1.Fault) *refusal {
+	var has v1alpha1.WorkflowRights
+	if w.Spec.Rights != nil {
+		has = *w.Spec.Rights
+	}
+	if f.PodKill != nil && !has.DeletePods {
+		return refuse("NotAllowed", "podKill deletes pods: the workflow has to say so by rights.deletePods, which takes the right to delete them")
+	}
+	if t := faults.Traffic(f); t != nil && t.PeerNamespace != "" && t.PeerNamespace != w.Namespace && !slices.Contains(has.ListPodsIn, t.PeerNamespace) {
+		return refuse("NotAllowed", "the fault's peers are pods of namespace %q: the workflow has to name that in rights.listPodsIn, which takes the right to list them", t.PeerNamespace)
+	}
+	return nil
 }
 
 // workflowStep brings the step further that is under way.

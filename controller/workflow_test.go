@@ -507,3 +507,27 @@ func TestAWorkflowWaitsUntilDatabasesAreWell(t *testing.T) {
 	o, _ = w.march()
 	requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed", "not well within 15m0s")
 }
+
+// TestAWorkflowDoesNothingForWhichNobodyWasAskedForTheRight has no webhook, and an API server that does not
+// look into templates.
+func TestAWorkflowDoesNothingForWhichNobodyWasAskedForTheRight(t *testing.T) {
+	peers := &v1alpha1.NetworkPartition{}
+	peers.PeerNamespace, peers.PeerService = "shop", "web"
+	for says, f := range map[string]v1alpha1.Fault{"rights.deletePods": {PodKill: &v1alpha1.PodKill{Unowned: true}}, "rights.listPodsIn": {NetworkPartition: peers}} {
+		w := newWorld(t)
+		w.workflow([]v1alpha1.WorkflowStep{{Name: "s", Run: []string{"slow"}}}, func(s *v1alpha1.ChaosWorkflowSpec) {
+			s.Rights = &v1alpha1.WorkflowRights{ListPodsIn: []string{"another"}}
+		})
+		var template v1alpha1.ChaosTemplate
+		require.NoError(t, w.kube.Get(t.Context(), types.NamespacedName{Namespace: "db", Name: "slow"}, &template))
+		template.Spec.Experiment.Fault = f
+		require.NoError(t, w.kube.Update(t.Context(), &template))
+		o, _ := w.march()
+		require.Equal(t, v1alpha1.WorkflowFailed, o.Status.Phase)
+		require.Contains(t, o.Status.Conditions[0].Message, says)
+		require.Empty(t, w.born())
+
+		o.Spec.Rights = &v1alpha1.WorkflowRights{DeletePods: true, ListPodsIn: []string{"shop"}}
+		require.Nil(t, beyondRights(o, &f))
+	}
+}

@@ -140,3 +140,17 @@ func TestADrillTakesTheRightsOfItsExperiments(t *testing.T) {
 		t.Run(name, func(t *testing.T) { require.Equal(t, c.want, allows(t, "mooring-drills", c.rights, c.old, c.now)) })
 	}
 }
+
+func TestAWorkflowTakesTheRightsThatItSpeaksOf(t *testing.T) {
+	const breaks = "create chaosexperiments/"
+	for _, spec := range []string{"{rights: %s}", "{workflow: {rights: %s}}"} {
+		may := func(has, rights string) bool {
+			return allows(t, "mooring-drills", breaks+has, "", "metadata: {namespace: shop}, spec: "+fmt.Sprintf(spec, rights))
+		}
+		require.True(t, may("", "{deletePods: false}"))
+		require.False(t, may("", "{deletePods: true}"))
+		require.True(t, may(", delete pods/", "{deletePods: true}"))
+		require.False(t, may(", list pods/ in web", "{listPodsIn: [web, app]}"))
+		require.True(t, may(", list pods/ in web, list pods/ in app", "{listPodsIn: [web, app]}"))
+	}
+}

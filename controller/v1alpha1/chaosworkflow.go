@@ -70,6 +70,10 @@ type ChaosWorkflowSpec struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=32
 	Steps []WorkflowStep `json:"steps"`
+	// rights are those that its templates take beyond creating experiments. The API server asks
+	// them of whoever creates the workflow or approves a step; a template that takes others is refused.
+	// +optional
+	Rights *WorkflowRights `json:"rights,omitempty"`
 	// onFailure says what happens after a step that did not go as asked: Stop takes no
 	// further one, Continue goes on.
 	// +optional
@@ -88,6 +92,20 @@ type ChaosWorkflowSpec struct {
 	// unset.
 	// +optional
 	Abort bool `json:"abort,omitempty"`
+}
+
+// WorkflowRights says in a workflow what its templates do, which the API server does not look at.
+type WorkflowRights struct {
+	// deletePods is for podKill.
+	// +optional
+	DeletePods bool `json:"deletePods,omitempty"`
+	// listPodsIn are the other namespaces that faults have for their peerNamespace.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=2
+	// +kubebuilder:validation:items:MinLength=1
+	// +kubebuilder:validation:items:MaxLength=63
+	ListPodsIn []string `json:"listPodsIn,omitempty"`
 }
 
 // OnFailure says what a workflow does after a step that failed.

@@ -142,6 +142,25 @@ spec:
                 - Stop
                 - Continue
                 type: string
+              rights:
+                description: |-
+                  rights are those that its templates take beyond creating experiments. The API server asks
+                  them of whoever creates the workflow or approves a step; a template that takes others is refused.
+                properties:
+                  deletePods:
+                    description: deletePods is for podKill.
+                    type: boolean
+                  listPodsIn:
+                    description: listPodsIn are the other namespaces that faults have
+                      for their peerNamespace.
+                    items:
+                      maxLength: 63
+                      minLength: 1
+                      type: string
+                    maxItems: 2
+                    type: array
+                    x-kubernetes-list-type: set
+                type: object
               steps:
                 description: steps are taken one after another.
                 items:

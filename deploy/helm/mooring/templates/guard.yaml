@@ -147,6 +147,18 @@ spec:
       || authorizer.group('').resource('pods').namespace(dyn(object).spec.experiment.fault[f].peerNamespace).check('list').allowed())
     message: the addresses of the fault's peers are told, which takes the right to list pods in their namespace
     reason: Forbidden
+  - expression: >-
+      [has(dyn(object).spec.workflow) ? dyn(object).spec.workflow : dyn(object).spec].all(w,
+      !(has(w.rights) && has(w.rights.deletePods) && w.rights.deletePods)
+      || authorizer.group('').resource('pods').namespace(object.metadata.namespace).check('delete').allowed())
+    message: rights.deletePods takes the right to delete pods in this namespace
+    reason: Forbidden
+  - expression: >-
+      [has(dyn(object).spec.workflow) ? dyn(object).spec.workflow : dyn(object).spec].all(w,
+      !(has(w.rights) && has(w.rights.listPodsIn))
+      || w.rights.listPodsIn.all(n, authorizer.group('').resource('pods').namespace(n).check('list').allowed()))
+    message: rights.listPodsIn takes the right to list pods in each of these namespaces
+    reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
