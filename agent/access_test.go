@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"testing"
 	"time"
 
@@ -93,6 +94,34 @@ func FuzzApply(f *testing.F) {
 		reply, err := s.Apply(t.Context(), &r)
 		if err == nil {
 			_, err = proto.Marshal(reply)
+			require.NoError(t, err)
+		}
+		require.Equal(t, before, node.content(t))
+	})
+}
+
+// FuzzQuestions sends whatever comes over the wire to each other method that has one answer.
+func FuzzQuestions(f *testing.F) {
+	methods := slices.DeleteFunc(slices.Clone(agentpb.Agent_ServiceDesc.Methods), func(m grpc.MethodDesc) bool { return m.MethodName == "Apply" })
+	for i := range methods {
+		for _, wire := range []string{"", "\x0a\x06orders", "\x0a\x06orders\x12\x02\x08\x01\x1a\x06\x08\xff\xff\xff\xff\x7f", "\x0a\x0e192.0.2.1:5432"} {
+			f.Add(uint8(i), []byte(wire))
+		}
+	}
+	node := newFixture(f)
+	node.instance(f, "/db/orders", "orders")
+	s := NewServer(node.agent(f), slog.New(slog.DiscardHandler))
+	f.Fuzz(func(t *testing.T, method uint8, wire []byte) {
+		m := methods[int(method)%len(methods)]
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		if m.MethodName == "Reach" {
+			cancel() // no stranger is called
+		}
+		before := node.content(t)
+		reply, err := m.Handler(s, ctx, func(r any) error { return proto.Unmarshal(wire, r.(proto.Message)) }, nil)
+		if err == nil {
+			_, err = proto.Marshal(reply.(proto.Message))
 			require.NoError(t, err)
 		}
 		require.Equal(t, before, node.content(t))
