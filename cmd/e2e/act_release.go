@@ -17,6 +17,7 @@ func (s *stage) upgradeActs() []act {
 		{title: "policies make the databases instances, each on a NUMA node", play: s.declare},
 		{title: "controller, then agent are upgraded in the middle of a resize and of a fault", play: s.upgradeRelease},
 		{title: "the controller goes back to the older release in the middle of a fault", play: s.goBack},
+		{title: "the older controller has the newer agent resize and break", play: s.olderLeads},
 		{title: "upgraded once more and uninstalled, the node is as it was", play: s.endUpgraded},
 	}
 }
@@ -139,6 +140,42 @@ func (s *stage) goBack(ctx context.Context) error {
 	_, err = w.slowAgain(fast, 10*time.Second)
 	s.figures.Equal("it did not begin again", truth(err != nil), "", 1)
 	return s.applied(ctx, 2*time.Minute)
+}
+
+const larger = `
+apiVersion: mooring.dev/v1alpha1
+kind: InstanceResize
+metadata: {name: cache-larger, namespace: shop}
+spec:
+  target: {policy: cache}
+  resources: {cpu: 200m, memory: 128Mi}
+`
+
+// olderLeads has the older controller begin what it only went on with in goBack.
+func (s *stage) olderLeads(ctx context.Context) error {
+	if err := s.Apply(ctx, []byte(larger)); err != nil {
+		return err
+	}
+	r, err := s.resized(ctx, "cache-larger", 3*time.Minute)
+	if err != nil {
+		return err
+	}
+	s.figures.Equal("a resize of the older controller is complete", truth(r.Status.Phase == v1alpha1.ResizeDone), "", 1)
+	victim, err := s.serverAddress(ctx, "cache-0")
+	if err != nil {
+		return err
+	}
+	w, err := s.slowDown(ctx, victim, "by-the-older", "{policy: cache}", "fault: {networkDelay: {delay: 300ms}}\n  duration: 15s")
+	if err != nil {
+		return err
+	}
+	defer w.stop()
+	e, err := s.ended(ctx, "by-the-older", 2*time.Minute)
+	if err != nil {
+		return err
+	}
+	s.figures.Equal("an experiment of the older controller had its effect, and is over", truth(e.Status.Phase == v1alpha1.ExperimentRecovered), "", 1)
+	return nil
 }
 
 func (s *stage) endUpgraded(ctx context.Context) error {
