@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"sync"
@@ -100,6 +101,32 @@ func TestASizeThatIsPutBackIsSetAgainUntilItIsAFight(t *testing.T) {
 		require.Equal(t, givenCPU+givenMemory, cpu+memory, "it is tried again")
 		require.Empty(t, s.a.Snapshot().Unresolved)
 	})
+}
+
+// TestNobodyIsFoughtForEverOverASize has others write the former limits, the given ones or any, at any time.
+// What they write follows from the number of the test.
+func TestNobodyIsFoughtForEverOverASize(t *testing.T) {
+	for seed := range uint64(8) {
+		synctest.Test(t, func(t *testing.T) {
+			s, draw := newSizedService(t), rand.New(rand.NewPCG(seed, 0))
+			var again []time.Time
+			for range 40 {
+				time.Sleep(time.Duration(draw.IntN(10*int(seed+1))) * time.Second)
+				cpu := []string{formerCPU, formerCPU, givenCPU, "70000 100000\n"}[draw.IntN(4)]
+				memory := []string{formerMemory, givenMemory, givenMemory, "3221225472\n"}[draw.IntN(4)]
+				cpuNow, memoryNow := s.set(t, cpu, memory)
+				require.True(t, cpuNow == cpu || cpu == formerCPU && cpuNow == givenCPU, "seed %d: %q became %q", seed, cpu, cpuNow)
+				require.True(t, memoryNow == memory || memory == formerMemory && memoryNow == givenMemory, "seed %d: %q became %q", seed, memory, memoryNow)
+				if cpuNow != cpu || memoryNow != memory {
+					again = append(again, time.Now())
+				}
+				if n := len(again); n > maxRewrites {
+					require.GreaterOrEqual(t, again[n-1].Sub(again[n-1-maxRewrites]), time.Minute, "seed %d", seed)
+				}
+			}
+			require.NotEmpty(t, again, "seed %d", seed)
+		})
+	}
 }
 
 func TestALimitThatSomebodyElseSetsIsTheirs(t *testing.T) {

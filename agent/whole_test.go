@@ -5,8 +5,10 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
@@ -117,5 +119,46 @@ func TestAResizeIsWholeWhateverHappens(t *testing.T) {
 		records, err := a.journal.Records()
 		require.NoError(rt, err)
 		require.Empty(rt, records)
+	})
+}
+
+// TestOnVersion1AResizeIsWholeWhereverItsAgentDies has a limit on memory and swap to move along, and a kernel
+// that takes no CPU limit of a container above its pod's.
+func TestOnVersion1AResizeIsWholeWhereverItsAgentDies(t *testing.T) {
+	r := newRuled(t, 1)
+	r.a.Close()
+	dies := 0
+	r.files.Write = func(fd int, file, value string) error {
+		err := fakekernel.Write(fd, file, value)
+		if dies--; dies == 0 {
+			runtime.Goexit()
+		}
+		return err
+	}
+	r.uses(400<<20, 400<<20)
+	rapid.Check(t, func(rt *rapid.T) {
+		r.swap = rapid.Int64Range(-1, 100).Draw(rt, "MiB of swap") << 20
+		set := func(name string) (cgroup.Size, map[string]string) {
+			cpu, memory := rapid.Int64Range(100, 4000).Draw(rt, name+" CPU"), rapid.Int64Range(464, 4096).Draw(rt, name+" MiB")<<20
+			for _, dir := range []string{"db", "db/orders"} {
+				r.set(dir, "cpu", 100*cpu)
+				r.set(dir, "memory", memory)
+			}
+			return cgroup.Size{CPUMillicores: &cpu, MemoryBytes: &memory}, r.content(t)
+		}
+		to, is := set("new")
+		_, old := set("old")
+		dies = rapid.IntRange(1, 7).Draw(rt, "dies")
+		a := r.agent(t)
+		var run sync.WaitGroup
+		run.Go(func() {
+			_, err := a.Resize(t.Context(), "orders", to, ResizeOptions{Raw: true})
+			assert.NoError(t, err)
+		})
+		run.Wait()
+		require.NoError(rt, a.journal.Close())
+		dies = 0
+		r.agent(t).Close()
+		require.Contains(rt, []map[string]string{old, is}, r.content(t))
 	})
 }
