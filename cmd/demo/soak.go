@@ -100,13 +100,13 @@ func (s *soak) resizes(ctx context.Context, times int) error {
 	var done, no int
 	var wrong, failed float64
 	var took []time.Duration
-	for done+no < times {
+	for done < times && no < times {
 		const seconds = 30
 		load, err := s.bothUnderLoad(ctx, seconds)
 		if err != nil {
 			return err
 		}
-		for end := time.Now().Add((seconds - 2) * time.Second); time.Now().Before(end) && done+no < times; {
+		for end := time.Now().Add((seconds - 2) * time.Second); time.Now().Before(end) && done < times; {
 			db := []*database{s.orders, s.ledger}[rand.IntN(2)]
 			old, to := db.size(), anySize(runtime.NumCPU())
 			begun := time.Now()
@@ -135,7 +135,7 @@ func (s *soak) resizes(ctx context.Context, times int) error {
 		failed += n
 		s.say("%d sizes were applied and %d refused, half of them within %v", done, no, median(slices.Clone(took)).Round(time.Millisecond))
 	}
-	s.figures.AtLeast("random sizes that were applied", float64(done), "", float64(times)*0.9)
+	s.figures.AtLeast("random sizes that were applied", float64(done), "", float64(times))
 	s.figures.Equal("sizes that the kernel did not have afterwards", wrong, "", 0)
 	s.figures.Equal("statements that failed meanwhile", failed, "", 0)
 	return s.unharmed(began)
