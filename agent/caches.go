@@ -29,6 +29,8 @@ type keptCache struct {
 	// Was is what it had before its first resize, and so is taken for that of its configuration.
 	Was   int64 `json:"was"`
 	Bytes int64 `json:"bytes"`
+	// Limit is the memory limit that it went with.
+	Limit int64 `json:"limit"`
 	// Server has it, see serverOf.
 	Server string `json:"server"`
 	// Service says that it is in no pod, and comes back under its name.
@@ -100,6 +102,10 @@ func (a *Agent) KeepCache(ref string, from, to int64, o FitOptions) (string, err
 	if err := servercache.Able(in.Engine); err != nil {
 		return "", refused(fmt.Errorf("keep the cache of %q: %w", in.ID, err))
 	}
+	has, err := a.stat(&in.Instance)
+	if err != nil {
+		return "", unopened(err)
+	}
 	a.caches.mu.Lock()
 	defer a.caches.mu.Unlock()
 	key := cacheKey(&in.Instance)
@@ -110,7 +116,9 @@ func (a *Agent) KeepCache(ref string, from, to int64, o FitOptions) (string, err
 	if o.DryRun {
 		return in.ID, nil
 	}
-	a.caches.by[key] = keptCache{Was: cmp.Or(before.Was, from), Bytes: to, Server: a.serverOf(&in.Instance), Service: in.PodUID == "", seen: time.Now()}
+	a.caches.by[key] = keptCache{
+		Was: cmp.Or(before.Was, from), Bytes: to, Limit: has.MemoryLimitBytes, Server: a.serverOf(&in.Instance), Service: in.PodUID == "", seen: time.Now(),
+	}
 	if err := a.writeCaches(); err != nil {
 		return "", refused(fmt.Errorf("keep the cache of %q: %w", in.ID, err))
 	}
@@ -132,7 +140,7 @@ func (a *Agent) holdCaches(ctx context.Context, snap *state.Snapshot) {
 		in := &snap.Instances[i]
 		c, owed := a.cacheOwed(&in.Instance)
 		_, faulted := a.faulted(in.ID)
-		if !owed || faulted || in.Err != "" || ctx.Err() != nil || time.Now().Before(c.next) || a.resizings.of(in.ID).open() || a.fits.step(in.Cgroup.ID) != "" {
+		if !owed || faulted || in.Err != "" || ctx.Err() != nil || time.Now().Before(c.next) || a.resizings.of(in.ID).open() {
 			continue
 		}
 		next := c
@@ -174,8 +182,18 @@ func (a *Agent) replaceCache(key string, was, is keptCache, keep bool) {
 }
 
 // cacheAgain brings the cache of a server that was started again further towards its size. Any other
-// size than the former one is somebody's will, and stays unless the limit does not hold it.
+// size than the former one is somebody's will, and so is any other limit: then its cache stays, unless the
+// limit does not hold that.
 func (a *Agent) cacheAgain(ctx context.Context, in *state.InstanceStatus, kept keptCache) (keep, done bool, err error) {
+	fit := func(want Fit) (keep, done bool, err error) {
+		f, err := a.Fit(ctx, in.ID, want, FitOptions{PodUID: in.PodUID})
+		return true, err == nil && f.Done, err
+	}
+	if want, ok := a.fits.running(in.Cgroup.ID); ok && want.CacheBytes == kept.Bytes {
+		return fit(want) // which ends unless it is asked for
+	} else if ok {
+		return true, false, nil
+	}
 	server, err := a.login(ctx, &in.Instance)
 	if err != nil {
 		return false, false, err
@@ -191,22 +209,18 @@ func (a *Agent) cacheAgain(ctx context.Context, in *state.InstanceStatus, kept k
 	if err != nil {
 		return false, false, err
 	}
-	// A cache shrinks before the limit that it is to get back, and grows after it.
-	limit := has.MemoryLimitBytes
-	if noted := a.notedMemory(&in.Instance); kept.Bytes < c.Bytes && shrinks(noted, limit) {
-		limit = noted
-	}
+	limit := cmp.Or(a.notedMemory(&in.Instance), has.MemoryLimitBytes)
 	_, outgrows := mayFill(limit, c.Bytes, c.Full(has.MemoryInUseBytes, c.Bytes))
-	if limit == 0 || c.Bytes != kept.Was && (outgrows == nil || kept.Bytes > c.Bytes) {
+	asBefore := c.Bytes == kept.Was && sameMemory(limit, kept.Limit)
+	if limit == 0 || !asBefore && (outgrows == nil || kept.Bytes > c.Bytes) {
 		return false, false, nil
 	}
-	if kept.Bytes > c.Bytes {
-		if _, err := mayFill(limit, kept.Bytes, c.Full(has.MemoryInUseBytes, kept.Bytes)); err != nil {
-			return false, false, err
-		}
+	// A cache shrinks before the limit that it is to get back, and grows after it.
+	if kept.Bytes > c.Bytes && !sameMemory(has.MemoryLimitBytes, limit) {
+		return false, false, fmt.Errorf("its cache grows once it has its limit of %s back", memoryText(limit))
 	}
-	f, err := a.Fit(ctx, in.ID, Fit{MemoryBytes: limit, CacheBytes: kept.Bytes, Sized: true}, FitOptions{PodUID: in.PodUID})
-	return true, err == nil && f.Done, err
+	a.fits.drop(in.Cgroup.ID) // what the last attempt has found is of another server
+	return fit(Fit{MemoryBytes: limit, CacheBytes: kept.Bytes, Sized: true})
 }
 
 // notedMemory is the limit that an instance gets back when it is started again, 0 for none.

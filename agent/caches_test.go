@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
@@ -84,17 +85,36 @@ func TestAServerThatIsStartedAgainKeepsTheSizeOfItsCache(t *testing.T) {
 
 func TestAServerWhoseCacheCannotBeMadeSmallerAgainKeepsItsLargerLimit(t *testing.T) {
 	s := resized(t, 768)
+	_, err := s.a.Resize(t.Context(), "orders", cgroup.Size{CPUMillicores: pointer(int64(1500))}, ResizeOptions{})
+	require.NoError(t, err)
 	s.restart(1024, "nonsense")
 	for range 2 {
 		s.a.holdCaches(t.Context(), s.a.Snapshot())
 		s.a.holdSizes(t.Context(), s.a.Snapshot())
 	}
-	_, limit := s.limits(t)
-	require.Equal(t, "1073741824\n", limit)
+	cpu, limit := s.limits(t)
+	require.Equal(t, "150000 100000\n1073741824\n", cpu+limit, "its CPU does not wait")
+
+	s.mu.Lock()
+	s.capacity = "512MiB"
+	s.mu.Unlock()
+	s.a.Close()
+	s.start()
+	_, limit = s.held()
+	require.Equal(t, "805306368\n", limit, "until it can")
 
 	s.a.forgetCaches(&state.Snapshot{}, time.Now().Add(serviceGone+time.Hour))
 	s.a.loadCaches()
 	require.Empty(t, s.a.caches.by, "until it is gone")
+}
+
+func TestACacheGoesWithTheLimitThatItWasFor(t *testing.T) {
+	s := resized(t, 768)
+	s.restart(2048, "512MiB") // somebody has changed its unit
+	sized, limit := s.held()
+	require.Empty(t, sized)
+	require.Equal(t, "2147483648\n", limit)
+	require.Empty(t, s.a.caches.by)
 }
 
 func TestWhatIsNoCacheIsNotKept(t *testing.T) {

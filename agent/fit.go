@@ -106,6 +106,16 @@ func (s *fittings) step(cgroupID uint64) string {
 	return f.now.Step
 }
 
+// running returns what the attempt under way in a cgroup is for.
+func (s *fittings) running(cgroupID uint64) (Fit, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if f := s.by[cgroupID]; f != nil && !f.dropped && !f.over() {
+		return f.want, true
+	}
+	return Fit{}, false
+}
+
 // drop ends the attempt in a cgroup, and hands its error on to nobody. The next one still waits for
 // its end.
 func (s *fittings) drop(cgroupID uint64) {

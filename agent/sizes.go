@@ -43,6 +43,8 @@ type sized struct {
 	CgroupID      uint64      `json:"cgroupId"`
 	CPUMillicores *int64      `json:"cpuMillicores,omitempty"`
 	MemoryBytes   *int64      `json:"memoryBytes,omitempty"`
+	// MemoryOwed says that it was started again, and has its CPU back and not yet its memory.
+	MemoryOwed bool `json:"memoryOwed,omitempty"`
 	// BurstPercent is the share of its CPU limit that it may save up.
 	BurstPercent int64 `json:"burstPercent,omitempty"`
 	// AboveRed says that it was given above the red line of its node.
@@ -154,7 +156,7 @@ func (a *Agent) noteSize(in *state.Instance, was cgroup.Stat, want cgroup.Size, 
 		s.CPUMillicores = want.CPUMillicores
 	}
 	if want.MemoryBytes != nil {
-		s.MemoryBytes = want.MemoryBytes
+		s.MemoryBytes, s.MemoryOwed = want.MemoryBytes, false
 	}
 	return a.writeSizes()
 }
@@ -228,14 +230,18 @@ func (a *Agent) sizesDue(snap *state.Snapshot, now time.Time) (due []sized) {
 			continue // its kubelet may write limits by now
 		}
 		var again sized
-		if in.Cgroup.ID == s.CgroupID {
-			again = a.putBack(s, in, now)
-		} else {
+		switch {
+		case in.Cgroup.ID != s.CgroupID:
 			s.lost = false
 			again = *s
+		case s.MemoryOwed:
+			again = *s
+			again.CPUMillicores = nil
+		default:
+			again = a.putBack(s, in, now)
 		}
 		if _, owed := a.cacheOwed(&in.Instance); owed && shrinks(value(again.MemoryBytes), in.Resources.MemoryLimitBytes) {
-			continue // its cache goes first
+			again.MemoryBytes, s.MemoryOwed = nil, true // its cache goes first
 		}
 		if (again.CPUMillicores != nil || again.MemoryBytes != nil) && now.After(s.next) {
 			s.wait = min(max(2*s.wait, firstBackoff), lastBackoff)

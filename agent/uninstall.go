@@ -279,7 +279,7 @@ func removeSocket(socket string, w io.Writer) error {
 }
 
 // ownFiles are those that agents keep in the state directory.
-var ownFiles = []string{"journal", "policy.json", "seen.json", "faults.json", profilesFile, refusedFile, pinsFile, sizesFile, resizesFile, movedFile, tellingsFile, handoverFile, tickedFile, "epoch", "lock"}
+var ownFiles = []string{"journal", "policy.json", "seen.json", "faults.json", profilesFile, refusedFile, pinsFile, sizesFile, cachesFile, resizesFile, movedFile, tellingsFile, handoverFile, tickedFile, "epoch", "lock"}
 
 // agentsMake says whether agents make a file of that name: as it is, while it is written, or
 // set aside because it was damaged.

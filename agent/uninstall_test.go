@@ -92,6 +92,7 @@ func TestUninstallGivesAPinBackOnlyWhereItIsStillOurs(t *testing.T) {
 				tt.since(t, f, cpus, mems)
 			}
 			write(t, filepath.Join(a.cfg.StateDir, sizesFile), "[]")
+			require.NoError(t, a.writeCaches())
 			write(t, filepath.Join(a.cfg.StateDir, movedFile), "{}")
 			write(t, filepath.Join(a.cfg.StateDir, handoverFile), "{}")
 			require.NoError(t, os.Mkdir(filepath.Join(f.root, "cgroup/mooring.keeper"), 0o755))
