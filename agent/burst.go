@@ -91,18 +91,21 @@ func (a *Agent) liftBurst(ctx context.Context, in *state.InstanceStatus) error {
 }
 
 // holdBursts gives instances the burst back that a resize, a restart or a write of their limit has
-// taken away.
+// taken away, and take it from those whose kubelet has begun to write their limits.
 func (a *Agent) holdBursts(ctx context.Context, snap *state.Snapshot) {
 	a.settings.Lock()
 	all := slices.DeleteFunc(slices.Clone(a.sizes), func(s sized) bool { return s.BurstPercent == 0 || time.Now().Before(s.burst) })
 	a.settings.Unlock()
 	for _, s := range all {
 		in := s.find(snap)
-		if in == nil || in.Err != "" || in.Resources.CPUMillicores == 0 || in.Resources.CPUBurstMillicores*100 > in.Resources.CPUMillicores*s.BurstPercent/100 {
+		if in == nil || in.Err != "" {
+			continue
+		}
+		if has := in.Resources; !a.kubeletWrites(&s) && (has.CPUMillicores == 0 || has.CPUBurstMillicores*100 > has.CPUMillicores*s.BurstPercent/100) {
 			continue
 		}
 		if err := a.burstAgain(ctx, in); err != nil {
-			a.log.Warn("an instance has not got back its burst", "component", "agent", "instance", in.ID, "err", err)
+			a.log.Warn("an instance does not have the burst that it is to have", "component", "agent", "instance", in.ID, "err", err)
 		}
 	}
 }
@@ -114,6 +117,18 @@ func (a *Agent) burstAgain(ctx context.Context, in *state.InstanceStatus) error 
 		return nil
 	}
 	s.burst = time.Now().Add(burstAgain)
-	_, err := a.setBurst(context.WithoutCancel(ctx), in, s.BurstPercent, true, false)
-	return err
+	if !a.kubeletWrites(s) {
+		_, err := a.setBurst(context.WithoutCancel(ctx), in, s.BurstPercent, true, false)
+		return err
+	}
+	if _, err := a.setBurst(context.WithoutCancel(ctx), in, 0, false, false); err != nil {
+		return err
+	}
+	s.BurstPercent = 0
+	return a.writeSizes()
+}
+
+// kubeletWrites says that a kubelet has begun to write the limits of what this agent had sized.
+func (a *Agent) kubeletWrites(s *sized) bool {
+	return s.Service == "" && a.limitsWriter() == writerKubelet
 }

@@ -65,6 +65,29 @@ func TestABurstKeepsItsShareOfTheLimit(t *testing.T) {
 	})
 }
 
+func TestABurstEndsWhereKubeletsBeginToWriteLimits(t *testing.T) {
+	f, a, file := bursting(t)
+	in := &f.result.Instances[0]
+	in.Source, in.PodUID, in.Container = "kubernetes", "u1", "server"
+	pod := f.root + "/cgroup/db/cpu.max.burst"
+	write(t, pod, "0\n")
+	write(t, f.root+"/cgroup/db/cpu.max", "50000 100000\n")
+	a.pods, a.cfg.Kubernetes, a.api = &follower{}, true, server{ServesResize: pointer(false)}
+	a.desired.changed.Store(true) // which has it look at once
+	a.tick(t.Context())
+	_, err := a.Burst(t.Context(), "orders", 50, ResizeOptions{})
+	require.NoError(t, err)
+	require.Equal(t, "25000\n25000\n", f.content(t)[file]+f.content(t)[pod])
+	a.api = server{ServesResize: pointer(true)}
+	for range 2 {
+		a.tick(t.Context())
+		a.holdSizes(t.Context(), a.Snapshot())
+		a.holdBursts(t.Context(), a.Snapshot())
+	}
+	require.Equal(t, "0\n0\n", f.content(t)[file]+f.content(t)[pod])
+	require.Empty(t, a.sizes)
+}
+
 func TestABurstThatCannotBeIsRefused(t *testing.T) {
 	f, a, file := bursting(t)
 	refusal := func(percent int64) error {

@@ -261,8 +261,8 @@ func (a *Agent) sizesDue(snap *state.Snapshot, now time.Time) (due []sized) {
 // sizeOver says whether a size is nobody's any more. in is nil where the instance is not there.
 func (a *Agent) sizeOver(s *sized, in *state.InstanceStatus, now time.Time) bool {
 	if s.Service == "" {
-		// Where kubelets change sizes by now, they keep them as well.
-		return now.Sub(s.Seen) > podGone || a.limitsWriter() == writerKubelet
+		// Where kubelets change sizes by now, they keep them as well. A burst is taken away before.
+		return now.Sub(s.Seen) > podGone || a.limitsWriter() == writerKubelet && s.BurstPercent == 0
 	}
 	return now.Sub(s.Seen) > serviceGone || in != nil && in.Cgroup.ID != s.CgroupID && in.Err == "" && s.changed(&in.Resources, a.bootID)
 }
