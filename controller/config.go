@@ -27,6 +27,8 @@ const (
 	// takenBackWithin bounds the look whether the kill switch was taken back a moment ago: faults
 	// are ended also where the API server does not answer.
 	takenBackWithin = time.Second / 2
+	// haltPasses is how often one turn looks at all nodes, at most.
+	haltPasses = 4
 	// agentsFirst is how long records wait for the agents.
 	agentsFirst = 2 * time.Second
 	// abortWithin bounds the writing of records, and abortAtOnce how many are written at the same time.
@@ -222,30 +224,36 @@ func (r *reconciler) haltNodes(ctx context.Context) (left, silent []string, err 
 	slices.Sort(nodes)
 	nodes = slices.Compact(nodes)
 	var mu sync.Mutex
-	each(len(nodes), func(i int) {
-		s, _ := r.agents.Status(nodes[i])
-		if s.Reply == nil {
-			mu.Lock()
-			silent = append(silent, nodes[i])
-			mu.Unlock()
+	asked := map[[2]string]bool{} // by node and uid
+	// What has begun a moment ago is heard of while the others are ended.
+	for pass, before := 0, -1; pass < haltPasses && len(asked) > before; pass++ {
+		before, silent = len(asked), nil
+		var all sync.WaitGroup
+		for _, node := range nodes {
+			s, _ := r.agents.Status(node)
+			if s.Reply == nil {
+				silent = append(silent, node)
+			}
+			for _, f := range s.Reply.GetFaults() {
+				which := [2]string{node, f.GetUid()}
+				if f.GetPhase() == "ended" || asked[which] {
+					continue
+				}
+				asked[which] = true
+				all.Go(func() {
+					ctx, cancel := context.WithTimeout(ctx, askTimeout)
+					defer cancel()
+					reply, err := r.agents.Apply(ctx, node, 0, &agentpb.ApplyRequest{Uid: f.GetUid(), Withdraw: true})
+					if err != nil || reply.GetFault().GetPhase() != "ended" {
+						mu.Lock()
+						defer mu.Unlock()
+						left = append(left, fmt.Sprintf("%s on node %q", f.GetKind(), node))
+					}
+				})
+			}
 		}
-		faults := s.Reply.GetFaults()
-		each(len(faults), func(j int) {
-			f := faults[j]
-			if f.GetPhase() == "ended" {
-				return
-			}
-			ctx, cancel := context.WithTimeout(ctx, askTimeout)
-			reply, err := r.agents.Apply(ctx, nodes[i], 0, &agentpb.ApplyRequest{Uid: f.GetUid(), Withdraw: true})
-			cancel()
-			if err == nil && reply.GetFault().GetPhase() == "ended" {
-				return
-			}
-			mu.Lock()
-			left = append(left, fmt.Sprintf("%s on node %q", f.GetKind(), nodes[i]))
-			mu.Unlock()
-		})
-	})
+		all.Wait()
+	}
 	slices.Sort(left)
 	slices.Sort(silent)
 	return left, silent, nil

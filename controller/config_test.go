@@ -151,6 +151,33 @@ func TestTheKillSwitchTellsAgentsFirst(t *testing.T) {
 	require.True(t, w.lag().Spec.Abort)
 }
 
+func TestTheKillSwitchEndsWhatIsHeardOfWhileItEndsOthers(t *testing.T) {
+	w := newWorld(t)
+	w.configured(v1alpha1.ChaosConfig{Halt: true})
+	byHand := func(node, uid string) {
+		r := w.agents.nodes[node].reply
+		r.Faults = append(r.Faults, &agentpb.Fault{Uid: uid, Kind: "freeze", Phase: "active"})
+	}
+	byHand("n2", "first")
+	w.agents.late = func(node string, _ *agentpb.ApplyRequest) error {
+		if node == "n2" {
+			byHand("n0", "second")
+		}
+		return nil
+	}
+	w.config()
+	require.Empty(t, w.agents.inForce())
+
+	var woken keys
+	s := &source{r: w.r, add: &woken}
+	s.leading.Store(true)
+	s.faults("n0")
+	require.Equal(t, keys{{kind: kindNode, name: "n0"}}, woken)
+	byHand("n0", "third")
+	s.faults("n0")
+	require.Contains(t, woken, key{kind: kindConfig, name: v1alpha1.ConfigName}, "it does not wait for its next look")
+}
+
 // hanging are agents of which those on some nodes take a request and say nothing, until one on
 // another node is asked.
 type hanging struct {

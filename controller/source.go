@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -241,8 +242,13 @@ func (s *source) faults(node string) {
 }
 
 // experiments wakes the experiments that have a fault on a node, or were created just now. Who
-// waits for longer looks by itself.
+// waits for longer looks by itself. While the kill switch is on it wakes that for a fault in force.
 func (s *source) experiments(ctx context.Context, node string) {
+	if c, err := s.r.settings(ctx, s.r.kube); err == nil && c.Halt {
+		if now, _ := s.r.agents.Status(node); slices.ContainsFunc(now.Reply.GetFaults(), func(f *agentpb.Fault) bool { return f.GetPhase() == "active" }) {
+			s.add.Add(key{kind: kindConfig, name: v1alpha1.ConfigName})
+		}
+	}
 	var list v1alpha1.ChaosExperimentList
 	if s.r.kube.List(ctx, &list, lent) != nil {
 		return

@@ -81,7 +81,7 @@ func parse(args []string, w io.Writer) (options, error) {
 	f.IntVar(&o.perNode, "instances", 5, "database instances on each node")
 	f.IntVar(&o.others, "others", 20, "other pods on each node")
 	f.DurationVar(&o.quiet, "quiet", time.Minute, "for how long the controller is watched while nothing happens")
-	f.IntVar(&o.events, "events", 100000, "how many events a storm has, in which databases fail and return")
+	f.IntVar(&o.events, "events", 100000, "how many events a storm has, in which databases fail and return; 0 for none")
 	f.IntVar(&o.kills, "kills", 0, "kill the controller so many times while databases are broken and resized, instead of measuring its costs")
 	f.StringVar(&o.bin, "bin", "bin", "folder of mooring-controller")
 	f.StringVar(&o.crds, "crds", "deploy/crds", "folder of the custom resource definitions")
@@ -102,8 +102,8 @@ func parse(args []string, w io.Writer) (options, error) {
 		return o, fmt.Errorf("%d instances on a node are not from 1 to 100", o.perNode)
 	case o.others < 0 || o.others > 200:
 		return o, fmt.Errorf("%d other pods on a node are not from 0 to 200", o.others)
-	case o.events < 1 || o.events > 10_000_000:
-		return o, fmt.Errorf("a storm cannot have %d events, only 1 to 10000000", o.events)
+	case o.events < 0 || o.events > 10_000_000:
+		return o, fmt.Errorf("a storm cannot have %d events, only 0 to 10000000", o.events)
 	case o.kills < 0 || o.kills > 10000:
 		return o, fmt.Errorf("the controller cannot be killed %d times, only 0 to 10000", o.kills)
 	case o.quiet < time.Second:

@@ -16,7 +16,7 @@ func TestSum(t *testing.T) {
 }
 
 func TestWrongUsage(t *testing.T) {
-	for _, args := range [][]string{{"--nodes", "3"}, {"--nodes", "100,many"}, {"--instances", "0"}, {"--quiet", "1ms"}, {"--events", "0"}, {"now"}} {
+	for _, args := range [][]string{{"--nodes", "3"}, {"--nodes", "100,many"}, {"--instances", "0"}, {"--quiet", "1ms"}, {"--events", "-1"}, {"now"}} {
 		var out, err bytes.Buffer
 		require.Equal(t, 2, run(args, &out, &err), "%v", args)
 		require.Contains(t, err.String(), "scale: ", "%v", args)

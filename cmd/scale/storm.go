@@ -22,6 +22,9 @@ const atOnce = 16
 // it. Each time its pod changes, and its agent has something new to say: two events. The
 // controller has to bear them, whatever their number, and to be right in the end.
 func (m *measurement) storm(ctx context.Context, c *instance, events int) error {
+	if events == 0 {
+		return nil
+	}
 	before, err := m.costs(ctx, c)
 	if err != nil {
 		return err
