@@ -99,6 +99,10 @@ func (d *demo) fillPool(ctx context.Context) error {
 	if err := os.WriteFile(filepath.Join(d.ledger.cgroup, "memory.max"), strconv.AppendInt(nil, roomy, 10), 0); err != nil {
 		return fmt.Errorf("raise ledger's limit: %w", err)
 	}
+	// With half a processor the table alone takes longer than all the rest.
+	if err := os.WriteFile(filepath.Join(d.ledger.cgroup, "cpu.max"), []byte("max"), 0); err != nil {
+		return fmt.Errorf("take away ledger's CPU limit: %w", err)
+	}
 	if _, err := d.ledger.Query(ctx, "FLUSH PRIVILEGES; CREATE USER root@'%'; GRANT ALL ON *.* TO root@'%'; CREATE USER dba@localhost IDENTIFIED BY 'pass word'; GRANT SUPER ON *.* TO dba@localhost; "+
 		"CREATE DATABASE big; CREATE TABLE big.sbtest1 (id int PRIMARY KEY, k int, c varchar(20), pad varchar(8000)) ENGINE=InnoDB CHARSET latin1; "+
 		fmt.Sprintf("INSERT INTO big.sbtest1 SELECT seq, 0, 'c', REPEAT('x', 7500) FROM big.seq_1_to_%d", wide)); err != nil {
