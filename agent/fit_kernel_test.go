@@ -32,6 +32,19 @@ const (
 	smallLimit = 192 << 20
 )
 
+// startFitted starts the server, or with kept starts it again.
+func startFitted(t *testing.T, port int, kept bool) *dbserver.Server {
+	s, err := dbserver.StartMariaDB(t.Context(), dbserver.Options{
+		// On a disk: what is written to memory would be charged to it as its own.
+		Dir: fittedData, Kept: kept, Address: "127.0.0.1", Port: port, Cgroup: fittedDir,
+		// Its files are in the page cache too.
+		Args: []string{fmt.Sprintf("--innodb-buffer-pool-size=%d", fullPool), "--innodb-flush-method=fsync"},
+	})
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = s.Stop() }) // a part of the test kills it
+	return s
+}
+
 // fitted is an agent with a MariaDB whose buffer pool is full.
 func fitted(t *testing.T) (*Agent, *dbserver.Server, *state.Instance) {
 	require.NoError(t, os.Mkdir(fittedDir, 0o755))
@@ -39,15 +52,9 @@ func fitted(t *testing.T) (*Agent, *dbserver.Server, *state.Instance) {
 		require.Eventually(t, func() bool { return os.Remove(fittedDir) == nil }, 10*time.Second, 50*time.Millisecond)
 	})
 	require.NoError(t, os.WriteFile(filepath.Join(fittedDir, "memory.max"), fmt.Append(nil, largeLimit), 0))
-	s, err := dbserver.StartMariaDB(t.Context(), dbserver.Options{
-		// On a disk: what is written to memory would be charged to it as its own.
-		Dir: fittedData, Address: "127.0.0.1", Port: int(kerneltest.Port(t)), Cgroup: fittedDir,
-		// Its files are in the page cache too.
-		Args: []string{fmt.Sprintf("--innodb-buffer-pool-size=%d", fullPool), "--innodb-flush-method=fsync"},
-	})
-	require.NoError(t, err)
-	t.Cleanup(func() { _ = s.Stop(); _ = os.RemoveAll(fittedData) }) // a part of the test kills it
-	_, err = s.Query(t.Context(), "FLUSH PRIVILEGES; CREATE USER root@'127.0.0.1'; GRANT ALL ON *.* TO root@'127.0.0.1'; CREATE USER dba@localhost IDENTIFIED BY 'pass word'; GRANT SUPER ON *.* TO dba@localhost; "+
+	t.Cleanup(func() { _ = os.RemoveAll(fittedData) })
+	s := startFitted(t, int(kerneltest.Port(t)), false)
+	_, err := s.Query(t.Context(), "FLUSH PRIVILEGES; CREATE USER root@'127.0.0.1'; GRANT ALL ON *.* TO root@'127.0.0.1'; CREATE USER dba@localhost IDENTIFIED BY 'pass word'; GRANT SUPER ON *.* TO dba@localhost; "+
 		"CREATE DATABASE big; CREATE TABLE big.t (id int PRIMARY KEY, pad varchar(8000)) ENGINE=InnoDB CHARSET latin1; INSERT INTO big.t SELECT seq, REPEAT('x', 7500) FROM big.seq_1_to_18000")
 	require.NoError(t, err)
 
@@ -106,7 +113,7 @@ func resizeMemory(t *testing.T, a *Agent, limit int64) error {
 // TestADatabaseWithAFullCacheShrinksAndServes gives a MariaDB whose buffer pool is full
 // less memory than it has in use, and shows what the same limit does that comes alone.
 func TestADatabaseWithAFullCacheShrinksAndServes(t *testing.T) {
-	a, s, _ := fitted(t)
+	a, s, in := fitted(t)
 	kills := func() string {
 		b, err := os.ReadFile(filepath.Join(fittedDir, "memory.events"))
 		require.NoError(t, err)
@@ -142,6 +149,24 @@ func TestADatabaseWithAFullCacheShrinksAndServes(t *testing.T) {
 		b, err := os.ReadFile(filepath.Join(fittedDir, "memory.max"))
 		require.NoError(t, err)
 		require.Equal(t, fmt.Sprint(smallLimit), strings.TrimSpace(string(b)))
+	})
+	_, err := a.KeepCache("/fitted", fullPool, fullPool/8, FitOptions{})
+	require.NoError(t, err)
+	require.NoError(t, s.Stop())
+	s = startFitted(t, s.Port, true)
+	t.Run("started again, it gets that cache back", func(t *testing.T) {
+		in.MainPID, in.PIDs = s.PID, []int{s.PID}
+		a.desired.changed.Store(true) // which has it look at once
+		require.Eventually(t, func() bool {
+			a.tick(t.Context())
+			a.holdCaches(t.Context(), a.Snapshot())
+			_, owed := a.cacheOwed(in)
+			return !owed
+		}, 3*time.Minute, time.Second)
+		out, err := s.Query(t.Context(), "SELECT @@innodb_buffer_pool_size; SELECT SUM(LENGTH(pad)) > 0 FROM big.t")
+		require.NoError(t, err)
+		require.Equal(t, fmt.Sprint(fullPool/8), strings.Fields(out)[0])
+		require.Equal(t, "0", kills())
 	})
 	t.Run("and back: its limit first, then its cache", func(t *testing.T) {
 		require.NoError(t, resizeMemory(t, a, largeLimit))
