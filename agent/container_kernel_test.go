@@ -36,9 +36,9 @@ func TestTheNextContainerHasAFaultOnlyWhenItIsBegunAgain(t *testing.T) {
 		_, _, err := a.StartFault(t.Context(), chaos.Spec{UID: uid, Kind: kind, Instance: "orders", Duration: time.Minute, Params: params}, FaultOptions{})
 		require.NoError(t, err)
 	}
-	begin("files", "io-error", nil)
 	begin("cpu", "cpu-throttle", map[string]string{"cpu": "0.5"})
 	begin("net", "net-delay", map[string]string{"delay": "1ms"})
+	begin("files", "io-error", nil) // last, as nobody renews its lease here
 	require.Error(t, readIn(t, heldDir, file))
 
 	require.NoError(t, unix.Kill(in.MainPID, unix.SIGKILL))
