@@ -91,7 +91,7 @@ func (a *Agent) liftBurst(ctx context.Context, in *state.InstanceStatus) error {
 }
 
 // holdBursts gives instances the burst back that a resize, a restart or a write of their limit has
-// taken away, and take it from those whose kubelet has begun to write their limits.
+// taken away, and takes it from those whose kubelet has begun to write their limits.
 func (a *Agent) holdBursts(ctx context.Context, snap *state.Snapshot) {
 	a.settings.Lock()
 	all := slices.DeleteFunc(slices.Clone(a.sizes), func(s sized) bool { return s.BurstPercent == 0 || time.Now().Before(s.burst) })
@@ -104,13 +104,14 @@ func (a *Agent) holdBursts(ctx context.Context, snap *state.Snapshot) {
 		if has := in.Resources; !a.kubeletWrites(&s) && (has.CPUMillicores == 0 || has.CPUBurstMillicores*100 > has.CPUMillicores*s.BurstPercent/100) {
 			continue
 		}
-		if err := a.burstAgain(ctx, in); err != nil {
+		if err := a.holdBurst(ctx, in); err != nil {
 			a.log.Warn("an instance does not have the burst that it is to have", "component", "agent", "instance", in.ID, "err", err)
 		}
 	}
 }
 
-func (a *Agent) burstAgain(ctx context.Context, in *state.InstanceStatus) error {
+// holdBurst is holdBursts for one instance.
+func (a *Agent) holdBurst(ctx context.Context, in *state.InstanceStatus) error {
 	defer a.lockSettings(in.ID)()
 	s := a.sizedOf(&in.Instance)
 	if _, faulted := a.faulted(in.ID); faulted || a.settled || s == nil || s.BurstPercent == 0 {

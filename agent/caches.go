@@ -151,7 +151,7 @@ func (a *Agent) holdCaches(ctx context.Context, snap *state.Snapshot) {
 			next.wait = min(max(c.wait+c.wait/4, time.Second), lastBackoff)
 			next.next = time.Now().Add(next.wait)
 			if next.wait >= firstBackoff {
-				a.log.Warn("a server that was started again has not got back the size of its cache", "component", "agent", "instance", in.ID, "err", err)
+				a.log.Warn("a server that was started again has not got back the size of its cache, and a smaller limit waits for that: see to its login, or give its configuration that size", "component", "agent", "instance", in.ID, "bytes", c.Bytes, "err", err)
 			}
 		case !keep:
 			a.log.Info("a server has a cache of its own configuration that fits its limit, and keeps that", "component", "agent", "instance", in.ID)
