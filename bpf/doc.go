@@ -1,12 +1,12 @@
 // Package bpf holds the agent's programs in the kernel and the Go around them:
-// faults of file I/O (IOFaults) and of the network (NetFaults), and the timer
-// of database statements (Statements).
+// faults of file I/O (IOFaults), of the network (NetFaults) and of the clock (ClockFaults),
+// and the timer of database statements (Statements).
 //
 // It does not decide anything: which server is watched, which fault is applied
 // and for how long comes from its callers. It knows cgroups, processes, devices
-// and interfaces, and no pods. It never touches a database's memory, files or
-// connections, with one exception that is asked for by server: Watched.TLSText has
-// the kernel put breakpoints into the code of the server's libssl.
+// and interfaces, and no pods. It touches a database's memory only where that is asked for by
+// server: Watched.TLSText and ClockFaults have the kernel put breakpoints into its code, and
+// faults that alter reads or the time write where the kernel has just written.
 //
 // # Statement timer
 //

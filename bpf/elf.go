@@ -20,12 +20,20 @@ const (
 	mostNames   = 4 << 20
 )
 
-// functions returns where in the file of a shared library the code of those functions begins
-// that it exports by names with a prefix.
+// image is a program or a shared library, as the dynamic linker sees it.
 //
 // Such a file is a container's own. debug/elf reads sections of any size, and copies a name for
 // each symbol that points to it: by its own word it is not for files that may be hostile.
-func functions(file io.ReaderAt, prefix string) (map[string]uint64, error) {
+type image struct {
+	file     io.ReaderAt
+	head     elf.Header64
+	sections []elf.Section64
+	segments []elf.Prog64
+	symbols  []elf.Sym64
+	names    []byte // of the symbols
+}
+
+func readImage(file io.ReaderAt) (*image, error) {
 	head, err := table[elf.Header64](file, 0, 1, 1)
 	if err != nil {
 		return nil, err
@@ -55,14 +63,24 @@ func functions(file io.ReaderAt, prefix string) (map[string]uint64, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the names of its symbols: %w", err)
 	}
+	return &image{file, h, sections, segments, symbols, names}, nil
+}
+
+// functions returns where in the file of a shared library the code of those functions begins
+// that it exports by names with a prefix.
+func functions(file io.ReaderAt, prefix string) (map[string]uint64, error) {
+	m, err := readImage(file)
+	if err != nil {
+		return nil, err
+	}
 	found := map[string]uint64{}
-	for _, s := range symbols {
-		name := nameAt(names, s.Name)
+	for _, s := range m.symbols {
+		name := nameAt(m.names, s.Name)
 		defined := elf.ST_TYPE(s.Info) == elf.STT_FUNC && elf.SectionIndex(s.Shndx) != elf.SHN_UNDEF
 		if !defined || name == "" || !strings.HasPrefix(name, prefix) {
 			continue
 		}
-		for _, p := range segments {
+		for _, p := range m.segments {
 			if elf.ProgType(p.Type) == elf.PT_LOAD && elf.ProgFlag(p.Flags)&elf.PF_X != 0 && s.Value >= p.Vaddr && s.Value-p.Vaddr < p.Filesz {
 				found[name] = s.Value - p.Vaddr + p.Off
 			}

@@ -137,6 +137,9 @@ func (s *Statements) attachServer(server *served) (tlsTarget, error) {
 	}
 	probes, ok := s.tls.attached[target]
 	if !ok {
+		if err := s.proc.returnsSafely(target.pid); err != nil {
+			return tlsTarget{}, err
+		}
 		code, err := s.tls.open(lib)
 		if err != nil {
 			return tlsTarget{}, err

@@ -46,15 +46,7 @@ func (t *tlsText) open(lib *library) (*libraryCode, error) {
 // (fcntl(2), F_SETLEASE), or map another file meanwhile, and probes would be set in code that
 // is a neighbour's, too, where that has no functions. No lease is given while a file is open.
 func openLibrary(lib *library, prefix string) (*libraryCode, error) {
-	place, err := unix.Open(lib.open, unix.O_PATH|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return nil, err
-	}
-	defer unix.Close(place)
-	if err := onDisk(place); err != nil {
-		return nil, err
-	}
-	file, err := os.OpenFile(ownFile(place), os.O_RDONLY|unix.O_NONBLOCK, 0)
+	file, err := openCode(lib.open)
 	if err != nil {
 		return nil, err
 	}
@@ -66,6 +58,19 @@ func openLibrary(lib *library, prefix string) (*libraryCode, error) {
 		return nil, errors.Join(err, file.Close())
 	}
 	return code, nil
+}
+
+// openCode opens a file in which probes may be set, and does not wait for a lease.
+func openCode(name string) (*os.File, error) {
+	place, err := unix.Open(name, unix.O_PATH|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer unix.Close(place)
+	if err := onDisk(place); err != nil {
+		return nil, err
+	}
+	return os.OpenFile(ownFile(place), os.O_RDONLY|unix.O_NONBLOCK, 0)
 }
 
 // ownFile is a path that leads to what this process has open, whatever has its name by now.

@@ -180,7 +180,7 @@ func mountTracefs() error {
 			return nil
 		}
 	}
-	if err := unix.Mount("tracefs", path, "tracefs", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, ""); err != nil {
+	if err := unix.Mount("tracefs", path, "tracefs", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, ""); err != nil && !errors.Is(err, unix.EBUSY) { // else somebody was faster
 		return fmt.Errorf("mount tracefs at %s: %w", path, err)
 	}
 	return nil

@@ -57,7 +57,7 @@ var arrows = map[string][]string{
 	"agent/request":           {"agent/sqltext"},
 	"agent/resource":          {"agent/osthread", "agent/state"},
 	"agent/state":             {},
-	"bpf":                     {"agent/change", "agent/osthread", "agent/peek", "agent/request"},
+	"bpf":                     {"agent/change", "agent/osthread", "agent/peek", "agent/proc", "agent/request"},
 	"bpf/kerneltest":          {"bpf/kerneltest/dbserver"},
 	"bpf/kerneltest/dbserver": {"bpf/kerneltest/wire"},
 	"bpf/kerneltest/fatal":    {},

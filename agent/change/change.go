@@ -21,6 +21,8 @@ const (
 	Net Class = "net"
 	// IO fails or alters file operations of one cgroup on one device.
 	IO Class = "io"
+	// Clock has one server read a wall clock that is wrong.
+	Clock Class = "clock"
 	// Signal sends a signal to one process. It is over at once and cannot be
 	// taken back.
 	Signal Class = "signal"
@@ -50,6 +52,7 @@ type Change struct {
 	Stall   *StallRule   `json:"stall,omitempty"`
 	Net     *NetRule     `json:"net,omitempty"`
 	IO      *IORule      `json:"io,omitempty"`
+	Clock   *ClockRule   `json:"clock,omitempty"`
 	Signal  *SignalSent  `json:"signal,omitempty"`
 	Process *ProcessStop `json:"process,omitempty"`
 	Load    *LoadRule    `json:"load,omitempty"`

@@ -97,7 +97,7 @@ func (op *Operation) clone() (*Operation, []byte, error) {
 // class is not given up.
 func (c Class) survivesReboot() bool {
 	switch c {
-	case File, Freeze, Stall, Net, IO, Signal, Process, Load, Table, Service:
+	case File, Freeze, Stall, Net, IO, Clock, Signal, Process, Load, Table, Service:
 		return false
 	}
 	return true

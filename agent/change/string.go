@@ -24,6 +24,8 @@ func (c Change) String() string {
 		return c.Stall.describe()
 	case Net:
 		return c.Net.describe()
+	case Clock:
+		return c.Clock.describe()
 	case Signal:
 		return fmt.Sprintf("send signal %q to %s", c.Signal.Signal, c.Signal.process())
 	case Process:
@@ -204,6 +206,8 @@ func (c Change) target() string {
 		return fmt.Sprintf("link %d", c.Net.Link)
 	case IO:
 		return fmt.Sprintf("place %d of the files of %s", c.IO.Place, c.IO.cgroup())
+	case Clock:
+		return c.Clock.target()
 	case Signal:
 		return c.Signal.process()
 	case Process:
@@ -225,7 +229,7 @@ func (c Change) target() string {
 
 // check returns what is wrong with the form of the change.
 func (c Change) check() error {
-	set := map[Class]bool{File: c.File != nil, Stall: c.Stall != nil, Net: c.Net != nil, IO: c.IO != nil, Signal: c.Signal != nil, Process: c.Process != nil, Load: c.Load != nil, Command: c.Command != nil, Table: c.Table != nil, Service: c.Service != nil, Machine: c.Machine != nil}
+	set := map[Class]bool{File: c.File != nil, Stall: c.Stall != nil, Net: c.Net != nil, IO: c.IO != nil, Clock: c.Clock != nil, Signal: c.Signal != nil, Process: c.Process != nil, Load: c.Load != nil, Command: c.Command != nil, Table: c.Table != nil, Service: c.Service != nil, Machine: c.Machine != nil}
 	member := c.Class
 	if member == Freeze {
 		member = File
@@ -244,6 +248,8 @@ func (c Change) check() error {
 	switch c.Class {
 	case Stall:
 		return c.Stall.check()
+	case Clock:
+		return c.Clock.check()
 	case Process:
 		return c.Process.check()
 	case Load:

@@ -1,0 +1,38 @@
+package change
+
+import (
+	"fmt"
+	"time"
+)
+
+// ClockRule has one server read a wall clock that is wrong.
+type ClockRule struct {
+	// PID is the server's first process, and Started when that started, as in SignalSent. The
+	// rule is for its children as well.
+	PID     int    `json:"pid"`
+	Started uint64 `json:"started"`
+	// Offset is added to the time, in whole microseconds.
+	Offset time.Duration `json:"offset"`
+	// Deadline is CLOCK_BOOTTIME at which the kernel stops applying the rule.
+	Deadline time.Duration `json:"deadline"`
+}
+
+func (r *ClockRule) describe() string {
+	way := "ahead"
+	if r.Offset < 0 {
+		way = "behind"
+	}
+	return fmt.Sprintf("have the %s and its children be %v %s, until %v after boot", r.target(), r.Offset.Abs(), way, r.Deadline)
+}
+
+func (r *ClockRule) target() string {
+	return fmt.Sprintf("clock of process %d (started %d ticks after boot)", r.PID, r.Started)
+}
+
+func (r *ClockRule) check() error {
+	// 1 is the node's own first process, and to a probe 0 and below stand for others.
+	if r.PID <= 1 || r.Started == 0 {
+		return fmt.Errorf("the %s cannot be changed", r.target())
+	}
+	return nil
+}

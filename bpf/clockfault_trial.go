@@ -1,0 +1,103 @@
+package bpf
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"reflect"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/mooring-dev/mooring/agent/change"
+	"github.com/mooring-dev/mooring/agent/proc"
+)
+
+// trialPrefix is how probes on trial are called, before the number of their process.
+const trialPrefix = "trial_"
+
+// ProbeClock finds out whether the kernel takes the programs and the probes for a wrong clock; like
+// ProbeReads it fails on one that is locked down. It sets no probe, as that has forks of the whole
+// machine wait for a moment: ClockFaults.Check fires them, on nodes where somebody asks for the
+// fault. It leaves nothing behind.
+func ProbeClock(ctx context.Context) Feature {
+	return probe(ctx, "clock-skew", func(context.Context) (string, error) {
+		at, err := trialPlace()
+		if err != nil {
+			return "", err
+		}
+		defer at.file.Close() // read only
+		s, err := newSkew(trialName(), change.ClockRule{}, at)
+		if err != nil {
+			return "", err
+		}
+		return "the kernel takes its programs and probes; they are fired before the first fault or dry run", s.close()
+	})
+}
+
+func trialName() string { return trialPrefix + strconv.Itoa(os.Getpid()) }
+
+// trialPlace is where tellTime begins in the program of this process.
+func trialPlace() (*probePlace, error) {
+	if err := errors.Join(procfs{root: "/proc"}.returnsSafely(os.Getpid()), forgetTrials()); err != nil {
+		return nil, err
+	}
+	offset, err := fileOffset(uint64(reflect.ValueOf(tellTime).Pointer()))
+	if err != nil {
+		return nil, err
+	}
+	self, err := os.Open("/proc/self/exe")
+	return &probePlace{self, offset}, err
+}
+
+// tellTime is there to be probed, as gettimeofday is. The register of C's first argument has Go's
+// first one on arm64, and its fourth on amd64. It does not split the stack, so that the runtime
+// never looks at a return address that is the probe's.
+//
+//go:noinline
+//go:nosplit
+func tellTime(first *unix.Timeval, _, _ uintptr, _ *unix.Timeval) int32 {
+	first.Sec, first.Usec = 100, 250_000
+	return 0
+}
+
+// tryClock has a function of this process tell a wrong time, and the right one again.
+func tryClock() error {
+	f, pid, name := NewClockFaults("/proc"), os.Getpid(), trialName()
+	started, err := proc.Started(f.proc.root, pid)
+	if err != nil {
+		return err
+	}
+	at, err := trialPlace()
+	if err != nil {
+		return err
+	}
+	defer at.file.Close() // read only
+	tells := func(seconds, microseconds int64) error {
+		var t unix.Timeval
+		if tellTime(&t, 0, 0, &t); t.Sec != seconds || t.Usec != microseconds {
+			return fmt.Errorf("the time on trial is %d.%06d, want %d.%06d", t.Sec, t.Usec, seconds, microseconds)
+		}
+		return nil
+	}
+	rule := change.ClockRule{PID: pid, Started: started, Offset: -1500 * time.Millisecond, Deadline: BootTime() + time.Minute}
+	if err = f.set(name, rule, at); err == nil {
+		err = errors.Join(tells(98, 750_000), f.shut(name), tells(100, 250_000))
+	}
+	return errors.Join(err, f.remove(name))
+}
+
+// forgetTrials takes away what processes have left that were killed in the middle of a trial.
+func forgetTrials() error {
+	all, err := describedProbes()
+	for _, name := range all {
+		var pid int
+		if _, serr := fmt.Sscanf(name, trialPrefix+"%d_", &pid); serr == nil && errors.Is(unix.Kill(pid, 0), unix.ESRCH) {
+			err = errors.Join(err, forgetProbes(name[:strings.LastIndexByte(name, '_')]))
+		}
+	}
+	return err
+}

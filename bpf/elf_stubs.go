@@ -1,0 +1,123 @@
+package bpf
+
+import (
+	"bytes"
+	"debug/elf"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// The most that is read of a program. PostgreSQL has 11,000 relocations, and 8 KiB of stubs.
+const (
+	mostRelocations = 1 << 18
+	mostStubs       = 1 << 20
+)
+
+// imported returns the number of a symbol that is taken from a library, 0 where there is none.
+func (m *image) imported(name string) int {
+	return max(0, slices.IndexFunc(m.symbols, func(s elf.Sym64) bool {
+		return elf.SectionIndex(s.Shndx) == elf.SHN_UNDEF && nameAt(m.names, s.Name) == name
+	}))
+}
+
+// exports says whether a symbol is the program's own, and there for libraries.
+func (m *image) exports(name string) bool {
+	return slices.ContainsFunc(m.symbols, func(s elf.Sym64) bool {
+		return elf.SectionIndex(s.Shndx) != elf.SHN_UNDEF && nameAt(m.names, s.Name) == name
+	})
+}
+
+// stub returns where in the file the entry of the procedure linkage table is through which a
+// program calls a function of a library. To a probe that is where the function begins.
+func (m *image) stub(function string) (uint64, error) {
+	symbol := m.imported(function)
+	if symbol == 0 {
+		return 0, fmt.Errorf("it takes no %s from a library", function)
+	}
+	slots, err := m.slots(symbol)
+	if err != nil {
+		return 0, err
+	}
+	jump := map[elf.Machine]func([]byte, uint64) uint64{elf.EM_X86_64: jumpOnAMD64, elf.EM_AARCH64: jumpOnARM64}[elf.Machine(m.head.Machine)]
+	if jump == nil || int(m.head.Shstrndx) >= len(m.sections) {
+		return 0, errors.New("it is for another processor, or its sections have no names")
+	}
+	text := m.sections[m.head.Shstrndx]
+	names, err := table[byte](m.file, text.Off, text.Size, mostNames)
+	if err != nil {
+		return 0, fmt.Errorf("read the names of its sections: %w", err)
+	}
+	for _, name := range []string{".plt.sec", ".plt.got", ".plt"} {
+		i := slices.IndexFunc(m.sections, func(s elf.Section64) bool { return nameAt(names, s.Name) == name })
+		if i < 0 {
+			continue
+		}
+		s := m.sections[i]
+		code, err := table[byte](m.file, s.Off, s.Size, mostStubs)
+		if err != nil {
+			return 0, fmt.Errorf("read its stubs: %w", err)
+		}
+		// Entries have 8, 16 or 24 bytes.
+		for at := 0; at < len(code); at += 8 {
+			if slot := jump(code[at:], s.Addr+uint64(at)); slot != 0 && slices.Contains(slots, slot) {
+				return s.Off + uint64(at), nil
+			}
+		}
+	}
+	return 0, fmt.Errorf("it calls %s without a stub (-fno-plt)", function)
+}
+
+// slots returns the places that the dynamic linker fills with the address of a symbol.
+func (m *image) slots(symbol int) ([]uint64, error) {
+	var slots []uint64
+	left := uint64(mostRelocations)
+	for _, s := range m.sections {
+		if elf.SectionType(s.Type) != elf.SHT_RELA || elf.SectionFlag(s.Flags)&elf.SHF_ALLOC == 0 {
+			continue
+		}
+		relocations, err := table[elf.Rela64](m.file, s.Off, s.Size/uint64(binary.Size(elf.Rela64{})), left)
+		if err != nil {
+			return nil, fmt.Errorf("read its relocations: %w", err)
+		}
+		left -= uint64(len(relocations))
+		for _, r := range relocations {
+			// One is the rule, and a program may have taken the address besides.
+			if int(elf.R_SYM64(r.Info)) == symbol && len(slots) < 8 {
+				slots = append(slots, r.Off)
+			}
+		}
+	}
+	return slots, nil
+}
+
+// jumpOnAMD64 returns the slot through which the stub at an address jumps, 0 where there is none:
+// "jmp *slot(%rip)", with "endbr64" and "bnd" before it or without.
+func jumpOnAMD64(code []byte, address uint64) uint64 {
+	rest := bytes.TrimPrefix(bytes.TrimPrefix(code, []byte{0xf3, 0x0f, 0x1e, 0xfa}), []byte{0xf2})
+	rest, jumps := bytes.CutPrefix(rest, []byte{0xff, 0x25})
+	if !jumps || len(rest) < 4 {
+		return 0
+	}
+	next := address + uint64(len(code)-len(rest)+4)
+	return next + uint64(int32(binary.LittleEndian.Uint32(rest)))
+}
+
+// jumpOnARM64 is the same for "adrp x16, page; ldr x17, [x16, #offset]", with "bti c" before it or
+// without.
+func jumpOnARM64(code []byte, address uint64) uint64 {
+	if rest, marked := bytes.CutPrefix(code, []byte{0x5f, 0x24, 0x03, 0xd5}); marked {
+		code, address = rest, address+4
+	}
+	if len(code) < 8 {
+		return 0
+	}
+	adrp, ldr := binary.LittleEndian.Uint32(code), binary.LittleEndian.Uint32(code[4:])
+	if adrp&0x9f00001f != 0x90000010 || ldr&0xffc003ff != 0xf9400211 {
+		return 0
+	}
+	// 21 bits with a sign: 19 from bit 5 on, and the lowest two from bit 29 on.
+	pages := int64(int32(adrp<<8)>>13)<<2 | int64(adrp>>29&3)
+	return address&^0xfff + uint64(pages<<12) + uint64(ldr>>10&0xfff)*8
+}
