@@ -104,6 +104,7 @@ type Agent struct {
 	breaker  *change.Executor
 	net      *netHandler
 	io       *ioHandler
+	clocks   clockHandler
 	load     *load.Handler
 	services systemd
 	machine  *machine.Handler
@@ -201,6 +202,7 @@ func newWith(cfg Config, log *slog.Logger, files cgroup.Files) (*Agent, error) {
 		fence:     openFence(cfg.StateDir, bpf.BootTime),
 		net:       &netHandler{chosen: map[netPlace]chosen{}},
 		io:        &ioHandler{procRoot: cfg.ProcRoot},
+		clocks:    clockHandler{bpf.NewClockFaults(cfg.ProcRoot)},
 		load:      newLoads(&cfg),
 		delays:    mapper.New(cfg.SysRoot),
 		hangs:     proc.Handler{Proc: cfg.ProcRoot},
@@ -233,6 +235,7 @@ func newWith(cfg Config, log *slog.Logger, files cgroup.Files) (*Agent, error) {
 	breaking := maps.Clone(handlers)
 	breaking[change.File] = cgroup.Files{Yield: true, Write: files.Write}
 	breaking[change.Stall] = keeper.Stalls{Dir: a.keeperDir()}
+	breaking[change.Clock] = a.clocks
 	breaking[change.Signal] = signalHandler{cfg.ProcRoot}
 	breaking[change.Process] = a.hangs
 	breaking[change.Service] = a.services
@@ -295,6 +298,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	}
 	wg.Go(func() { a.renewLeases(ctx, a.net.Renew) })
 	wg.Go(func() { a.renewLeases(ctx, a.io.Renew) })
+	wg.Go(func() { a.renewLeases(ctx, func() error { return a.clocks.Renew(bpf.Lease) }) })
 	wg.Go(func() { a.renewLeases(ctx, a.load.Renew) })
 	wg.Go(func() {
 		if err := a.runtime.Run(ctx); err != nil {
@@ -396,7 +400,7 @@ func (a *Agent) Close() {
 			a.log.Warn("records not closed", "component", "agent", "err", err)
 		}
 	}
-	for _, c := range []interface{ Close() error }{&a.collector.usage, a.net, a.io, a.load, a.journal} {
+	for _, c := range []interface{ Close() error }{&a.collector.usage, a.net, a.io, a.clocks, a.load, a.journal} {
 		if err := c.Close(); err != nil {
 			a.log.Warn("not closed", "component", "agent", "err", err)
 		}

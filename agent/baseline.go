@@ -45,6 +45,11 @@ func (a *Agent) note(f *fault) error {
 				return fmt.Errorf("clear what is left of a load before %s on %q: %w", f.Kind, f.Instance, err)
 			}
 		}
+		if c.Class == change.Clock {
+			if err := a.clocks.Revert(c); err != nil {
+				return fmt.Errorf("clear what is left of probes before %s on %q: %w", f.Kind, f.Instance, err)
+			}
+		}
 		subject, now, err := a.observe(c)
 		if err != nil {
 			return refused(fmt.Errorf("read %s before %s on %q: %w", subject, f.Kind, f.Instance, err))
@@ -139,6 +144,9 @@ func (a *Agent) observe(c change.Change) (subject string, lines []string, err er
 	case change.IO:
 		lines, err = a.io.Rules(c.IO.CgroupID, c.IO.Place)
 		return fmt.Sprintf("file faults of cgroup %d", c.IO.CgroupID), lines, err
+	case change.Clock:
+		lines, err = a.clocks.Remains(*c.Clock)
+		return fmt.Sprintf("probes on the clock of process %d", c.Clock.PID), lines, err
 	case change.Load:
 		lines, err = a.load.Remains(c)
 		return fmt.Sprintf("load on the %s of process %d", c.Load.Resource, c.Load.PID), lines, err

@@ -80,7 +80,7 @@ func (a *Agent) probeOthers(ctx context.Context) []state.Capability {
 		}
 		out = append(out, c)
 	}
-	for _, fire := range []func(context.Context) bpf.Feature{bpf.ProbeIOFaults, bpf.ProbeStarts, bpf.ProbeReads, bpf.ProbeNetLoss, bpf.ProbeNetDelay} {
+	for _, fire := range []func(context.Context) bpf.Feature{bpf.ProbeIOFaults, bpf.ProbeStarts, bpf.ProbeReads, bpf.ProbeClock, bpf.ProbeNetLoss, bpf.ProbeNetDelay} {
 		pctx, cancel := context.WithTimeout(ctx, probeTimeout)
 		f := fire(pctx)
 		cancel()

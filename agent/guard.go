@@ -118,6 +118,8 @@ func (a *Agent) hits(f *fault) (uint64, error) {
 			n, err = a.net.Hits(c)
 		case change.IO:
 			n, err = a.io.Hits(c)
+		case change.Clock:
+			n, err = a.clocks.Hits(*c.Clock)
 		case change.Load:
 			n, err = a.load.Hits(c)
 		case change.Table:

@@ -157,7 +157,7 @@ func (a *Agent) goneWithContainer(f *fault) bool {
 			if _, _, err := a.observe(c); !errors.Is(err, errTargetGone) {
 				return false
 			}
-		case change.Load, change.Process:
+		case change.Load, change.Process, change.Clock:
 			// The runtime removes the cgroup a moment after its last process has ended.
 			if a.over(c) == "" || !gone && (err != nil || !empty(g)) {
 				return false
@@ -215,6 +215,11 @@ func (a *Agent) shut(uid string) (drain func()) {
 	var drains []func()
 	if f := a.faults[uid]; f != nil && f.op != nil && f.Phase != state.FaultEnded {
 		for _, c := range f.op.Changes {
+			if c.Class == change.Clock {
+				if err := a.clocks.Shut(*c.Clock); err != nil {
+					a.log.Warn("clock not put right before the undo", "component", "chaos", "uid", uid, "err", err)
+				}
+			}
 			if c.Class != change.Net {
 				continue
 			}

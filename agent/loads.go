@@ -180,6 +180,13 @@ func (a *Agent) over(c change.Change) string {
 	switch c.Class {
 	case change.Load:
 		return a.load.Ended(c)
+	case change.Clock:
+		if _, err := a.hangs.Stands(&change.ProcessStop{PID: c.Clock.PID, Started: c.Clock.Started}); errors.Is(err, proc.ErrEnded) {
+			return err.Error()
+		}
+		if err := a.clocks.Crowded(*c.Clock); err != nil {
+			return err.Error()
+		}
 	case change.Process:
 		switch stands, err := a.hangs.Stands(c.Process); {
 		case errors.Is(err, proc.ErrEnded):

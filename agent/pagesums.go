@@ -35,11 +35,14 @@ type pageCheck struct {
 	err error
 }
 
+// needsPages says whether a kind may have a server write back what it has read wrong.
+func needsPages(kind chaos.Kind) bool { return kind.Family == chaos.IO && kind.Damage != "" }
+
 // checkPages reads the target's pages where a kind has to know of them. It may wait for the
 // instance's volume, and so is for one who holds no lock.
 func (a *Agent) checkPages(spec chaos.Spec, podUID string) pageCheck {
 	kind, err := chaos.Find(spec.Kind)
-	if err != nil || kind.Damage == "" {
+	if err != nil || !needsPages(kind) {
 		return pageCheck{}
 	}
 	_, in, err := a.target(spec.Instance, podUID)
@@ -51,7 +54,7 @@ func (a *Agent) checkPages(spec chaos.Spec, podUID string) pageCheck {
 
 // of is what was found, as far as it is of this instance.
 func (c pageCheck) of(kind chaos.Kind, in *state.Instance) error {
-	if kind.Damage != "" && c.pid != in.MainPID {
+	if needsPages(kind) && c.pid != in.MainPID {
 		return errors.New("its server was started a moment ago: try again")
 	}
 	return c.err

@@ -10,6 +10,8 @@ const (
 	Base Tier = "base"
 	// Packets takes BPF programs on network interfaces, and netem to hold packets back.
 	Packets Tier = "packets"
+	// Uprobes takes BPF programs in the code of processes, on a kernel that is not locked down.
+	Uprobes Tier = "uprobes"
 	// Unified takes cgroup version 2.
 	Unified Tier = "unified"
 	// Hooks takes that and BPF programs in the kernel's own functions, which a hardened kernel
@@ -22,6 +24,7 @@ var tiers = map[string]Tier{
 	"net-delay": Packets, "net-loss": Packets, "node-isolate": Packets,
 	"memory-pressure": Unified,
 	"io-error":        Hooks, "disk-corruption": Hooks, "start-denied": Hooks,
+	"clock-skew": Uprobes,
 }
 
 // Tier returns the least that a node has to offer for faults of this kind.

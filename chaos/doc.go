@@ -22,7 +22,7 @@
 // CLOCK_BOOTTIME, which no one can set back. Who enforces it depends on the
 // class of the change, and a Kind declares it as its Ending:
 //
-//   - change.Net and change.IO carry the deadline into the kernel. The rule is
+//   - change.Net, change.IO and change.Clock carry the deadline into the kernel. The rule is
 //     inert from then on, whether or not anybody is left to remove it.
 //   - change.Freeze, change.Stall, change.Process, change.File and change.Table have no clock in the kernel. The plan is the
 //     same; the agent journals it and starts a keeper process before the first

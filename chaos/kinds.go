@@ -43,6 +43,7 @@ func Kinds() []Kind {
 		processKill(),
 		containerKill(),
 		podKill(),
+		clockSkew(),
 		cpuBurn(),
 		memoryLoad(),
 		diskFill(),
@@ -62,10 +63,8 @@ func Kinds() []Kind {
 // WhyNot says why there is no fault of a name that people ask for, "" where nothing is known.
 func WhyNot(name string) string {
 	return map[string]string{
-		"clock-skew": "the wall clock is one for the whole machine: time namespaces leave it alone (time_namespaces(7)), " +
-			"and to deceive one server takes a change to its process",
 		"fsync-error": "to have fsync fail alone takes a kernel with CONFIG_FUNCTION_ERROR_INJECTION, which many distributions leave out, " +
-			"and Mooring does not use it where it is there: take io-error, io-hang or disk-delay",
+			"and Mooring does not use it where it is there: take io-error with operations=write for commits that fail, disk-delay or disk-throttle for slow ones",
 	}[name]
 }
 

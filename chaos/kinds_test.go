@@ -48,7 +48,7 @@ func TestKinds(t *testing.T) {
 			require.Regexp(t, `^[a-z]+(-[a-z]+)*$`, k.Name)
 			require.Regexp(t, `^[A-Z].*\.$`, k.Help)
 			require.Equal(t, k.ByController, k.Needs == "", "a node has to be able to do what its agent does")
-			require.Contains(t, []Family{Net, IO, Start, Process, CPU, Memory, Threads, Disk, Connections, Custom, Locks, Node}, k.Family)
+			require.Contains(t, []Family{Net, IO, Start, Process, Clock, CPU, Memory, Threads, Disk, Connections, Custom, Locks, Node}, k.Family)
 			require.Contains(t, []Ending{SelfExpiring, LifetimeBound, Guarded, OneShot, SelfStarting}, k.Ending)
 			require.Positive(t, k.MaxDuration)
 			require.LessOrEqual(t, k.MaxDuration, MaxDuration)
@@ -68,6 +68,9 @@ func TestKinds(t *testing.T) {
 				values := []string{"", " ", "-1", "-1s", "NaN", "Inf", "1e9", "1000000h", "9999999999999999999999", "0x10", "many", "1,5.", p.Example + " ", "\x00"}
 				if p.Name == "path" { // of which a file can have any of these names
 					values = []string{"", " ", "/etc", "..", "../etc", "a/../../etc", "a//b", ".", p.Example + "/", p.Example + " ", "\x00", strings.Repeat("x", maxPath+1)}
+				}
+				if p.Name == "offset" { // which may be negative
+					values = slices.DeleteFunc(values, func(v string) bool { return v == "-1s" })
 				}
 				if p.Name == "statement" { // which is free text
 					values = []string{"", " ", "...", "-1", "\x00", strings.Repeat("x", request.MaxStatement+1)}
@@ -122,6 +125,8 @@ func key(c change.Change) string {
 		return fmt.Sprintf("cgroup %d", c.IO.CgroupID)
 	case change.Signal:
 		return fmt.Sprintf("process %d", c.Signal.PID)
+	case change.Clock:
+		return fmt.Sprintf("clock of process %d", c.Clock.PID)
 	case change.Table:
 		return c.Table.Device()
 	case change.Load:
@@ -190,7 +195,7 @@ func applyAndUndo(t *testing.T, k Kind) {
 		require.Equal(t, k.Ending == LifetimeBound, c.Load != nil)
 	}
 	before := maps.Clone(n.state)
-	e := change.NewExecutor(map[change.Class]change.Handler{change.File: n, change.Freeze: n, change.Stall: n, change.Process: n, change.Net: n, change.IO: n, change.Signal: n, change.Load: n, change.Command: n, change.Table: n, change.Service: n, change.Machine: n}, n)
+	e := change.NewExecutor(map[change.Class]change.Handler{change.File: n, change.Freeze: n, change.Stall: n, change.Process: n, change.Net: n, change.IO: n, change.Clock: n, change.Signal: n, change.Load: n, change.Command: n, change.Table: n, change.Service: n, change.Machine: n}, n)
 	require.NoError(t, e.Apply(t.Context(), op, true))
 	require.NotEqual(t, before, n.state, "the fault does something")
 	require.Len(t, n.records, 1)
@@ -253,6 +258,10 @@ func TestPlansAreBounded(t *testing.T) {
 			require.NotContains(t, c.String(), "no operations")
 			require.Positive(t, c.IO.PPM)
 			require.LessOrEqual(t, c.IO.PPM, uint32(1_000_000))
+		case change.Clock:
+			require.Equal(t, target.Instance.MainPID, c.Clock.PID)
+			require.Equal(t, now+s.Duration, c.Clock.Deadline)
+			require.LessOrEqual(t, c.Clock.Offset.Abs(), maxSkew)
 		case change.Freeze:
 			require.Equal(t, target.Freezer, *c.File)
 			require.LessOrEqual(t, s.Duration, maxFreeze)
@@ -342,13 +351,13 @@ func TestValidate(t *testing.T) {
 		edit func(*Spec)
 		want string
 	}{
-		"no uid":             {func(s *Spec) { s.UID = "" }, "the fault has no uid"},
-		"no instance":        {func(s *Spec) { s.Instance = "" }, "no instance is named"},
-		"no kind":            {func(s *Spec) { s.Kind = "" }, `unknown fault "": there are net-delay, net-loss, `},
-		"a clock of its own": {func(s *Spec) { s.Kind = "clock-skew" }, `no fault "clock-skew": the wall clock is one for the whole machine`},
-		"no duration":        {func(s *Spec) { s.Duration = 0 }, "duration 0s: a fault must have an end"},
-		"negative duration":  {func(s *Spec) { s.Duration = -time.Second }, "duration -1s: a fault must have an end"},
-		"long duration":      {func(s *Spec) { s.Duration = time.Hour + 1 }, "is too long: net-delay may last at most 1h0m0s"},
+		"no uid":            {func(s *Spec) { s.UID = "" }, "the fault has no uid"},
+		"no instance":       {func(s *Spec) { s.Instance = "" }, "no instance is named"},
+		"no kind":           {func(s *Spec) { s.Kind = "" }, `unknown fault "": there are net-delay, net-loss, `},
+		"a lone fsync":      {func(s *Spec) { s.Kind = "fsync-error" }, `no fault "fsync-error": to have fsync fail alone takes a kernel`},
+		"no duration":       {func(s *Spec) { s.Duration = 0 }, "duration 0s: a fault must have an end"},
+		"negative duration": {func(s *Spec) { s.Duration = -time.Second }, "duration -1s: a fault must have an end"},
+		"long duration":     {func(s *Spec) { s.Duration = time.Hour + 1 }, "is too long: net-delay may last at most 1h0m0s"},
 	} {
 		t.Run(name+" is refused", func(t *testing.T) {
 			s := base

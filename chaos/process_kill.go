@@ -1,7 +1,6 @@
 package chaos
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/change"
@@ -30,9 +29,8 @@ func planProcessKill(p *params) build {
 	signal := p.choice("signal", signals...)
 	return func(t Target, _ time.Duration) ([]change.Change, error) {
 		in := t.Instance
-		// 1 is the node's own first process, and 0 and below stand for groups.
-		if in.MainPID <= 1 || in.MainStarted == 0 {
-			return nil, fmt.Errorf("the server process of instance %q is not known for certain: wait until it is found again", in.ID)
+		if err := knowsServer(in); err != nil {
+			return nil, err
 		}
 		return []change.Change{{Class: change.Signal, Signal: &change.SignalSent{PID: in.MainPID, Started: in.MainStarted, Signal: signal}}}, nil
 	}

@@ -23,7 +23,7 @@ func (k Kind) fits(t Target) error {
 			return nil // what else is in the way, the plan says
 		}
 		return fitsIO(in)
-	case Process, Node:
+	case Process, Clock, Node:
 		return nil // what is in the way depends on what is done to them
 	case CPU, Memory, Threads, Disk, Connections, Locks:
 		return nil // what is in the way is in Target.Controls and Target.Charge
@@ -31,6 +31,15 @@ func (k Kind) fits(t Target) error {
 		return nil // whom it hits, the operator has to know
 	}
 	return fmt.Errorf("%s: nothing is known of whom a fault of family %q may hit", k.Name, k.Family)
+}
+
+// knowsServer wants a server process that cannot be taken for another.
+func knowsServer(in state.Instance) error {
+	// 1 is the node's own first process, and 0 and below stand for groups.
+	if in.MainPID <= 1 || in.MainStarted == 0 {
+		return fmt.Errorf("the server process of instance %q is not known for certain: wait until it is found again", in.ID)
+	}
+	return nil
 }
 
 // fitsNet wants a network namespace that is this instance's, reached through

@@ -50,6 +50,9 @@ func (r *reconciler) setGuards(ctx context.Context, e *v1alpha1.ChaosExperiment,
 		if g := &e.Spec.Guards[i]; g.Of == v1alpha1.GuardTargets && g.MaxP99 != "" && (kind == "net-delay" || kind == "statement-delay") {
 			return refuse("InvalidGuard", "guard %d could see nothing: %s adds its time on the way to the server, and it is the server's own that is measured: guard the others, or the rate", i+1, kind)
 		}
+		if e.Spec.Guards[i].MaxReplicationDelay != nil && kind == "clock-skew" {
+			return refuse("InvalidGuard", "guard %d would be wrong by the offset: how far a replica is behind is told by the clocks of the servers: guard errors or the rate", i+1)
+		}
 		if least := patience(&e.Spec.Guards[i]) + guardLate; e.Spec.Duration.Duration < least {
 			return refuse("InvalidGuard", "guard %d could end nothing: it needs %v to notice, and the fault lasts %v", i+1, least, e.Spec.Duration.Duration)
 		}

@@ -146,6 +146,12 @@ func TestExperimentsWhoseGuardsCannotBe(t *testing.T) {
 				e.Spec.Fault = v1alpha1.Fault{ProcessKill: &v1alpha1.ProcessKill{}}
 			}, nil, "InvalidGuard", "process-kill cannot be ended by anybody",
 		},
+		"a lag by a wrong clock": {
+			func(e *v1alpha1.ChaosExperiment) {
+				guarded(v1alpha1.Guard{GuardLimit: v1alpha1.GuardLimit{MaxReplicationDelay: jitter("10s")}})(e)
+				e.Spec.Fault = v1alpha1.Fault{ClockSkew: &v1alpha1.ClockSkew{Accept: v1alpha1.Damage, Offset: metav1.Duration{Duration: time.Minute}}}
+			}, nil, "InvalidGuard", "would be wrong by the offset",
+		},
 		"no others": {
 			guarded(v1alpha1.Guard{GuardLimit: v1alpha1.GuardLimit{MaxErrors: "1%"}}), func(w *world) {
 				p := w.policyObject()

@@ -364,6 +364,7 @@ func TestFaultsInTheAgentsWords(t *testing.T) {
 		"denied":       {v1alpha1.Fault{FileDenied: &v1alpha1.UnreachableFiles{}}, "file-denied"},
 		"locked":       {v1alpha1.Fault{FileLocked: &v1alpha1.UnreachableFiles{}}, "file-locked"},
 		"descriptors":  {v1alpha1.Fault{DescriptorExhaustion: &v1alpha1.DescriptorExhaustion{Percent: &half}}, "descriptor-exhaustion percent=0.5"},
+		"wrong clock":  {v1alpha1.Fault{ClockSkew: &v1alpha1.ClockSkew{Accept: v1alpha1.Damage, Offset: metav1.Duration{Duration: -30 * time.Second}}}, "clock-skew accept=damage offset=-30s"},
 		"no start":     {v1alpha1.Fault{StartDenied: &v1alpha1.StartDenied{}}, "start-denied"},
 		"wrong names":  {v1alpha1.Fault{DNSWrong: &v1alpha1.DNSWrong{Address: "10.1.2.3", Servers: []string{"10.96.0.10"}}}, "dns-wrong address=10.1.2.3 peers=10.96.0.10"},
 		"port":         {v1alpha1.Fault{PortOccupied: &v1alpha1.PortOccupied{}}, "port-occupied"},

@@ -29,7 +29,7 @@ func (d *demo) accidents() []accident {
 	return []accident{
 		{"agent killed", false, d.killUntil},
 		{"agent frozen", false, d.freezeUntil},
-		{"all its processes killed", false, d.killAllUntil},
+		{"its cgroup killed", false, d.killAllUntil},
 		{"connection cut", true, d.cutOff},
 		{"agent replaced", false, d.replace},
 		{"its disk full", false, d.fillUntil},
@@ -43,27 +43,32 @@ func (d *demo) killUntil(ctx context.Context, t *trial) error {
 	return errors.Join(d.withoutAgent(t), d.agent.start(ctx))
 }
 
-// killAllUntil ends the processes that the agent started with it, as the end of its
-// container does; those that guard faults have a cgroup of their own.
+// killAllUntil kills all that is in the agent's cgroup, as the end of its container does. What
+// ends its faults has to be elsewhere.
 func (d *demo) killAllUntil(ctx context.Context, t *trial) error {
-	children, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", d.agent.pid()))
-	if err != nil {
-		return err
+	if err := killAll(d.agent.cgroup); err != nil {
+		return fmt.Errorf("kill the agent's cgroup: %w", err)
 	}
-	d.agent.kill()
-	for _, file := range children {
-		b, err := os.ReadFile(file)
-		if err != nil {
-			continue // gone with the agent
-		}
-		for _, pid := range strings.Fields(string(b)) {
-			var n int
-			if _, err := fmt.Sscan(pid, &n); err == nil {
-				_ = syscall.Kill(n, syscall.SIGKILL) // ended by itself, at worst
-			}
-		}
-	}
+	d.agent.ended()
 	return errors.Join(d.withoutAgent(t), d.agent.start(ctx))
+}
+
+// killAll kills the processes of a cgroup, which has to have some.
+func killAll(cgroup string) error {
+	b, err := os.ReadFile(filepath.Join(cgroup, "cgroup.procs"))
+	if err != nil || len(b) == 0 {
+		return errors.Join(err, fmt.Errorf("no process is found in %s", cgroup))
+	}
+	for _, text := range strings.Fields(string(b)) {
+		pid, err := strconv.Atoi(text)
+		if err != nil {
+			return err
+		}
+		if err := syscall.Kill(pid, syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {
+			return err
+		}
+	}
+	return nil
 }
 
 // withoutAgent checks that the faults are over in time though no agent is there, or none that does
@@ -97,8 +102,7 @@ func (d *demo) replace(ctx context.Context, t *trial) error {
 	if err := d.agent.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		return fmt.Errorf("end the agent: %w", err)
 	}
-	err := <-d.agent.done
-	d.agent.done <- err
+	d.agent.ended()
 	t.over = time.Now() // whatever else was asked for
 	return errors.Join(d.withoutAgent(t), d.agent.start(ctx))
 }
@@ -107,18 +111,8 @@ func (d *demo) replace(ctx context.Context, t *trial) error {
 // as a kubelet does: the faults of the former are not the new one's. As with a container all of
 // its processes are killed: those of a frozen server do not notice that the first one is gone.
 func (d *demo) killServer(ctx context.Context, _ *trial) error {
-	b, err := os.ReadFile(filepath.Join(d.orders.cgroup, "cgroup.procs"))
-	if err != nil {
-		return fmt.Errorf("list the server's processes: %w", err)
-	}
-	for _, text := range strings.Fields(string(b)) {
-		pid, err := strconv.Atoi(text)
-		if err != nil {
-			return fmt.Errorf("list the server's processes: %w", err)
-		}
-		if err := syscall.Kill(pid, syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {
-			return fmt.Errorf("kill the server: %w", err)
-		}
+	if err := killAll(d.orders.cgroup); err != nil {
+		return fmt.Errorf("kill the server: %w", err)
 	}
 	return d.orders.again(ctx)
 }

@@ -28,20 +28,17 @@ const (
 
 // agentProcess is the agent as an operator runs it: a process of its own.
 type agentProcess struct {
-	bin     string
-	args    []string // beside those that it always has
+	bin  string
+	args []string // beside those that it always has
+	// cgroup is where it runs, "" for that of this program; untimed has it time no statements.
+	cgroup  string
+	untimed bool
 	cmd     *exec.Cmd
 	logFile string
 	done    chan error
 }
 
-// startAgent starts an agent and waits until it answers.
-func startAgent(ctx context.Context, bin string, args ...string) (*agentProcess, error) {
-	a := &agentProcess{bin: bin, args: args, logFile: "/tmp/agent.log"}
-	return a, a.start(ctx)
-}
-
-// start runs the binary; the log goes on in the same file.
+// start runs the binary and waits until it answers; the log goes on in the same file.
 func (a *agentProcess) start(ctx context.Context) error {
 	log, err := os.OpenFile(a.logFile, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
@@ -50,6 +47,20 @@ func (a *agentProcess) start(ctx context.Context) error {
 	defer log.Close()
 	a.cmd = exec.Command(filepath.Join(a.bin, "mooring-agent"), append([]string{"--state-dir", stateDir, "--discover", "2s"}, a.args...)...)
 	a.cmd.Stdout, a.cmd.Stderr = log, log
+	if a.untimed {
+		a.cmd.Args = append(a.cmd.Args, "--probe=off")
+	}
+	if a.cgroup != "" {
+		if err := os.MkdirAll(a.cgroup, 0o755); err != nil {
+			return fmt.Errorf("make the agent's cgroup: %w", err)
+		}
+		dir, err := os.Open(a.cgroup)
+		if err != nil {
+			return fmt.Errorf("open the agent's cgroup: %w", err)
+		}
+		defer dir.Close()
+		a.cmd.SysProcAttr = &syscall.SysProcAttr{UseCgroupFD: true, CgroupFD: int(dir.Fd())}
+	}
 	if err := a.cmd.Start(); err != nil {
 		return fmt.Errorf("start agent: %w", err)
 	}
@@ -82,12 +93,13 @@ func (a *agentProcess) pid() int { return a.cmd.Process.Pid }
 
 // kill ends the agent as the out-of-memory killer would and waits for it.
 func (a *agentProcess) kill() {
-	if err := a.cmd.Process.Signal(syscall.SIGKILL); err != nil {
-		return
+	if a.cmd.Process.Signal(syscall.SIGKILL) == nil {
+		a.ended()
 	}
-	err := <-a.done
-	a.done <- err
 }
+
+// ended waits for its end.
+func (a *agentProcess) ended() { a.done <- <-a.done }
 
 // log returns the end of what the agent wrote.
 func (a *agentProcess) log() string {

@@ -47,9 +47,9 @@ func rounds() [][]crashed {
 		{{"net-bandwidth", []string{"rate=10Mi"}}, {"disk-read-only", nil}},
 		{{"net-refuse", []string{"percent=50"}}, {"disk-corruption", []string{"accept=damage", "percent=10"}}},
 		{{"dns-error", nil}, {"io-hang", nil}},
-		{{"net-reset", []string{"percent=50"}}, {"connection-flood", []string{"connections=10"}}},
+		{{"net-reset", []string{"percent=50"}}, {"connection-flood", []string{"connections=10"}}, {"process-hang", []string{"process=" + hanging}}},
 		{{"net-impair", []string{"delay=50ms", "loss=1"}}, {"freeze", nil}}, // no other would meet a server that stands still
-		{{"dns-delay", []string{"delay=100ms"}}},
+		{{"dns-delay", []string{"delay=100ms"}}, {"clock-skew", []string{"accept=damage", "offset=" + ahead.String()}}},
 		{{"statement-delay", []string{"statement=select ...", "delay=100ms"}}},
 		{{"statement-error", []string{"statement=select ...", "percent=50"}}},
 	}
@@ -95,7 +95,17 @@ func (d *demo) crash(ctx context.Context) error {
 	c.close()
 	m.print()
 	m.judge(&d.figures)
-	return errors.Join(d.soundData(ctx), d.nothingLost(ctx))
+	return errors.Join(d.soundData(ctx), d.nothingLost(ctx), d.soundPages(ctx))
+}
+
+// soundPages stops orders, and has the checksum of each of its pages checked.
+func (d *demo) soundPages(ctx context.Context) error {
+	_, err := d.orders.Query(ctx, "CHECKPOINT") // so that it stops in time
+	if err == nil {
+		err = d.checksums(ctx, "--check")
+	}
+	d.figures.Equal("orders: every page has its checksum", boolean(err == nil), "", 1)
+	return err
 }
 
 // whileQuiet notes what the neighbour has when no fault is in force, once the machine can keep up.
@@ -217,6 +227,14 @@ func (d *demo) ready(ctx context.Context, round []crashed) error {
 	if d.orders.Ended() {
 		d.say("orders has ended, and is started again")
 		if err := d.orders.again(ctx); err != nil {
+			return err
+		}
+	}
+	// To load the timer of statements is most of an agent's start here, and only faults for a statement use it.
+	if untimed := !strings.HasPrefix(round[0].kind, "statement-"); untimed != d.agent.untimed {
+		d.agent.untimed = untimed
+		d.agent.kill()
+		if err := d.agent.start(ctx); err != nil {
 			return err
 		}
 	}

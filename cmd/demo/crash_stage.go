@@ -67,22 +67,27 @@ func (d *demo) addStranger(ctx context.Context) error {
 	return nil
 }
 
-// loadCrashData gives orders checksums, without which nobody may have it read wrong bytes, and
-// the account that the agent logs in with.
-func (d *demo) loadCrashData(ctx context.Context) error {
+// checksums runs pg_checksums, for which orders is stopped and started again.
+func (d *demo) checksums(ctx context.Context, what string) error {
 	if err := d.orders.Stop(); err != nil {
 		return err
 	}
-	cmd, err := dbserver.Command(ctx, "", "postgres", "pg_checksums", "--enable", "-D", d.orders.Dir)
+	cmd, err := dbserver.Command(ctx, "", "postgres", "pg_checksums", what, "-D", d.orders.Dir)
 	if err != nil {
 		return err
 	}
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("give orders checksums: %w: %s", err, out)
+		return fmt.Errorf("pg_checksums %s: %w: %s", what, err, out)
 	}
-	if err := d.orders.again(ctx); err != nil {
+	return d.orders.again(ctx)
+}
+
+// loadCrashData gives orders checksums, without which nobody may have it read wrong bytes, and
+// the account that the agent logs in with.
+func (d *demo) loadCrashData(ctx context.Context) error {
+	if err := d.checksums(ctx, "--enable"); err != nil {
 		return err
 	}
-	_, err = d.orders.Query(ctx, "CREATE ROLE mooring LOGIN CONNECTION LIMIT 5; GRANT pg_read_all_stats TO mooring; GRANT UPDATE ON pgbench_history TO mooring")
+	_, err := d.orders.Query(ctx, "CREATE ROLE mooring LOGIN CONNECTION LIMIT 5; GRANT pg_read_all_stats TO mooring; GRANT UPDATE ON pgbench_history TO mooring")
 	return err
 }

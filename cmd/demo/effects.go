@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -24,6 +25,10 @@ const (
 	around = 500 * time.Millisecond
 	// stallsEvery is how often the suite has orders stand still by a scheduling-delay.
 	stallsEvery = 500 * time.Millisecond
+	// ahead is how far the suite has the clock of orders be ahead.
+	ahead = 2 * time.Minute
+	// hanging is the process of orders that the suite has stand still. No client waits for it.
+	hanging = "logical replication launcher"
 	// calm is for how long no try meets a fault once it is over.
 	calm = 500 * time.Millisecond
 )
@@ -60,6 +65,8 @@ func (d *demo) shown(kind string) string {
 	case "disk-delay":
 		out, err := exec.Command("dmsetup", "table", volume).Output()
 		return fmt.Sprintf("%s %v", out, err)
+	case "process-hang":
+		return strconv.FormatBool(d.orders.hasStopped())
 	case "custom-command":
 		_, err := os.Lstat(commandsMark)
 		return strconv.FormatBool(err == nil)
@@ -70,6 +77,14 @@ func (d *demo) shown(kind string) string {
 	return ""
 }
 
+// hasStopped says whether a process of a database is stopped by a signal.
+func (db *database) hasStopped() bool {
+	return slices.ContainsFunc(strings.Fields(db.file("cgroup.procs")), func(pid string) bool {
+		stat, _ := os.ReadFile("/proc/" + pid + "/stat") // none, where it has ended
+		return strings.Contains(string(stat), ") T ")
+	})
+}
+
 // met tries a fault once and says whether it has an effect.
 func (d *demo) met(s *sign) bool {
 	switch {
@@ -77,6 +92,9 @@ func (d *demo) met(s *sign) bool {
 		return s.counts(hits.Packets, func() { d.disturb(s.Name) })
 	case s.Family == chaos.IO:
 		return s.counts(hits.Files, func() { _ = d.orders.askInside(fileWork(s.Name), answerWithin) }) // which may fail by the fault
+	case s.Family == chaos.Clock:
+		// By the right time this divides by 0.
+		return d.orders.askInside(fmt.Sprintf("SELECT 1 / (clock_timestamp() > to_timestamp(%d))::int", time.Now().Add(ahead/2).Unix()), answerWithin) == nil
 	case s.Ending == chaos.LifetimeBound:
 		return loadRuns()
 	case s.Name == "scheduling-delay":

@@ -7,11 +7,10 @@ var elsewhere = map[string]struct{ why, dir, test string }{
 	"memory-load":    {"needs a pod with a memory limit", "agent/load", "TestAKilledAgentLeavesNothing"},
 	"port-occupied":  {"needs a pod", "agent/load", "TestAKilledAgentLeavesThePort"},
 	"service-stop":   {"needs systemd, which starts the service again itself", "agent/service", "TestSystemdStartsTheServiceAgain"},
-	"process-hang":   {"may last for a minute, and some accidents take longer", "agent", "TestOneProcessOfPostgresHangs"},
 	"process-kill":   {"is over at once: there is nothing to end", "agent", "TestAnInterruptedSignalIsNotSentAgain"},
 	"container-kill": {"is over at once: there is nothing to end", "agent", "TestAnInterruptedSignalIsNotSentAgain"},
 	"pod-kill":       {"needs a cluster, and is over at once", "controller", "TestAPodIsDeletedOnceWhateverBecomesOfTheController"},
-	"node-isolate":   {"needs a controller, and is net-partition for each database", "controller", "TestACrashBetweenAnyTwoStepsLeavesNothingBehind"},
+	"node-isolate":   {"needs a controller, and is net-partition for each database, which is here", "chaos", "TestPlan"},
 	"node-restart":   {"needs a controller, and is what befalls the others here", "cmd/mooring-agent", "TestTheNodeGoesDown"},
 	"node-power-off": {"needs a controller, and a clock that switches the machine on again", "cmd/mooring-agent", "TestTheNodeGoesDown"},
 }

@@ -65,8 +65,11 @@ func (d *demo) setUp(ctx context.Context) error {
 			return err
 		}
 	}
-	d.agent, err = startAgent(ctx, d.bin, arguments...)
-	if err != nil {
+	d.agent = &agentProcess{bin: d.bin, args: arguments, logFile: "/tmp/agent.log"}
+	if d.restarts != nil {
+		d.agent.cgroup, d.agent.untimed = filepath.Join(cgroupRoot, "agent"), true
+	}
+	if err := d.agent.start(ctx); err != nil {
 		return err
 	}
 	d.say("agent started, pid %d", d.agent.pid())

@@ -86,8 +86,12 @@ func (d *demo) traces() ([]string, error) {
 		}
 		out = append(out, line)
 	}
+	probes, err := os.ReadFile("/sys/kernel/tracing/uprobe_events")
+	if err != nil {
+		return nil, fmt.Errorf("list probes: %w", err)
+	}
 	keepers, err := ownProcesses(filepath.Join(cgroupRoot, "mooring.keeper"))
-	return append(out, keepers), err
+	return append(out, fmt.Sprintf("probes %q", probes), keepers), err
 }
 
 // effects are what has to be as it was at the end of a fault, also when there is no agent: limits,

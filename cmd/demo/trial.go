@@ -50,7 +50,7 @@ func (t *trial) start(ctx context.Context, f crashed, leased bool, during time.D
 		t.over = time.Now().Add(during)
 	}
 	if leased {
-		r.GetFault().Lease, r.GetFault().Duration = durationpb.New(during), durationpb.New(4*time.Minute)
+		r.GetFault().Lease, r.GetFault().Duration = durationpb.New(during), durationpb.New(min(4*time.Minute, longest(f.kind)))
 	} else {
 		r.GetFault().NotAfter = timestamppb.New(t.over)
 	}
@@ -63,6 +63,12 @@ func (t *trial) start(ctx context.Context, f crashed, leased bool, during time.D
 		return nil // too late, which begin sees
 	}
 	return err
+}
+
+// longest is how long a fault may last; 0 for a kind that the agent is going to refuse.
+func longest(kind string) time.Duration {
+	k, _ := chaos.Find(kind)
+	return k.MaxDuration
 }
 
 // idle waits until each fault has had an effect, by what the kernel shows and by what the agent

@@ -45,7 +45,7 @@ func (c *client) faultKindsCommand() *cobra.Command {
 		Long: "kinds lists all kinds of faults; it asks no agent. NEEDS is the capability that the node must have, see `mooringctl doctor`.\n" +
 			"Faults of two FAMILIES can be on one instance at a time, and many of one: --conflicts shows each pair.\n\n" +
 			"TIER is the least that the node has to offer: any supported kernel (base), BPF programs on network interfaces as well (packets),\n" +
-			"cgroup version 2 (unified), or also BPF programs in the kernel's own functions (hooks).\n\n" +
+			"BPF programs in the code of processes (uprobes), cgroup version 2 (unified), or also BPF programs in the kernel's own functions (hooks).\n\n" +
 			"ENDING says what ends a fault when nobody is left to do it: the kernel's own clock (self-expiring), the process that the\n" +
 			"fault consists of and that ends with its agent (lifetime-bound), or one that was started before the fault began (guarded).\n" +
 			"A one-shot fault is over at once, and what it did cannot be taken back. One that is perhaps RECOVERABLE ends as well as the others, but\n" +

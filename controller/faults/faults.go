@@ -158,6 +158,9 @@ func Of(f *v1alpha1.Fault) (kind string, params map[string]string) {
 		if f.PodKill.Unowned {
 			params["unowned"] = "yes"
 		}
+	case f.ClockSkew != nil:
+		kind = "clock-skew"
+		params["accept"], params["offset"] = strings.ToLower(string(f.ClockSkew.Accept)), f.ClockSkew.Offset.Duration.String()
 	case f.CPUBurn != nil:
 		kind = "cpu-burn"
 		quantities(params, map[string]*resource.Quantity{"percent": f.CPUBurn.Percent, "cpu": f.CPUBurn.CPU})

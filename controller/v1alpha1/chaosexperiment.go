@@ -308,6 +308,9 @@ type Fault struct {
 	// waited for that takes its place.
 	// +optional
 	PodKill *PodKill `json:"podKill,omitempty"`
+	// clockSkew has the wall clock of a PostgreSQL or Redis server be wrong.
+	// +optional
+	ClockSkew *ClockSkew `json:"clockSkew,omitempty"`
 	// cpuBurn uses up the processor time of the instance's own limit.
 	// +optional
 	CPUBurn *CPUBurn `json:"cpuBurn,omitempty"`

@@ -28,6 +28,17 @@ type SchedulingDelay struct {
 	Every metav1.Duration `json:"every"`
 }
 
+// ClockSkew has the wall clock of one server jump, and jump back at the end.
+type ClockSkew struct {
+	// accept has to be Damage: times that the server stores stay wrong, keys that expire early
+	// are gone, and what it waits for when its clock jumps back comes later by the offset.
+	Accept AcceptedDamage `json:"accept"`
+	// offset is how far the clock is ahead, such as 5m, or behind, such as -30s.
+	// +required
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1ms') && duration(self) <= duration('1h') || duration(self) <= duration('-1ms') && duration(self) >= duration('-1h')",message="must be from 1ms to 1h, or from -1ms to -1h"
+	Offset metav1.Duration `json:"offset"`
+}
+
 // CPUThrottle limits CPU time.
 type CPUThrottle struct {
 	// cpu is what the instance gets, such as 500m or 2, from 100m and less than it has.

@@ -100,6 +100,30 @@ spec:
                 maxProperties: 1
                 minProperties: 1
                 properties:
+                  clockSkew:
+                    description: clockSkew has the wall clock of a PostgreSQL or Redis
+                      server be wrong.
+                    properties:
+                      accept:
+                        description: |-
+                          accept has to be Damage: times that the server stores stay wrong, keys that expire early
+                          are gone, and what it waits for when its clock jumps back comes later by the offset.
+                        enum:
+                        - Damage
+                        type: string
+                      offset:
+                        description: offset is how far the clock is ahead, such as
+                          5m, or behind, such as -30s.
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be from 1ms to 1h, or from -1ms to -1h
+                          rule: duration(self) >= duration('1ms') && duration(self)
+                            <= duration('1h') || duration(self) <= duration('-1ms')
+                            && duration(self) >= duration('-1h')
+                    required:
+                    - accept
+                    - offset
+                    type: object
                   connectionFlood:
                     description: connectionFlood opens connections to the server on
                       which nobody logs in.

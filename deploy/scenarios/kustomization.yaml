@@ -6,6 +6,7 @@ labels:
 - pairs:
     app.kubernetes.io/part-of: mooring
 resources:
+- clock-skew.yaml
 - connection-storm.yaml
 - connections-refused.yaml
 - connections-reset.yaml

@@ -64,6 +64,9 @@ ChaosExperiment:
 - is: a host that is all stolen
   says: at least twice the delay
   spec: {target: {policy: p}, fault: {schedulingDelay: {delay: 60ms, every: 100ms}}, duration: 5s}
+- is: a clock a day behind
+  says: from -1ms to -1h
+  spec: {target: {policy: p}, fault: {clockSkew: {accept: Damage, offset: -24h}}, duration: 5s}
 - is: a negative spare
   says: greater than or equal to 0
   spec: {target: {policy: p}, fault: {threadLimit: {spare: -1}}, duration: 5s}

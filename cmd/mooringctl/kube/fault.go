@@ -154,10 +154,7 @@ func builders() map[string]builder {
 		"disk-corruption": {
 			begin: func(f *v1alpha1.Fault) { f.DiskCorruption = &v1alpha1.DiskCorruption{} },
 			set: map[string]setter{
-				"accept": func(f *v1alpha1.Fault, v string) error {
-					f.DiskCorruption.Accept = v1alpha1.AcceptedDamage(strings.ToUpper(v[:1]) + v[1:])
-					return nil
-				},
+				"accept":  accept(func(f *v1alpha1.Fault) *v1alpha1.AcceptedDamage { return &f.DiskCorruption.Accept }),
 				"percent": amount(func(f *v1alpha1.Fault) **resource.Quantity { return &f.DiskCorruption.Percent }),
 				"path":    path(func(f *v1alpha1.Fault) *v1alpha1.FileFault { return &f.DiskCorruption.FileFault }),
 			},
@@ -189,6 +186,16 @@ func builders() map[string]builder {
 				},
 				"every": func(f *v1alpha1.Fault, v string) (err error) {
 					f.SchedulingDelay.Every.Duration, err = time.ParseDuration(v)
+					return err
+				},
+			},
+		},
+		"clock-skew": {
+			begin: func(f *v1alpha1.Fault) { f.ClockSkew = &v1alpha1.ClockSkew{} },
+			set: map[string]setter{
+				"accept": accept(func(f *v1alpha1.Fault) *v1alpha1.AcceptedDamage { return &f.ClockSkew.Accept }),
+				"offset": func(f *v1alpha1.Fault, v string) (err error) {
+					f.ClockSkew.Offset.Duration, err = time.ParseDuration(v)
 					return err
 				},
 			},

@@ -78,13 +78,18 @@ func files(of func(*v1alpha1.Fault) *v1alpha1.FileFault, set map[string]setter) 
 // unreachable are the parameters of the faults that keep files from a server.
 func unreachable(of func(*v1alpha1.Fault) *v1alpha1.UnreachableFiles) map[string]setter {
 	return files(func(f *v1alpha1.Fault) *v1alpha1.FileFault { return &of(f).FileFault }, map[string]setter{
-		"accept": func(f *v1alpha1.Fault, v string) error {
-			if v != "none" {
-				of(f).Accept = v1alpha1.AcceptedDamage(strings.ToUpper(v[:1]) + v[1:])
-			}
-			return nil
-		},
+		"accept": accept(func(f *v1alpha1.Fault) *v1alpha1.AcceptedDamage { return &of(f).Accept }),
 	})
+}
+
+// accept sets what damage is accepted.
+func accept(of func(*v1alpha1.Fault) *v1alpha1.AcceptedDamage) setter {
+	return func(f *v1alpha1.Fault, v string) error {
+		if v != "none" && v != "" {
+			*of(f) = v1alpha1.AcceptedDamage(strings.ToUpper(v[:1]) + v[1:])
+		}
+		return nil
+	}
 }
 
 // words splits a list at its commas; any is none.
