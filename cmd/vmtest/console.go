@@ -25,12 +25,15 @@ func kernelTrouble() *regexp.Regexp {
 		`rcu: INFO: rcu_.*(self-detected stall|detected stalls)`)
 }
 
-// findTrouble returns the console lines that tell of a broken kernel.
+// findTrouble returns the console lines that tell of a broken kernel, and behind each the one
+// that says where: after a restart the end of the console has that no more.
 func findTrouble(console []byte) []string {
 	trouble := kernelTrouble()
 	var found []string
+	where := false
 	for line := range bytes.Lines(console) {
-		if trouble.Match(line) {
+		if is := trouble.Match(line); is || where && bytes.Contains(line, []byte("RIP: ")) {
+			where = is
 			found = append(found, strings.TrimSpace(printable(line)))
 		}
 	}

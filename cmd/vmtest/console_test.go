@@ -26,6 +26,10 @@ func TestFindTrouble(t *testing.T) {
 			require.Equal(t, []string{line}, found)
 		})
 	}
+	t.Run("says where it was, once", func(t *testing.T) {
+		require.Equal(t, []string{"Oops: int3", "RIP: 0010:update_curr+0x73"},
+			findTrouble([]byte("RIP: 0033:0x7f00\nOops: int3\nCPU: 0\nRIP: 0010:update_curr+0x73\nRIP: 0033:0x7f01\n")))
+	})
 	t.Run("leaves what a healthy kernel prints", func(t *testing.T) {
 		require.Empty(t, findTrouble([]byte("[    0.0] Linux version 6.1.0\n"+
 			"[    0.1] Oopsie\n[    0.2] rcu: Hierarchical RCU implementation.\n"+
