@@ -150,7 +150,11 @@ func TestExperimentsWhoseGuardsCannotBe(t *testing.T) {
 			func(e *v1alpha1.ChaosExperiment) {
 				guarded(v1alpha1.Guard{GuardLimit: v1alpha1.GuardLimit{MaxReplicationDelay: jitter("10s")}})(e)
 				e.Spec.Fault = v1alpha1.Fault{ClockSkew: &v1alpha1.ClockSkew{Accept: v1alpha1.Damage, Offset: metav1.Duration{Duration: time.Minute}}}
-			}, nil, "InvalidGuard", "would be wrong by the offset",
+			}, func(w *world) {
+				for _, n := range w.agents.nodes {
+					n.reply.Capabilities = append(n.reply.Capabilities, &agentpb.Capability{Name: "clock-skew", Ok: true})
+				}
+			}, "InvalidGuard", "would be wrong by the offset",
 		},
 		"no others": {
 			guarded(v1alpha1.Guard{GuardLimit: v1alpha1.GuardLimit{MaxErrors: "1%"}}), func(w *world) {
