@@ -140,12 +140,12 @@ func (d *demo) fillUntil(_ context.Context, t *trial) error {
 func (d *demo) cutOff(ctx context.Context, t *trial) error {
 	var renewed time.Time
 	for first := t.over; time.Now().Before(first); time.Sleep(time.Second) {
-		renewed = time.Now()
 		for _, r := range t.asked {
 			if reply, err := t.controller.Apply(ctx, r); err != nil || reply.GetFault().GetPhase() != "active" {
 				return fmt.Errorf("renew the lease of %s, which is %q: %w", r.GetUid(), reply.GetFault().GetPhase(), err)
 			}
 		}
+		renewed = time.Now() // on a busy machine seconds after the first one was
 	}
 	lease := t.asked[0].GetFault().GetLease().AsDuration()
 	t.over = renewed.Add(lease)

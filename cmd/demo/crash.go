@@ -58,7 +58,7 @@ func rounds() [][]crashed {
 // rounds are those that were asked for.
 func (d *demo) rounds() [][]crashed {
 	return slices.DeleteFunc(rounds(), func(round []crashed) bool {
-		return d.only != "" && !slices.ContainsFunc(round, func(f crashed) bool { return f.kind == d.only })
+		return d.only != "" && !slices.ContainsFunc(round, func(f crashed) bool { return slices.Contains(strings.Split(d.only, ","), f.kind) })
 	})
 }
 
@@ -215,7 +215,7 @@ func (d *demo) begin(ctx context.Context, round []crashed, leased bool) (*trial,
 		if again && len(idle) > 0 {
 			return nil, idle
 		}
-		d.say("it took %v to begin %d faults (%v): once more, with more time", d.beginning, len(round), idle)
+		d.say("it took %v to begin %d faults, of which %v had no effect yet: once more, with more time", d.beginning, len(round), []string(idle))
 	}
 	return nil, errors.New("this machine is too slow to have several faults in force together")
 }

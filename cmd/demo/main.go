@@ -98,7 +98,7 @@ type demo struct {
 	buffers string
 	// host is how long cgroups take on the machine that this one is emulated on.
 	host costs
-	// restarts is nil but for the crash suite, and only a kind of fault to which that is narrowed.
+	// restarts is nil but for the crash suite, and only the kinds of faults to which that is narrowed.
 	restarts *reboots
 	only     string
 	// callers are the clients of orders while it is broken, in the crash suite.
@@ -162,7 +162,7 @@ func (d *demo) parse(args []string) error {
 		if d.restarts, err = readRestarts(); err != nil {
 			return err
 		}
-		f.StringVar(&d.only, "only", "", "only what is in force together with this kind of fault")
+		f.StringVar(&d.only, "only", "", "only what is in force together with these kinds of faults, with commas between them")
 	case "accuracy":
 		d.suite = d.accuracy
 	case "shrink":

@@ -113,12 +113,16 @@ func (d *demo) strain(kind string) {
 	case "cpu-throttle", "memory-pressure":
 		_ = d.orders.askInside(spill, answerWithin) // an answer is not what this is for
 	case "thread-limit":
-		for range 10 { // each of which has a process
+		refusals := d.orders.file("pids.events")
+		for range 15 { // each of which has a process
 			if c, err := net.Dial("unix", d.orders.ownSocket()); err == nil {
 				defer c.Close()
 			}
 		}
-		time.Sleep(200 * time.Millisecond)
+		// A server that is short of memory takes its time, and who has left by then needs no process for long.
+		for end := time.Now().Add(2 * time.Second); d.orders.file("pids.events") == refusals && time.Now().Before(end); {
+			time.Sleep(50 * time.Millisecond)
+		}
 	}
 }
 
