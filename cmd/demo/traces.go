@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
 )
 
 // nothingLeft checks that the node is as it was, however slow it is just now, and that the agent knows it.
@@ -49,7 +51,7 @@ func difference(was, is []string) string {
 // allEnded checks what the agent says of faults that are over.
 func (d *demo) allEnded(ctx context.Context, uids []string) error {
 	for _, uid := range uids {
-		f, err := d.agent.fault(ctx, uid)
+		f, err := d.reported(ctx, uid)
 		if err != nil {
 			return err
 		}
@@ -58,6 +60,18 @@ func (d *demo) allEnded(ctx context.Context, uids []string) error {
 		}
 	}
 	return nil
+}
+
+// reported is what the agent says of a fault whose effect is over. It calls one ended only when it
+// has read the node back and written that down, which may take as long as a fault has to be gone.
+func (d *demo) reported(ctx context.Context, uid string) (*agentpb.Fault, error) {
+	for limit := time.Now().Add(gone); ; time.Sleep(50 * time.Millisecond) {
+		asked := time.Now()
+		f, err := d.agent.fault(ctx, uid)
+		if err != nil || f.GetPhase() == "ended" || asked.After(limit) {
+			return f, err
+		}
+	}
 }
 
 func (d *demo) neighbourWell(ctx context.Context) error {
@@ -86,12 +100,46 @@ func (d *demo) traces() ([]string, error) {
 		}
 		out = append(out, line)
 	}
-	probes, err := os.ReadFile("/sys/kernel/tracing/uprobe_events")
-	if err != nil {
-		return nil, fmt.Errorf("list probes: %w", err)
+	for _, list := range []struct {
+		name, file string
+		of         func(string) []string
+	}{
+		{"probes", "/sys/kernel/tracing/uprobe_events", strings.Fields},
+		{"programs on", "/sys/kernel/tracing/enabled_functions", fileHooks},
+		{"mounts", "/proc/self/mounts", mounted},
+	} {
+		b, err := os.ReadFile(list.file)
+		if err != nil {
+			return nil, fmt.Errorf("look at the node: %w", err)
+		}
+		out = append(out, fmt.Sprintf("%s %q", list.name, list.of(string(b))))
 	}
 	keepers, err := ownProcesses(filepath.Join(cgroupRoot, "mooring.keeper"))
-	return append(out, fmt.Sprintf("probes %q", probes), keepers), err
+	return append(out, keepers), err
+}
+
+// fileHooks picks those that faults of files use from the functions to which something is attached
+// (kernel/trace/ftrace.c, t_show). The exporter's come and go with the agent.
+func fileHooks(enabled string) (names []string) {
+	for line := range strings.Lines(enabled) {
+		name, _, _ := strings.Cut(line, " ")
+		if strings.HasPrefix(name, "security_") || strings.HasPrefix(name, "bpf_lsm_") || strings.HasPrefix(name, "vfs_read") {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// mounted has place, type and options of each mount, without what a restart of the machine changes:
+// their order, and the numbers of devices.
+func mounted(mounts string) (all []string) {
+	for line := range strings.Lines(mounts) {
+		if f := strings.Fields(line); len(f) >= 4 {
+			all = append(all, strings.Join(f[1:4], " "))
+		}
+	}
+	slices.Sort(all)
+	return all
 }
 
 // effects are what has to be as it was at the end of a fault, also when there is no agent: limits,
