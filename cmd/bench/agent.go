@@ -18,15 +18,20 @@ import (
 	"github.com/mooring-dev/mooring/cmd/internal/lab"
 )
 
-// startAgent starts the real agent, with further flags, and waits until it watches all servers.
-func (b *bench) startAgent(ctx context.Context, flags ...string) (*lab.Program, error) {
+// launchAgent starts the real agent, with further flags.
+func (b *bench) launchAgent(flags ...string) (*lab.Program, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("find own binary: %w", err)
 	}
-	agent, err := b.programs.Start("agent", exec.Command(filepath.Join(filepath.Dir(self), "mooring-agent"), append([]string{
+	return b.programs.Start("agent", exec.Command(filepath.Join(filepath.Dir(self), "mooring-agent"), append([]string{
 		"--state-dir", filepath.Join(b.dir, "state"), "--socket", filepath.Join(b.dir, "agent.sock"), "--metrics", b.metrics,
 	}, flags...)...))
+}
+
+// startAgent launches it, and waits until it watches all servers.
+func (b *bench) startAgent(ctx context.Context, flags ...string) (*lab.Program, error) {
+	agent, err := b.launchAgent(flags...)
 	if err != nil {
 		return nil, err
 	}

@@ -36,23 +36,26 @@ type breakage struct {
 // kernel than this one. One of each row can be in force with those of the others.
 func breakages() [][]breakage {
 	return [][]breakage{
-		{{"freeze", nil}, {"cpu-throttle", map[string]string{"cpu": "0.5"}}, {"cpu-burn", map[string]string{"percent": "10"}}},
+		{
+			{"freeze", nil}, {"cpu-throttle", map[string]string{"cpu": "0.5"}}, {"cpu-burn", map[string]string{"percent": "10"}},
+			{"scheduling-delay", map[string]string{"delay": "50ms", "every": "500ms"}},
+		},
 		{{"thread-limit", map[string]string{"spare": "200"}}, {"connection-flood", map[string]string{"connections": "10"}}},
 	}
 }
 
-// onRedis starts an agent, gives Redis cgroups of its own and has do break it.
-func (b *bench) onRedis(ctx context.Context, do func(f *breaker, agent int) error) (err error) {
-	defer func() { err = errors.Join(err, b.programs.Stop()) }()
-	agent, err := b.startAgent(ctx)
-	if err != nil {
-		return err
-	}
+// onRedis gives Redis cgroups of its own, starts an agent with these flags and has do break it.
+func (b *bench) onRedis(ctx context.Context, do func(f *breaker, agent int) error, flags ...string) (err error) {
 	leave, err := lab.Apart(b.redis.PID, broken())
 	defer func() { err = errors.Join(err, leave()) }()
 	if err == nil {
 		err = limit()
 	}
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, b.programs.Stop()) }()
+	agent, err := b.launchAgent(flags...)
 	if err != nil {
 		return err
 	}
@@ -132,8 +135,10 @@ type breaker struct {
 
 // find waits until the agent knows the server under its own cgroup.
 func (f *breaker) find(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	defer cancel()
 	for range 100 {
-		s, err := f.agent.Status(ctx, &agentpb.StatusRequest{})
+		s, err := f.agent.Status(ctx, &agentpb.StatusRequest{}, grpc.WaitForReady(true))
 		if err != nil {
 			return fmt.Errorf("ask the agent: %w", err)
 		}
