@@ -25,16 +25,18 @@ type accident struct {
 	befall func(context.Context, *trial) error
 }
 
+// accidents are those that were asked for, but for the restart of the machine.
 func (d *demo) accidents() []accident {
-	return []accident{
+	return slices.DeleteFunc([]accident{
 		{"agent killed", false, d.killUntil},
 		{"agent frozen", false, d.freezeUntil},
 		{"its cgroup killed", false, d.killAllUntil},
 		{"connection cut", true, d.cutOff},
 		{"agent replaced", false, d.replace},
 		{"its disk full", false, d.fillUntil},
-		{"server killed", false, d.killServer},
-	}
+		{"server restarted", false, d.restartServer},
+		{"server killed", false, d.killServerUntil},
+	}, func(a accident) bool { return !d.wanted(a.name) })
 }
 
 // killUntil leaves the node without an agent until the faults are over.
@@ -107,14 +109,29 @@ func (d *demo) replace(ctx context.Context, t *trial) error {
 	return errors.Join(d.withoutAgent(t), d.agent.start(ctx))
 }
 
-// killServer ends the server in the middle, and starts it in another cgroup of the same name,
+// restartServer ends the server in the middle, and starts it in another cgroup of the same name,
 // as a kubelet does: the faults of the former are not the new one's. As with a container all of
 // its processes are killed: those of a frozen server do not notice that the first one is gone.
-func (d *demo) killServer(ctx context.Context, _ *trial) error {
+func (d *demo) restartServer(ctx context.Context, _ *trial) error {
 	if err := killAll(d.orders.cgroup); err != nil {
 		return fmt.Errorf("kill the server: %w", err)
 	}
 	return d.orders.again(ctx)
+}
+
+// killServerUntil leaves the faults without their server until they are over. Its cgroup stays, as
+// that of a service does: what they have changed there is not to wait for the next server.
+func (d *demo) killServerUntil(ctx context.Context, t *trial) error {
+	if err := killAll(d.orders.cgroup); err != nil {
+		return fmt.Errorf("kill the server: %w", err)
+	}
+	err := t.settle()
+	if err == nil {
+		err = d.asBefore(t.before, t.over.Add(gone))
+	}
+	err = errors.Join(err, d.orders.again(ctx))
+	t.withoutServer = time.Since(t.over)
+	return err
 }
 
 // fillUntil leaves the agent no room to write what it does.
@@ -164,7 +181,7 @@ func (d *demo) cutOff(ctx context.Context, t *trial) error {
 		return serr
 	}
 	for _, uid := range t.uids() {
-		if f, err := d.agent.fault(ctx, uid); err != nil || f.GetReason() != "lease" {
+		if f, err := d.reported(ctx, uid); err != nil || f.GetReason() != "lease" {
 			return errors.Join(err, fmt.Errorf("fault %s ended by %q and not with its lease", uid, f.GetReason()))
 		}
 	}

@@ -62,6 +62,32 @@ func (d *demo) rounds() [][]crashed {
 	})
 }
 
+// events are the names of all that was asked to befall a round.
+func (d *demo) events() (names []string) {
+	if d.wanted(restart) {
+		names = append(names, restart)
+	}
+	for _, a := range d.accidents() {
+		names = append(names, a.name)
+	}
+	return names
+}
+
+func (d *demo) wanted(event string) bool { return d.accident == "" || d.accident == event }
+
+// checkNarrowed refuses a name that the suite does not have: with nothing to try, all would pass.
+func (d *demo) checkNarrowed() error {
+	if len(d.events()) == 0 {
+		return fmt.Errorf("there is no accident %q: there are %s", d.accident, strings.Join(new(demo).events(), ", "))
+	}
+	for kind := range strings.SplitSeq(d.only, ",") {
+		if len((&demo{only: kind}).rounds()) == 0 {
+			return fmt.Errorf("no round has a fault %q", kind)
+		}
+	}
+	return nil
+}
+
 // crash is the crash suite: every fault, and what befalls the agent meanwhile.
 func (d *demo) crash(ctx context.Context) error {
 	if err := d.addStranger(ctx); err != nil {
@@ -77,12 +103,15 @@ func (d *demo) crash(ctx context.Context) error {
 		return err
 	}
 	defer c.close()
-	m := newMatrix(d.accidents())
+	m := newMatrix(d.events())
 	for n, round := range d.rounds() {
 		if err := d.whileQuiet(c, m); err != nil {
 			return err
 		}
-		m.note(round, restart, d.restarts.Results[n], nil)
+		if d.wanted(restart) {
+			d.steps = append(d.steps, restart)
+			m.note(round, restart, d.restarts.Results[n], nil)
+		}
 		for _, a := range d.accidents() {
 			d.steps = append(d.steps, a.name)
 			result, idle := d.trySurvive(ctx, round, a, c, m)
@@ -176,7 +205,7 @@ func (d *demo) survive(ctx context.Context, round []crashed, a accident) (*trial
 		return nil, err
 	}
 	t.clean = time.Since(back)
-	if t.served, err = d.callers.servedAgain(t.over); err != nil {
+	if t.served, err = d.callers.servedAgain(t.over.Add(t.withoutServer)); err != nil {
 		return nil, err
 	}
 	if took := d.orders.connect(); took > prompt {

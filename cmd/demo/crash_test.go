@@ -50,3 +50,11 @@ func TestTheCrashSuiteTriesEveryKindOnceOrSaysWhere(t *testing.T) {
 		require.True(t, found, "%s has no %s", e.dir, e.test)
 	}
 }
+
+func TestASuiteThatWouldTryNothingIsRefused(t *testing.T) {
+	require.NoError(t, new(demo).checkNarrowed())
+	require.NoError(t, (&demo{only: "freeze,io-hang", accident: restart}).checkNarrowed())
+	require.ErrorContains(t, (&demo{only: "freeze,io-hangs"}).checkNarrowed(), `"io-hangs"`)
+	require.ErrorContains(t, (&demo{accident: "flood"}).checkNarrowed(), "there are node restarted, agent killed, ")
+	require.Equal(t, []string{"server killed"}, (&demo{accident: "server killed"}).events())
+}

@@ -98,9 +98,9 @@ type demo struct {
 	buffers string
 	// host is how long cgroups take on the machine that this one is emulated on.
 	host costs
-	// restarts is nil but for the crash suite, and only the kinds of faults to which that is narrowed.
-	restarts *reboots
-	only     string
+	// restarts is nil but for the crash suite. That may be narrowed to only some kinds of faults, and to one accident.
+	restarts       *reboots
+	only, accident string
 	// callers are the clients of orders while it is broken, in the crash suite.
 	callers *callers
 	// beginning is how long it took to begin the last round of faults.
@@ -163,6 +163,7 @@ func (d *demo) parse(args []string) error {
 			return err
 		}
 		f.StringVar(&d.only, "only", "", "only what is in force together with these kinds of faults, with commas between them")
+		f.StringVar(&d.accident, "accident", "", "only this accident, as the matrix names it, such as \"agent killed\"")
 	case "accuracy":
 		d.suite = d.accuracy
 	case "shrink":
@@ -184,7 +185,7 @@ func (d *demo) parse(args []string) error {
 	if f.NArg() > 0 {
 		return fmt.Errorf("there is nothing to do with %q", f.Args())
 	}
-	return nil
+	return d.checkNarrowed()
 }
 
 // play runs the acts in order and stops at the first that cannot go on.

@@ -51,15 +51,11 @@ const (
 	withNone = "NO EFFECT"
 )
 
-func newMatrix(all []accident) *matrix {
-	m := &matrix{
-		events: []string{restart}, came: map[string][]string{}, well: map[string]int{}, during: map[string]noticed{},
+func newMatrix(events []string) *matrix {
+	return &matrix{
+		events: events, came: map[string][]string{}, well: map[string]int{}, during: map[string]noticed{},
 		ends: map[string]*ending{}, slow: map[string]slowest{},
 	}
-	for _, a := range all {
-		m.events = append(m.events, a.name)
-	}
-	return m
 }
 
 // note says how a round of faults came through an event, and which of them had no effect before it.
@@ -68,7 +64,7 @@ func (m *matrix) note(round []crashed, event, result string, idle noEffect) {
 		m.well[event] += len(round)
 	}
 	for _, f := range round {
-		if event == restart {
+		if event == m.events[0] {
 			m.kinds = append(m.kinds, f.kind)
 		}
 		if slices.Contains(idle, f.kind) {
@@ -150,7 +146,7 @@ func (m *matrix) print() {
 		return fmt.Sprintf("%.1f/s, p99 %.2f x", had.share()*float64(time.Second/beat), had.slower(m.usual()))
 	})
 	fmt.Println("Each fault is tried again and again. OVER AFTER is how long after its deadline, and after a lease that nobody renewed, the last try began that met it, and the first one ended that did not.")
-	fmt.Println("Below is how long after the end the first client of orders had an answer, and how long after it, or after the agent's return, the node was as before.")
+	fmt.Println("Below is how long after the end, or the return of a server that was killed, the first client of orders had an answer, and how long after the end, or after the agent's return, the node was as before.")
 	fmt.Printf("The neighbour is asked %d times a second; its p99 is a multiple of the %.1f ms that it is between the rounds, the median of %d times, or of what an echo takes meanwhile where that is more.\n",
 		time.Second/beat, ms(m.usual()), len(m.quiet))
 	for _, k := range chaos.Kinds() {

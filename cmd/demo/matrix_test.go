@@ -17,7 +17,7 @@ func TestTheNeighbourIsHeldAgainstTheMedianOfItsQuietTimes(t *testing.T) {
 }
 
 func TestTheMatrixTellsTheFaultThatHadNoEffectFromThoseBesideIt(t *testing.T) {
-	m := newMatrix([]accident{{name: "agent killed"}})
+	m := newMatrix([]string{restart, "agent killed"})
 	round := []crashed{{"freeze", nil}, {"net-loss", nil}}
 	m.note(round, restart, "ok", nil)
 	m.note(round, "agent killed", failed, noEffect{"net-loss"})

@@ -61,7 +61,7 @@ func (d *demo) surviveRestarts(ctx context.Context) error {
 		d.say("restarted in the middle of %v: %s", r.UIDs, result)
 		r.Results = append(r.Results, result)
 	}
-	for all := d.rounds(); len(r.Results) < len(all); r.Results = append(r.Results, failed) {
+	for all := d.rounds(); d.wanted(restart) && len(r.Results) < len(all); r.Results = append(r.Results, failed) {
 		// It returns only when there was no restart.
 		d.say("no restart: %v", d.restartDuring(ctx, all[len(r.Results)]))
 	}

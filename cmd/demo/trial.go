@@ -28,6 +28,8 @@ type trial struct {
 	// served is how long after that a client of orders had its answer, and clean how long the agent
 	// took for the node to be as before, from then on or from its return.
 	served, clean time.Duration
+	// withoutServer is for how long after the end there was none to answer, which does not count.
+	withoutServer time.Duration
 }
 
 func (t *trial) uids() (all []string) {
