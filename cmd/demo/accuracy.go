@@ -39,6 +39,8 @@ func (d *demo) accuracy(ctx context.Context) error {
 		{"packets that arrive twice", crashed{"net-duplicate", []string{"percent=20"}}, d.packetsLost, -20, "%", 1},
 		{"bytes received in a second", crashed{"net-bandwidth", []string{"rate=1Mi"}}, d.received, 1 << 20, "B/s", 0.05 * (1 << 20)},
 		{"reads that fail", crashed{"io-error", []string{"operations=read", "percent=20", "path=" + readFile}}, d.failedReads, 20, "%", 1},
+		{"delay of a read from the disk", crashed{"disk-delay", []string{"delay=20ms", "operations=read"}}, d.diskRead, 20, "ms", 1},
+		{"bytes read from the disk in a second", crashed{"disk-throttle", []string{"riops=none", "wiops=none", "rbps=1048576"}}, d.diskRate, 1 << 20, "B/s", 0.05 * (1 << 20)},
 		{"processor time used up", crashed{"cpu-burn", []string{"percent=50"}}, d.processorUsed, startMillicores / 2, "m", 0.02 * startMillicores / 2},
 	} {
 		d.steps = append(d.steps, part.title)
@@ -60,7 +62,7 @@ func (d *demo) accuracy(ctx context.Context) error {
 		if _, err := d.agent.ctl(ctx, "fault", "stop", part.fault.kind); err != nil {
 			return err
 		}
-		if part.fault.kind != "net-bandwidth" { // which leaves no more than it says, whatever there was
+		if part.unit != "B/s" { // a limit leaves no more than it says, whatever there was
 			got -= before
 		}
 		d.say("%s: %s, %.2f %s before, %.2f more", part.title, part.fault.kind, before, part.unit, got)

@@ -96,6 +96,8 @@ type demo struct {
 	pool int
 	// buffers is the size of orders' shared buffers, empty for the usual one.
 	buffers string
+	// onVolume gives orders a volume of its own, as it always has where faults are combined.
+	onVolume bool
 	// host is how long cgroups take on the machine that this one is emulated on.
 	host costs
 	// restarts is nil but for the crash suite. That may be narrowed to only some kinds of faults, and to one accident.
@@ -165,7 +167,7 @@ func (d *demo) parse(args []string) error {
 		f.StringVar(&d.only, "only", "", "only what is in force together with these kinds of faults, with commas between them")
 		f.StringVar(&d.accident, "accident", "", "only this accident, as the matrix names it, such as \"agent killed\"")
 	case "accuracy":
-		d.suite = d.accuracy
+		d.suite, d.onVolume = d.accuracy, true
 	case "shrink":
 		d.suite, d.pool = d.shrink, fullPool
 	case "move":

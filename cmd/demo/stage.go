@@ -44,7 +44,7 @@ func (d *demo) setUp(ctx context.Context) error {
 	}
 	var arguments []string
 	var err error
-	if d.restarts != nil || d.amounts.cycles > 0 {
+	if d.restarts != nil || d.amounts.cycles > 0 || d.onVolume {
 		if err := d.makeVolume(); err != nil {
 			return err
 		}
