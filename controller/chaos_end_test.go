@@ -12,6 +12,21 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
+func TestOfACommandNoMoreIsSaidThanThatItWasTakenBack(t *testing.T) {
+	w := newWorld(t)
+	for _, n := range w.agents.nodes {
+		n.reply.Capabilities = append(n.reply.Capabilities, &agentpb.Capability{Name: "custom-command", Ok: true})
+	}
+	w.experiment(func(e *v1alpha1.ChaosExperiment) {
+		e.Spec.Fault = v1alpha1.Fault{CustomCommand: &v1alpha1.CustomCommand{Command: "cut"}}
+	})
+	w.chaos("lag")
+	require.Equal(t, v1alpha1.ExperimentActive, w.lag().Status.Phase, "%v", w.lag().Status.Conditions)
+	w.agents.endFault(w.agents.fault(w.target()), "deadline")
+	w.chaos("lag")
+	requireCondition(t, w.lag().Status.Conditions, v1alpha1.RecoveryVerified, metav1.ConditionTrue, "Reverted", "does not see")
+}
+
 func TestWhatAFaultLeftBehindFailsTheExperiment(t *testing.T) {
 	for name, leave := range map[string]func(f *agentpb.Fault){
 		"residue":      func(f *agentpb.Fault) { f.Residue = []string{"cgroup.freeze: was 0, is 1"} },

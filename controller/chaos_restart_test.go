@@ -138,7 +138,7 @@ func TestAnAgentThatIsRestarted(t *testing.T) {
 		w.after(10 * time.Second)
 		w.chaos("lag")
 		e := w.lag()
-		require.Equal(t, v1alpha1.ExperimentRecovered, e.Status.Phase)
+		require.Equal(t, v1alpha1.ExperimentFailed, e.Status.Phase, "nobody has seen that nothing is left")
 		requireCondition(t, e.Status.Conditions, v1alpha1.RecoveryVerified, metav1.ConditionUnknown, "AgentRestarted")
 		require.Nil(t, e.Status.Targets[0].EndedAt)
 		require.Contains(t, e.Status.Targets[0].Message, "does not know the fault")

@@ -175,17 +175,20 @@ func (t *run) finish() {
 		t.set(v1alpha1.RecoveryVerified, metav1.ConditionUnknown, "AgentSilent", "nobody has seen how it ended: "+strings.Join(lines(silent, 8), "; "))
 	case len(unknown) > 0:
 		t.set(v1alpha1.RecoveryVerified, metav1.ConditionUnknown, "AgentRestarted",
-			"ended; the agents of "+strings.Join(lines(unknown, 8), ", ")+" were restarted and keep no record of when")
+			"ended; the agents of "+strings.Join(lines(unknown, 8), ", ")+" were restarted and keep no record: nobody has compared the node with how it was")
 	case len(done) > 0:
 		t.set(v1alpha1.RecoveryVerified, metav1.ConditionUnknown, "NotRecoverable",
 			"done on "+strings.Join(lines(done, 8), ", ")+"; it cannot be taken back, and nothing of it is left to be undone")
+	case t.e.Spec.Fault.CustomCommand != nil:
+		t.set(v1alpha1.RecoveryVerified, metav1.ConditionTrue, "Reverted", "the command that takes it back has succeeded on every target; what the two changed, Mooring does not see")
 	default:
 		t.set(v1alpha1.RecoveryVerified, metav1.ConditionTrue, "Verified", "everything reads as it did before the fault on every target")
 	}
 	failed := t.startFailed()
 	aborted := t.asked() || len(stopped) > 0 && t.halted()
 	switch {
-	case failed || len(dirty)+len(silent) > 0:
+	// Of a node that has started anew with an empty disk there is nothing to compare.
+	case failed || len(dirty)+len(silent) > 0 || len(unknown) > 0 && !takesDown(&t.e.Spec.Fault):
 		st.Phase = v1alpha1.ExperimentFailed
 	case aborted:
 		st.Phase = v1alpha1.ExperimentAborted
