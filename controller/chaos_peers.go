@@ -41,6 +41,8 @@ func (r *reconciler) peersOf(ctx context.Context, e *v1alpha1.ChaosExperiment, m
 		out, err = r.podAddresses(ctx, namespace, s)
 	case t.PeerService != "":
 		out, no, err = r.serviceAddresses(ctx, namespace, t.PeerService)
+	case t.Replication && e.Spec.Fault.NetworkBandwidth != nil && onlySends(m, own):
+		return nil, refuse("WrongEnd", "networkBandwidth narrows what reaches its target, and of replication only acknowledgements reach the primary %q: choose a replica", m.pod.Name), nil
 	default:
 		for _, o := range own {
 			if o.cluster == m.cluster && o.pod.UID != m.pod.UID && (t.PeerRole == "" || o.role == t.PeerRole) {
@@ -62,6 +64,13 @@ func (r *reconciler) peersOf(ctx context.Context, e *v1alpha1.ChaosExperiment, m
 		return nil, refuse("TooManyPeers", "pod %q has %d addresses as peers (%s), of which a fault can name %d: name them as peers by their network", m.pod.Name, len(out), who, maxPeers), nil
 	}
 	return out, nil, nil
+}
+
+// onlySends says that a member is a primary, and all others of its database cluster are replicas.
+func onlySends(m member, own []member) bool {
+	return m.role == v1alpha1.Primary && !slices.ContainsFunc(own, func(o member) bool {
+		return o.cluster == m.cluster && o.pod.UID != m.pod.UID && o.role != v1alpha1.Replica
+	})
 }
 
 func addresses(pod *corev1.Pod) (all []string) {

@@ -58,6 +58,23 @@ func TestWithoutPeersThereIsNoReplicationToDisturb(t *testing.T) {
 	require.Empty(t, w.agents.calls)
 }
 
+func TestTheStreamOfReplicationIsNarrowedWhereItArrives(t *testing.T) {
+	for role, refused := range map[v1alpha1.Role]bool{v1alpha1.Primary: true, v1alpha1.Replica: false} {
+		w := newWorld(t)
+		w.addresses()
+		w.experiment(func(e *v1alpha1.ChaosExperiment) {
+			e.Spec.Target.Role = role
+			e.Spec.Fault = v1alpha1.Fault{NetworkBandwidth: &v1alpha1.NetworkBandwidth{BytesPerSecond: 1 << 20}}
+			e.Spec.Fault.NetworkBandwidth.Replication = true
+		})
+		w.chaos("lag")
+		if refused {
+			requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, "False", "WrongEnd", "choose a replica")
+		}
+		require.Equal(t, refused, w.lag().Status.Phase != v1alpha1.ExperimentActive, role)
+	}
+}
+
 func TestWhomANetworkFaultIsNarrowedTo(t *testing.T) {
 	for name, tt := range map[string]struct {
 		narrow func(*v1alpha1.NetworkTraffic)
