@@ -35,6 +35,9 @@ func (k Kind) Tier() Tier {
 	return Base
 }
 
-// Lasts says whether the fault is in force for a while. Where a restart of its agent or its
-// container cuts it short, it can be begun again for the rest of its time.
+// Resumable says whether an experiment can begin the fault again for the rest of its time, where a
+// restart of its agent or its container cuts it short.
+func (k Kind) Resumable() bool { return k.Lasts() && !k.OutsidePods }
+
+// Lasts says whether the fault is in force for a while.
 func (k Kind) Lasts() bool { return k.Recoverable() && k.Ending != SelfStarting }

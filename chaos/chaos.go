@@ -75,6 +75,8 @@ type Kind struct {
 	Needs string
 	// ByController says that the controller does it and no agent can.
 	ByController bool
+	// OutsidePods says that it is for instances that are in none, and so for no experiment.
+	OutsidePods bool
 	// Ending is how it ends when nobody does anything.
 	Ending Ending
 	// MaxDuration is the longest it may last, at most the constant.

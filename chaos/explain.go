@@ -50,9 +50,12 @@ func Explain(spec Spec, chosen map[string]string) (Explanation, error) {
 		how = append(how, p.Name+" "+value)
 	}
 	e := Explanation{
-		Does: strings.TrimSpace(k.Help + " " + k.Damage),
+		Does: k.Help,
 		Whom: fmt.Sprintf("It is done to %s and to no other instance.", spec.Instance),
 		Ends: endings[k.Ending],
+	}
+	if spec.Params["accept"] == damage {
+		e.Does += " " + k.MayDamage()
 	}
 	if len(how) > 0 {
 		e.Does += fmt.Sprintf(" Here: %s.", strings.Join(how, ", "))
@@ -60,6 +63,10 @@ func Explain(spec Spec, chosen map[string]string) (Explanation, error) {
 	if k.Lasts() {
 		e.Ends = fmt.Sprintf("It lasts %v. ", spec.Duration) + e.Ends
 		e.Then = "Afterwards everything it may have changed is compared with how it was before."
+	}
+	if k.Family == Custom {
+		e.Whom = fmt.Sprintf("The command is told of %s. What it does, and to whom, Mooring neither confines nor sees: ask who has allowed it on the node.", spec.Instance)
+		e.Then = "Afterwards it is checked that the command which takes it back has succeeded, and nothing else."
 	}
 	if k.WholeNode() {
 		e.Whom = fmt.Sprintf("It is done to the whole node of %s, and so to every instance there.", spec.Instance)

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -19,7 +20,12 @@ func TestExplain(t *testing.T) {
 			if k.WholeNode() {
 				whom = "done to the whole node of prod/db-0/postgres, and so to every instance there"
 			}
+			if k.Family == Custom {
+				whom = "is told of prod/db-0/postgres. What it does, and to whom, Mooring neither confines nor sees"
+				require.NotContains(t, text, "is compared")
+			}
 			require.Contains(t, text, whom)
+			require.Contains(t, text, k.MayDamage())
 			require.Contains(t, text, endings[k.Ending])
 			for _, p := range k.Params {
 				require.Contains(t, text, p.Name+" "+p.Example)
@@ -36,6 +42,13 @@ func TestExplain(t *testing.T) {
 		e, err = Explain(Spec{UID: "u", Kind: "net-duplicate", Instance: "orders-0", Duration: time.Minute, Params: map[string]string{"percent": "1"}}, nil)
 		require.NoError(t, err)
 		require.Contains(t, e.String(), "none of these can be on the same instance: net-delay, net-reorder,")
+	})
+	t.Run("rows are at stake only where that is accepted", func(t *testing.T) {
+		for _, accept := range []string{"none", damage} {
+			e, err := Explain(Spec{UID: "u", Kind: "file-locked", Instance: "orders-0", Duration: time.Minute, Params: map[string]string{"accept": accept}}, nil)
+			require.NoError(t, err)
+			require.Equal(t, accept == damage, strings.Contains(e.Does, "rows may be lost"), e.Does)
+		}
 	})
 	t.Run("what is chosen later is said in words", func(t *testing.T) {
 		e, err := Explain(Spec{UID: "u", Kind: "net-partition", Instance: "orders-0", Duration: time.Minute}, map[string]string{"peers": "each replica"})

@@ -17,6 +17,18 @@ func rowsParam() Param {
 	return Param{Name: "accept", Help: "damage, without which tables of PostgreSQL are spared, as rows may be lost or come back for good; or none", Default: "none", Example: damage}
 }
 
+// rowsDamage is what is accepted by rowsParam.
+const rowsDamage = "Where it meets tables of PostgreSQL, rows may be lost or come back for good."
+
+// MayDamage says what the fault may leave behind in the data of some instance, by some parameters;
+// empty where it leaves nothing.
+func (k Kind) MayDamage() string {
+	if slices.Contains(k.Params, rowsParam()) {
+		return rowsDamage
+	}
+	return k.Damage
+}
+
 // tableFolders are those of PostgreSQL and its like that hold rows, and what became of
 // their transactions.
 var tableFolders = []string{"", tables, "global", "pg_tblspc", "pg_xact", "pg_clog", "pg_multixact", "pg_subtrans", "pg_commit_ts"}

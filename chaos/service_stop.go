@@ -16,6 +16,7 @@ func serviceStop() Kind {
 		Help:        "The instance's service on a host of its own is stopped as an administrator would do it, and started again at the end.",
 		Family:      Process,
 		Needs:       "service-stop",
+		OutsidePods: true,
 		Ending:      Guarded,
 		MaxDuration: MaxDuration,
 		plan:        planServiceStop,

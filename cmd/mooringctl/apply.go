@@ -232,7 +232,7 @@ func (c *client) faultCommand() *cobra.Command {
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(c.faultStartCommand(), c.faultListCommand(), c.faultStopCommand(), c.faultKindsCommand(), c.faultExplainCommand())
+	cmd.AddCommand(c.faultStartCommand(), c.faultListCommand(), c.faultStopCommand(), c.faultKindsCommand("kinds"), c.faultExplainCommand())
 	return cmd
 }
 

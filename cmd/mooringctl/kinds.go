@@ -37,12 +37,12 @@ type paramInfo struct {
 	Example  string `json:"example"`
 }
 
-func (c *client) faultKindsCommand() *cobra.Command {
+func (c *client) faultKindsCommand(name string) *cobra.Command {
 	var conflicts bool
 	cmd := &cobra.Command{
-		Use:   "kinds",
+		Use:   name,
 		Short: "List what can be broken, how each fault ends and whether it can be taken back",
-		Long: "kinds lists all kinds of faults; it asks no agent. NEEDS is the capability that the node must have, see `mooringctl doctor`.\n" +
+		Long: name + " lists all kinds of faults; it asks no agent. NEEDS is the capability that the node must have, see `mooringctl doctor`.\n" +
 			"Faults of two FAMILIES can be on one instance at a time, and many of one: --conflicts shows each pair.\n\n" +
 			"TIER is the least that the node has to offer: any supported kernel (base), BPF programs on network interfaces as well (packets),\n" +
 			"BPF programs in the code of processes (uprobes), cgroup version 2 (unified), or also BPF programs in the kernel's own functions (hooks).\n\n" +
@@ -107,7 +107,7 @@ func (c *client) faultExplainCommand() *cobra.Command {
 func infoOf(k chaos.Kind) kindInfo {
 	info := kindInfo{
 		Name: k.Name, Help: k.Help, Family: string(k.Family), Needs: k.Needs, Ending: string(k.Ending),
-		Tier: string(k.Tier()), Recoverable: k.Recoverable(), Resumable: k.Lasts(), Damage: k.Damage, MaxDuration: k.MaxDuration.String(), Params: []paramInfo{},
+		Tier: string(k.Tier()), Recoverable: k.Recoverable(), Resumable: k.Resumable(), Damage: k.MayDamage(), MaxDuration: k.MaxDuration.String(), Params: []paramInfo{},
 		Example: "mooringctl fault start " + k.Name + " orders --duration 30s",
 	}
 	for _, other := range chaos.Kinds() {
@@ -118,7 +118,7 @@ func infoOf(k chaos.Kind) kindInfo {
 			info.Apart = append(info.Apart, other.Name)
 		}
 	}
-	if k.ByController {
+	if k.ByController || k.WholeNode() {
 		info.Example = "kubectl mooring chaos run --policy orders --fault " + k.Name + " --duration 5m"
 	}
 	for _, p := range k.Params {
