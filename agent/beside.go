@@ -10,20 +10,23 @@ import (
 	"strconv"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/chaos"
 )
 
 // volumeOf finds the pod in the place where its kubelet mounts a volume, or a subPath of one.
 var volumeOf = regexp.MustCompile(`/pods/([^/]+)/volume(?:s|-subpaths)/`)
 
-// beside says who else may have data on the file system of a pod's, "" where nobody does. Its
+// beside says who else may have data on a file system of a pod's, "" where nobody does. Its
 // volume can be a directory of a disk that has other pods' volumes as well, as those of
 // local-path-provisioner are. It is the whole file system where the pod sees the root of that,
 // or its kubelet has mounted the root for it: a container may have a subPath of its volume.
-func (a *Agent) beside(in *state.Instance) (string, error) {
+func (a *Agent) beside(in *state.Instance, volume state.Device) (string, error) {
 	whole, part, other := false, "", ""
 	err := eachMount(a.cfg.ProcRoot, in.MainPID, func(device, root, _ string) {
-		if device == in.DataDevice.String() {
+		if device == volume.String() {
 			whole, part = whole || root == "/", root
 		}
 	})
@@ -33,7 +36,7 @@ func (a *Agent) beside(in *state.Instance) (string, error) {
 	err = eachMount(a.cfg.ProcRoot, 1, func(device, root, at string) {
 		pod := volumeOf.FindStringSubmatch(at)
 		switch {
-		case device != in.DataDevice.String() || pod == nil:
+		case device != volume.String() || pod == nil:
 		case pod[1] == in.PodUID:
 			whole = whole || root == "/"
 		default:
@@ -49,6 +52,42 @@ func (a *Agent) beside(in *state.Instance) (string, error) {
 		return fmt.Sprintf("what others keep beside %q, the directory that is its volume", part), nil
 	}
 	return "", nil
+}
+
+// aimAtVolume tells a plan of the volume that holds a directory of its target. Where the data of
+// other instances is, is known, but not what else they keep where: so whoever has that volume
+// mounted is taken to use it, as on a host without containers all do. It waits for a file system
+// that does not answer, for a moment.
+func (a *Agent) aimAtVolume(t *chaos.Target, folder string) error {
+	st, err := a.files.Stat(a.cfg.ProcRoot, t.Instance.MainPID, folder)
+	if err != nil {
+		return err
+	}
+	volume := state.Device{Major: unix.Major(st.Dev), Minor: unix.Minor(st.Dev)}
+	t.OtherDevice = volume
+	if volume == t.Instance.DataDevice {
+		return nil
+	}
+	if disk := &t.Controls.Disk; disk.Files != nil {
+		data := disk.Device
+		if disk.Device, disk.Err = wholeDisk(a.cfg.SysRoot, volume); disk.Err == nil && disk.Device == data {
+			disk.Err = fmt.Errorf("%q is on another partition of the disk that has its data, and the kernel limits whole disks: leave out directory", folder)
+		}
+	}
+	if t.Taken = a.taken(&t.Instance, volume); t.Taken == nil || t.Taken[volume] != "" {
+		return nil
+	}
+	for _, o := range t.Others {
+		err := eachMount(a.cfg.ProcRoot, o.MainPID, func(device, _, at string) {
+			if device == volume.String() {
+				t.Taken[volume] = fmt.Sprintf("what instance %q may keep in %q", o.ID, at)
+			}
+		})
+		if err != nil {
+			return fmt.Errorf("see whether instance %q has it, too: %w", o.ID, err)
+		}
+	}
+	return nil
 }
 
 // eachMount tells of each mount that a process sees which directory of which device's file system

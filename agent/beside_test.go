@@ -57,13 +57,13 @@ func TestAVolumeIsThePodsOwnOrADirectoryBesideOthers(t *testing.T) {
 			require.NoError(t, os.Mkdir(filepath.Join(proc, "1/root"), 0o755))
 			a := &Agent{cfg: Config{ProcRoot: proc, StateDir: t.TempDir()}}
 			in := &state.Instance{PodUID: "u1", MainPID: 42, DataDevice: state.Device{Major: 253, Minor: 99}}
-			got, err := a.beside(in)
+			got, err := a.beside(in, in.DataDevice)
 			require.NoError(t, err)
 			if c.shared == "" {
 				require.Empty(t, got)
 			} else {
 				require.Contains(t, got, c.shared)
-				require.Contains(t, a.taken(in)[in.DataDevice], c.shared)
+				require.Contains(t, a.taken(in, in.DataDevice)[in.DataDevice], c.shared)
 			}
 		})
 	}

@@ -31,7 +31,7 @@ var cycled = [][]string{
 	{"net-delay delay=1ms", "net-loss percent=1", "net-loss percent=1 direction=both", "net-duplicate percent=1", "net-reorder percent=1", "net-corrupt percent=1", "net-bandwidth rate=1Mi", "net-impair delay=1ms loss=1 rate=10Mi", "net-partition",
 		"net-partition direction=from peers=10.1.2.3", "dns-error", "dns-delay delay=1ms", "dns-error code=timeout", "statement-delay delay=1ms statement=begin"},
 	{"net-refuse ports=5432", "net-reset", "dns-wrong", "statement-error statement=commit"}, {"dns-wrong address=fd00::1"},
-	{"io-error", "disk-full", "disk-read-only", "file-missing accept=damage", "file-denied accept=damage", "file-locked accept=damage", "descriptor-exhaustion", "io-error path=folder", "disk-corruption accept=damage"},
+	{"io-error", "disk-full", "disk-read-only accept=damage", "file-missing accept=damage", "file-denied accept=damage", "file-locked accept=damage", "descriptor-exhaustion accept=damage", "io-error path=folder", "disk-corruption accept=damage"},
 	{"file-locked path=base accept=damage", "file-missing path=base accept=damage"},
 	{"freeze", "scheduling-delay delay=10ms every=20ms"}, {"cpu-throttle cpu=0.5"}, {"memory-pressure percent=99"}, {"thread-limit spare=5"},
 }

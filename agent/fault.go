@@ -157,6 +157,11 @@ func (a *Agent) plan(spec chaos.Spec, o FaultOptions) (*fault, error) {
 	}
 	boot := a.boot()
 	aim := a.aim(kind, snap, in)
+	if folder := chaos.OtherVolume(spec, in.Instance); folder != "" {
+		if err := a.aimAtVolume(&aim, folder); err != nil {
+			return nil, refused(fmt.Errorf("look at the volume of %q in instance %q: %w", folder, in.ID, err))
+		}
+	}
 	aim.Pages = o.pages.of(kind, &in.Instance)
 	changes, err := a.planBeside(spec, aim, snap.Capability, boot)
 	if err != nil {
@@ -205,7 +210,7 @@ func (a *Agent) aim(kind chaos.Kind, snap *state.Snapshot, in *state.InstanceSta
 	default:
 		t.Controls = a.controls(kind.Family, &in.Instance, g)
 		if kind.Family == chaos.Disk {
-			t.Taken = a.taken(&in.Instance)
+			t.Taken = a.taken(&in.Instance, in.DataDevice)
 		}
 	}
 	return t

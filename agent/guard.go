@@ -169,7 +169,7 @@ func noControls(err error) chaos.Controls {
 // itself: the kernel limits the use of whole ones.
 func wholeDisk(sysRoot string, d state.Device) (state.Device, error) {
 	if d.Major == 0 {
-		return d, fmt.Errorf("its data is on device %s, which is no disk: a network file system, an overlay or the like", d)
+		return d, fmt.Errorf("it is on device %s, which is no disk: a network file system, an overlay or the like", d)
 	}
 	dir, err := filepath.EvalSymlinks(filepath.Join(sysRoot, "dev/block", d.String()))
 	if err != nil {

@@ -31,7 +31,7 @@ func newLoads(cfg *Config) *load.Handler {
 // charge is what a plan has to know to use something up. What cannot be told stays
 // empty, and only the faults that need it are refused.
 func (a *Agent) charge(g *cgroup.Group, in *state.InstanceStatus) chaos.Charge {
-	c := chaos.Charge{CPUMillicores: in.Resources.CPUMillicores, PodProcess: in.MainPID, Taken: a.taken(&in.Instance)}
+	c := chaos.Charge{CPUMillicores: in.Resources.CPUMillicores, PodProcess: in.MainPID, Taken: a.taken(&in.Instance, in.DataDevice)}
 	if a.unlimited(in.ID) {
 		c.CPUMillicores = 0
 	}
@@ -102,9 +102,9 @@ func (a *Agent) firstProcess(dir string) int {
 	return first
 }
 
-// taken says what the node itself keeps on its file systems, and other pods on that of the
-// instance's data; nil where that cannot be seen.
-func (a *Agent) taken(in *state.Instance) map[state.Device]string {
+// taken says what the node itself keeps on its file systems, and other pods on one of the
+// instance's; nil where that cannot be seen.
+func (a *Agent) taken(in *state.Instance, volume state.Device) map[state.Device]string {
 	host, err := unix.Open(filepath.Join(a.cfg.ProcRoot, "1/root"), unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil
@@ -135,15 +135,15 @@ func (a *Agent) taken(in *state.Instance) map[state.Device]string {
 			return nil // Linux before 5.6 has no openat2
 		}
 	}
-	if in.PodUID == "" || in.DataDevice == (state.Device{}) || all[in.DataDevice] != "" {
+	if in.PodUID == "" || volume == (state.Device{}) || all[volume] != "" {
 		return all
 	}
-	what, err := a.beside(in)
+	what, err := a.beside(in, volume)
 	if err != nil {
 		return nil
 	}
 	if what != "" {
-		all[in.DataDevice] = what
+		all[volume] = what
 	}
 	return all
 }

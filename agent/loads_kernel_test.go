@@ -24,6 +24,6 @@ func TestADiskOfTheNodesIsNotAnInstances(t *testing.T) {
 		t.Cleanup(func() { require.NoError(t, unix.Unmount(dir, 0)) })
 		var st unix.Stat_t
 		require.NoError(t, unix.Stat(dir, &st))
-		require.Equal(t, what, a.taken(&state.Instance{})[state.Device{Major: unix.Major(st.Dev), Minor: unix.Minor(st.Dev)}])
+		require.Equal(t, what, a.taken(&state.Instance{}, state.Device{})[state.Device{Major: unix.Major(st.Dev), Minor: unix.Minor(st.Dev)}])
 	}
 }

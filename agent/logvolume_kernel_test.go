@@ -3,9 +3,12 @@
 package agent
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -13,6 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
+	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/bpf/kerneltest"
 	"github.com/mooring-dev/mooring/chaos"
 )
 
@@ -40,4 +45,46 @@ func TestALogOnAVolumeOfItsOwnIsFull(t *testing.T) {
 	_, err = a.StopFault("full")
 	require.NoError(t, err)
 	require.NoError(t, write(log))
+}
+
+func TestFaultsOfTheVolumeOfALog(t *testing.T) {
+	data, log := kerneltest.NewVolume(t, "data"), kerneltest.NewVolume(t, "log")
+	require.NoError(t, os.WriteFile("/sys/fs/cgroup/cgroup.subtree_control", []byte("+io"), 0))
+	a, in := tangible(t)
+	in.DataDir, in.DataDevice = data.Mount, state.Device{Major: data.Major, Minor: data.Minor}
+	in.Declared = &state.Declared{Directories: [state.MaxDirectories]state.NamedPath{{Name: "log", Path: log.Mount}, {Name: "gone", Path: "/nowhere"}}}
+	for _, name := range []string{"disk-delay", "disk-throttle", "load"} {
+		a.capabilities = append(a.capabilities, state.Capability{Name: name, OK: true})
+	}
+	a.tick(t.Context())
+
+	// shown is all that these faults change of a volume.
+	shown := func(v *kerneltest.Volume) string {
+		limits, err := os.ReadFile("/sys/fs/cgroup" + in.Cgroup.Path + "/io.max")
+		require.NoError(t, err)
+		var st unix.Statfs_t
+		require.NoError(t, unix.Statfs(v.Mount, &st))
+		return fmt.Sprintf("%s, limited %t, full %t", v.Table(t), strings.Contains(string(limits), fmt.Sprintf("%d:%d ", v.Major, v.Minor)), st.Bavail < 16)
+	}
+	dataWas, logWas := shown(data), shown(log)
+	faults := []string{"disk-delay delay=20ms", "disk-throttle", "disk-fill"}
+	for i, text := range faults {
+		uid := strconv.Itoa(i)
+		require.NoError(t, a.breakAs(t, uid, text+" directory=log"))
+		require.Eventually(t, func() bool { return shown(log) != logWas }, 20*time.Second, 50*time.Millisecond, text)
+		require.Equal(t, dataWas, shown(data), text)
+		ended, err := a.StopFault(uid)
+		require.NoError(t, err)
+		require.True(t, ended.Verified, "%s: %s %v", text, ended.Err, ended.Residue)
+		require.Equal(t, logWas, shown(log), text)
+	}
+
+	require.ErrorContains(t, a.breakAs(t, "gone", "disk-fill directory=gone"), `look at the volume of "/nowhere"`)
+	found := &a.source.(*fixture).result
+	found.Instances = append(found.Instances, inhabitedBy(t, "/mooring-beside-log", "other-0", "", ""))
+	found.Instances[1].Declared = nil
+	a.tick(t.Context())
+	for _, text := range faults {
+		require.ErrorContains(t, a.breakAs(t, "shared", text+" directory=log"), `also holds what instance "bank/other-0/db" may keep in`)
+	}
 }

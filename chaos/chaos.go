@@ -148,6 +148,9 @@ type Target struct {
 	// Sealed says whether all that clients asked lately was inside TLS, as far as anybody
 	// knows; nil where nobody does. Only faults for one statement ask.
 	Sealed func() bool
+	// OtherDevice holds the directory that OtherVolume returns, where that is one. Controls.Disk and
+	// Taken are then of this device.
+	OtherDevice state.Device
 	// Others are the instances of the node, with or without Instance itself.
 	Others []state.Instance
 	// Charge is for faults that use something up.

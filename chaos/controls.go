@@ -50,7 +50,7 @@ type UseControl struct {
 type DiskControl struct {
 	// Files are the control files by limit: rbps, wbps, riops and wiops.
 	Files map[string]change.FileChange
-	// Device is the whole disk that holds the instance's data.
+	// Device is the whole disk that holds the volume which the fault is for.
 	Device state.Device
 	// Direct says that the server writes its data past the page cache.
 	Direct bool

@@ -17,7 +17,8 @@ func descriptorExhaustion() Kind {
 		MaxDuration: MaxDuration,
 		Params: []Param{
 			{Name: "percent", Help: "share of new descriptors that fail, from 0.0001 to 100", Default: "100", Example: "50"},
+			rowsParam(),
 		},
-		plan: func(p *params) build { return fileRule(p, syscall.EMFILE, change.IORule{Descriptors: true}) },
+		plan: func(p *params) build { return unreachable(p, syscall.EMFILE, change.IORule{Descriptors: true}) },
 	}
 }

@@ -9,7 +9,7 @@ import (
 func diskDelay() Kind {
 	return Kind{
 		Name:        "disk-delay",
-		Help:        "Each request to the volume that holds the instance's data takes longer by a given time; a commit may be several, one after another.",
+		Help:        "Each request to the volume that holds the instance's data, or another of its directories, takes longer by a given time; a commit may be several, one after another.",
 		Family:      Disk,
 		Needs:       "disk-delay",
 		Ending:      Guarded,
@@ -17,6 +17,7 @@ func diskDelay() Kind {
 		Params: []Param{
 			{Name: "delay", Help: "time added to each request, from 1ms to 10s, in whole milliseconds", Required: true, Example: "20ms"},
 			{Name: "operations", Help: "which are delayed: read, write or all", Default: "all", Example: "write"},
+			volumeParam(),
 		},
 		plan: planDiskDelay,
 	}
@@ -27,12 +28,13 @@ func planDiskDelay(p *params) build {
 	if delay%time.Millisecond != 0 {
 		p.malformed("delay", "whole milliseconds, which is what the kernel counts in")
 	}
-	operations := p.choice("operations", "read", "write", "all")
+	operations, directory := p.choice("operations", "read", "write", "all"), p.directory("directory")
 	return func(t Target, _ time.Duration) ([]change.Change, error) {
-		if err := fitsVolume(t, "slow", ""); err != nil {
+		v, err := ownVolume(t, directory, "slow", "")
+		if err != nil {
 			return nil, err
 		}
-		swap := change.TableSwap{Major: t.Instance.DataDevice.Major, Minor: t.Instance.DataDevice.Minor}
+		swap := change.TableSwap{Major: v.Major, Minor: v.Minor}
 		if operations != "write" {
 			swap.Read = delay
 		}

@@ -9,14 +9,14 @@ import (
 func diskReadOnly() Kind {
 	return Kind{
 		Name:        "disk-read-only",
-		Help:        "The data device takes no change, as after an error of its file system (EROFS).",
+		Help:        "The data device, or some files on it, take no change, as after an error of its file system (EROFS).",
 		Family:      IO,
 		Needs:       "io-error", // the same hooks
 		Ending:      SelfExpiring,
 		MaxDuration: MaxDuration,
-		Params:      []Param{},
+		Params:      []Param{pathParam(), directoryParam(), rowsParam()},
 		plan: func(p *params) build {
-			return fileRule(p, syscall.EROFS, change.IORule{Write: true, OpenToWrite: true, Create: true, Delete: true, Truncate: true})
+			return unreachable(p, syscall.EROFS, change.IORule{Write: true, OpenToWrite: true, Create: true, Delete: true, Truncate: true})
 		},
 	}
 }

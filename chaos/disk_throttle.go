@@ -12,7 +12,7 @@ import (
 func diskThrottle() Kind {
 	return Kind{
 		Name:        "disk-throttle",
-		Help:        "The disk that holds the instance's data serves it slowly. It is refused where others have data on the same file system.",
+		Help:        "The disk that holds the instance's data, or another of its directories, serves it slowly. It is refused where others have data on the same file system.",
 		Family:      Disk,
 		Needs:       "disk-throttle",
 		Ending:      Guarded,
@@ -22,6 +22,7 @@ func diskThrottle() Kind {
 			{Name: "wiops", Help: "writes a second, from 2 to 1000000, or none for no limit", Default: "100", Example: "50"},
 			{Name: "rbps", Help: "bytes read a second, from 65536 to 1000000000000, or none for no limit", Default: "none", Example: "1048576"},
 			{Name: "wbps", Help: "bytes written a second, from 65536 to 1000000000000, or none for no limit", Default: "none", Example: "1048576"},
+			volumeParam(),
 		},
 		plan: planDiskThrottle,
 	}
@@ -48,10 +49,11 @@ func planDiskThrottle(p *params) build {
 	if len(rates) == 0 && len(p.errs) == 0 {
 		p.errs = append(p.errs, fmt.Errorf("%s limits nothing: give at least one of riops, wiops, rbps and wbps a number", p.kind))
 	}
-	return func(t Target, _ time.Duration) ([]change.Change, error) { return throttleDisk(t, rates) }
+	directory := p.directory("directory")
+	return func(t Target, _ time.Duration) ([]change.Change, error) { return throttleDisk(t, directory, rates) }
 }
 
-func throttleDisk(t Target, rates []diskRate) ([]change.Change, error) {
+func throttleDisk(t Target, directory string, rates []diskRate) ([]change.Change, error) {
 	c := t.Controls.Disk
 	if c.Err != nil {
 		return nil, fmt.Errorf("the disk of instance %q cannot be slowed down for it: %w", t.Instance.ID, c.Err)
@@ -59,7 +61,7 @@ func throttleDisk(t Target, rates []diskRate) ([]change.Change, error) {
 	// Requests that wait for the limit can be those for which the file system's journal waits, and
 	// with it whoever else writes there: with two reads a second an fsync of a neighbour took ten
 	// seconds on ext4.
-	if err := fitsVolume(t, "slow", ""); err != nil {
+	if _, err := ownVolume(t, directory, "slow", ""); err != nil {
 		return nil, err
 	}
 	if t.Instance.Cgroup.Version == 2 {

@@ -34,15 +34,20 @@ func (k Kind) MayDamage() string {
 var tableFolders = []string{"", tables, "global", "pg_tblspc", "pg_xact", "pg_clog", "pg_multixact", "pg_subtrans", "pg_commit_ts"}
 
 // unreachable is fileRule for what a server may take for how things are. PostgreSQL takes a
-// part of a table that it cannot open for the end of it (mdnblocks in md.c), and one that it
-// cannot cut has deleted rows again, which it had given up (release notes of 17.3).
+// part of a table that it cannot open to write for the end of it, whatever the errno (mdnblocks in
+// md.c), and one that it cannot cut has deleted rows again, which it had given up (release notes
+// of 17.3).
 func unreachable(p *params, errno syscall.Errno, r change.IORule) build {
 	accepted := p.choice("accept", "none", damage) == damage
 	below, directory := p.path("path"), p.directory("directory")
 	plan := fileRule(p, errno, r)
+	instead := "name other files with path, such as pg_wal or base/pgsql_tmp"
+	if r.Descriptors {
+		instead = "take connection-flood to keep clients out"
+	}
 	return func(t Target, deadline time.Duration) ([]change.Change, error) {
 		if !accepted && t.Instance.Engine.Wire() == state.WirePostgreSQL && holdsTables(t.Instance, directory, below) {
-			return nil, fmt.Errorf("instance %q could lose rows of its tables for good, or have deleted ones again: name other files with path, such as pg_wal or base/pgsql_tmp, or say accept=damage", t.Instance.ID)
+			return nil, fmt.Errorf("instance %q could lose rows of its tables for good, or have deleted ones again: %s, or say accept=damage", t.Instance.ID, instead)
 		}
 		return plan(t, deadline)
 	}

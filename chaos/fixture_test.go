@@ -47,6 +47,7 @@ func fixtures() map[string]Target {
 			Threads: UseControl{File: control("pids.max"), Limit: 500, Used: 40},
 			Disk:    DiskControl{Files: disk(control("io.max").Path), Device: state.Device{Major: 253}},
 		}
+		t.OtherDevice = state.Device{Major: 253, Minor: 2}
 		t.First = FirstProcess{PID: 4705, Started: 810}
 		t.Processes = func() []TitledProcess {
 			return []TitledProcess{
@@ -156,6 +157,8 @@ func fixtures() map[string]Target {
 		"static-pod":      pod(func(t *Target) { t.Instance.PodUID = "2" }),
 		"no-memory-limit": pod(func(t *Target) { t.PodMemoryBytes = 0 }),
 		"one-volume":      pod(func(t *Target) { t.Others[1].DataDevice = t.Instance.DataDevice }),
+		"log-shared":      pod(func(t *Target) { t.Taken[t.OtherDevice] = "a volume of the pod with uid 2" }),
+		"log-at-other":    pod(func(t *Target) { t.Others[1].DataDevice = t.OtherDevice }),
 		"on-root":         pod(func(t *Target) { t.Instance.DataDevice = state.Device{Major: 8, Minor: 1} }),
 		"hidden-node":     pod(func(t *Target) { t.Taken = nil }),
 		"no-pod-process":  pod(func(t *Target) { t.PodProcess = 0 }),

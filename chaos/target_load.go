@@ -94,39 +94,3 @@ func dataElsewhere(in state.Instance) string {
 	}
 	return in.DataDir
 }
-
-// fitsDisk wants a file system that can be filled and that nobody else needs.
-func fitsDisk(t Target) error {
-	if err := fitsVolume(t, "full", ", or choose disk-full, which nobody else meets"); err != nil {
-		return err
-	}
-	if t.PodProcess == 0 {
-		return fmt.Errorf("no process is known that lives as long as the pod of instance %q, after whose end its volume must not be held: wait until it is looked at again", t.Instance.ID)
-	}
-	return nil
-}
-
-// fitsVolume wants a disk that nobody else needs; others is what it would be for them, and
-// instead another way out, if there is one.
-func fitsVolume(t Target, others, instead string) error {
-	in := t.Instance
-	if in.DataDevice == (state.Device{}) {
-		return fmt.Errorf("the device that holds the data of instance %q is not known: see why its data directory could not be found", in.ID)
-	}
-	if in.DataDevice.Major == 0 {
-		// Not even to be opened: a server of files that does not answer would hold up the agent.
-		return fmt.Errorf("the data of instance %q is on device %s, which is no disk (a network file system, an overlay or the like): give it a volume with ext4 or XFS", in.ID, in.DataDevice)
-	}
-	for _, o := range t.Others {
-		if o.ID != in.ID && o.DataDevice == in.DataDevice {
-			return fmt.Errorf("instance %q has its data on the same file system (%s) as instance %q, which would be %s as well: give each a volume of its own%s", in.ID, in.DataDevice, o.ID, others, instead)
-		}
-	}
-	if t.Taken == nil {
-		return fmt.Errorf("it cannot be seen what else the node keeps on the file system of instance %q: the agent needs the host's pid namespace, CAP_SYS_PTRACE and Linux 5.6", in.ID)
-	}
-	if what := t.Taken[in.DataDevice]; what != "" {
-		return fmt.Errorf("the data of instance %q is on the file system (%s) that also holds %s: give it a volume of its own%s", in.ID, in.DataDevice, what, instead)
-	}
-	return nil
-}

@@ -159,7 +159,7 @@ var combinations = [][]crashed{
 	},
 	{
 		{"io-error", []string{"operations=write", spills}}, {"disk-full", []string{spills}}, {"file-missing", []string{spills}}, {"file-denied", []string{spills}},
-		{"file-locked", []string{spills}}, {"descriptor-exhaustion", []string{"percent=0.1"}},
+		{"file-locked", []string{spills}}, {"descriptor-exhaustion", []string{"percent=0.1", "accept=damage"}},
 	},
 	{{"cpu-throttle", []string{"cpu=0.4"}}, {"cpu-burn", []string{"percent=50"}}, {"freeze", nil}},
 	{{"memory-pressure", []string{"percent=99"}}, {"thread-limit", []string{"spare=200"}}, {"disk-throttle", []string{"riops=5000", "wiops=5000"}}},

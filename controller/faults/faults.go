@@ -97,20 +97,22 @@ func Of(f *v1alpha1.Fault) (kind string, params map[string]string) {
 		kind = "disk-full"
 	case f.DiskReadOnly != nil:
 		kind = "disk-read-only"
+		accepts(params, f.DiskReadOnly.Accept)
 	case f.DiskCorruption != nil:
 		kind, params["accept"] = "disk-corruption", strings.ToLower(string(f.DiskCorruption.Accept))
 		quantities(params, map[string]*resource.Quantity{"percent": f.DiskCorruption.Percent})
 	case f.FileMissing != nil:
 		kind = "file-missing"
-		accepts(params, f.FileMissing)
+		accepts(params, f.FileMissing.Accept)
 	case f.FileDenied != nil:
 		kind = "file-denied"
-		accepts(params, f.FileDenied)
+		accepts(params, f.FileDenied.Accept)
 	case f.FileLocked != nil:
 		kind = "file-locked"
-		accepts(params, f.FileLocked)
+		accepts(params, f.FileLocked.Accept)
 	case f.DescriptorExhaustion != nil:
 		kind = "descriptor-exhaustion"
+		accepts(params, f.DescriptorExhaustion.Accept)
 		quantities(params, map[string]*resource.Quantity{"percent": f.DescriptorExhaustion.Percent})
 	case f.StartDenied != nil:
 		kind = "start-denied"
@@ -212,6 +214,9 @@ func Of(f *v1alpha1.Fault) (kind string, params map[string]string) {
 			params["directory"] = on.Directory
 		}
 	}
+	if on := volumeOf(f); on != nil && on.Directory != "" {
+		params["directory"] = on.Directory
+	}
 	if t := Traffic(f); t != nil {
 		if len(t.Peers) > 0 {
 			params["peers"] = strings.Join(t.Peers, ",")
@@ -237,15 +242,28 @@ func filesOf(f *v1alpha1.Fault) *v1alpha1.FileFault {
 	case f.DiskCorruption != nil:
 		return &f.DiskCorruption.FileFault
 	}
-	if files := cmp.Or(f.FileMissing, f.FileDenied, f.FileLocked); files != nil {
+	if files := cmp.Or(f.DiskReadOnly, f.FileMissing, f.FileDenied, f.FileLocked); files != nil {
 		return &files.FileFault
 	}
 	return nil
 }
 
-func accepts(params map[string]string, f *v1alpha1.UnreachableFiles) {
-	if f.Accept != "" {
-		params["accept"] = strings.ToLower(string(f.Accept))
+// volumeOf returns which volume a fault of one is for; nil for any other.
+func volumeOf(f *v1alpha1.Fault) *v1alpha1.VolumeFault {
+	switch {
+	case f.DiskThrottle != nil:
+		return &f.DiskThrottle.VolumeFault
+	case f.DiskDelay != nil:
+		return &f.DiskDelay.VolumeFault
+	case f.DiskFill != nil:
+		return &f.DiskFill.VolumeFault
+	}
+	return nil
+}
+
+func accepts(params map[string]string, damage v1alpha1.AcceptedDamage) {
+	if damage != "" {
+		params["accept"] = strings.ToLower(string(damage))
 	}
 }
 

@@ -250,9 +250,9 @@ type Fault struct {
 	// diskFull has writes and new files fail for want of space.
 	// +optional
 	DiskFull *DiskFull `json:"diskFull,omitempty"`
-	// diskReadOnly has the data device refuse every change.
+	// diskReadOnly has the data device, or some files, refuse every change.
 	// +optional
-	DiskReadOnly *DiskReadOnly `json:"diskReadOnly,omitempty"`
+	DiskReadOnly *UnreachableFiles `json:"diskReadOnly,omitempty"`
 	// diskCorruption has reads of data files bring a wrong byte.
 	// +optional
 	DiskCorruption *DiskCorruption `json:"diskCorruption,omitempty"`

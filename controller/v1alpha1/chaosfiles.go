@@ -29,13 +29,20 @@ type FileFault struct {
 	Directory string `json:"directory,omitempty"`
 }
 
+// VolumeFault is a fault of a whole volume.
+type VolumeFault struct {
+	// directory is one that the policy names in its directories, such as log: the fault is for
+	// its volume in place of that of the data.
+	// +optional
+	// +kubebuilder:validation:MaxLength=31
+	// +kubebuilder:validation:Pattern=`^[a-z][-a-z0-9]*$`
+	Directory string `json:"directory,omitempty"`
+}
+
 // DiskFull leaves no space.
 type DiskFull struct {
 	FileFault `json:",inline"`
 }
-
-// DiskReadOnly has no parameters.
-type DiskReadOnly struct{}
 
 // AcceptedDamage says that a fault may leave damage behind that no undo can take back.
 // +kubebuilder:validation:Enum=Damage
@@ -75,6 +82,9 @@ type DescriptorExhaustion struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="type(self) == int || !self.matches('[eE][+-]?([0-9]*[.]|[0-9]{3})')",message="the exponent must be a whole number below 100"
 	Percent *resource.Quantity `json:"percent,omitempty"`
+	// accept has to be Damage for PostgreSQL: rows may be lost for good.
+	// +optional
+	Accept AcceptedDamage `json:"accept,omitempty"`
 }
 
 // IOError makes file operations fail with EIO.

@@ -76,6 +76,7 @@ type ThreadLimit struct {
 // limited.
 // +kubebuilder:validation:MinProperties=1
 type DiskThrottle struct {
+	VolumeFault `json:",inline"`
 	// readIOPS is how many reads a second are served.
 	// +optional
 	// +kubebuilder:validation:Minimum=2
@@ -100,6 +101,7 @@ type DiskThrottle struct {
 
 // DiskDelay has each request to the instance's volume take longer.
 type DiskDelay struct {
+	VolumeFault `json:",inline"`
 	// delay is the time added to each request, from 1ms to 10s, in whole milliseconds. A
 	// commit may be several requests, one after another.
 	// +required

@@ -38,7 +38,8 @@ type NetworkTraffic struct {
 	// +optional
 	PeerRole Role `json:"peerRole,omitempty"`
 	// replication narrows the fault to what passes between the target and the other
-	// instances of its database cluster, as they are when it begins.
+	// instances of its database cluster, as they are when it begins. Only what reaches the target
+	// is delayed or narrowed: for a replica that falls behind, that is the target.
 	// +optional
 	Replication bool `json:"replication,omitempty"`
 	// ports are those at either end of a connection.

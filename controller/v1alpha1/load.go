@@ -32,6 +32,7 @@ type MemoryLoad struct {
 
 // DiskFill fills a file system with a file that has no name.
 type DiskFill struct {
+	VolumeFault `json:",inline"`
 	// free is the space that is left to ordinary users; none when it is not given.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="(type(self) == int || !self.matches('[eE][+-]?([0-9]*[.]|[0-9]{3})')) && quantity(string(self)).compareTo(quantity('0')) >= 0 && quantity(string(self)).compareTo(quantity('1Pi')) <= 0",message="must be from 0 to 1Pi"

@@ -231,6 +231,12 @@ spec:
                     description: descriptorExhaustion has the instance open no file
                       and take no connection.
                     properties:
+                      accept:
+                        description: 'accept has to be Damage for PostgreSQL: rows
+                          may be lost for good.'
+                        enum:
+                        - Damage
+                        type: string
                       percent:
                         anyOf:
                         - type: integer
@@ -301,6 +307,13 @@ spec:
                         - message: must be from 1ms to 10s
                           rule: duration(self) >= duration('1ms') && duration(self)
                             <= duration('10s')
+                      directory:
+                        description: |-
+                          directory is one that the policy names in its directories, such as log: the fault is for
+                          its volume in place of that of the data.
+                        maxLength: 31
+                        pattern: ^[a-z][-a-z0-9]*$
+                        type: string
                       operations:
                         default: All
                         description: operations says which are delayed.
@@ -317,6 +330,13 @@ spec:
                       diskFill fills the file system of the data directory, which must be the
                       instance's own.
                     properties:
+                      directory:
+                        description: |-
+                          directory is one that the policy names in its directories, such as log: the fault is for
+                          its volume in place of that of the data.
+                        maxLength: 31
+                        pattern: ^[a-z][-a-z0-9]*$
+                        type: string
                       free:
                         anyOf:
                         - type: integer
@@ -352,7 +372,30 @@ spec:
                         type: string
                     type: object
                   diskReadOnly:
-                    description: diskReadOnly has the data device refuse every change.
+                    description: diskReadOnly has the data device, or some files,
+                      refuse every change.
+                    properties:
+                      accept:
+                        description: |-
+                          accept has to be Damage where it meets tables of PostgreSQL: rows may be lost or come
+                          back for good.
+                        enum:
+                        - Damage
+                        type: string
+                      directory:
+                        description: |-
+                          directory is one that the policy names in its directories, such as log, in place of the
+                          data directory. It may be on another volume.
+                        maxLength: 31
+                        pattern: ^[a-z][-a-z0-9]*$
+                        type: string
+                      path:
+                        description: |-
+                          path narrows it to one file, or to what is in one folder, below the data
+                          directory, such as pg_wal.
+                        maxLength: 1024
+                        minLength: 1
+                        type: string
                     type: object
                   diskThrottle:
                     description: |-
@@ -360,6 +403,13 @@ spec:
                       refused where others have data on the same file system.
                     minProperties: 1
                     properties:
+                      directory:
+                        description: |-
+                          directory is one that the policy names in its directories, such as log: the fault is for
+                          its volume in place of that of the data.
+                        maxLength: 31
+                        pattern: ^[a-z][-a-z0-9]*$
+                        type: string
                       readBytesPerSecond:
                         description: readBytesPerSecond is how much is read.
                         format: int64
@@ -739,7 +789,8 @@ spec:
                       replication:
                         description: |-
                           replication narrows the fault to what passes between the target and the other
-                          instances of its database cluster, as they are when it begins.
+                          instances of its database cluster, as they are when it begins. Only what reaches the target
+                          is delayed or narrowed: for a replica that falls behind, that is the target.
                         type: boolean
                     required:
                     - bytesPerSecond
@@ -860,7 +911,8 @@ spec:
                       replication:
                         description: |-
                           replication narrows the fault to what passes between the target and the other
-                          instances of its database cluster, as they are when it begins.
+                          instances of its database cluster, as they are when it begins. Only what reaches the target
+                          is delayed or narrowed: for a replica that falls behind, that is the target.
                         type: boolean
                     required:
                     - percent
@@ -986,7 +1038,8 @@ spec:
                       replication:
                         description: |-
                           replication narrows the fault to what passes between the target and the other
-                          instances of its database cluster, as they are when it begins.
+                          instances of its database cluster, as they are when it begins. Only what reaches the target
+                          is delayed or narrowed: for a replica that falls behind, that is the target.
                         type: boolean
                     required:
                     - delay
@@ -1106,7 +1159,8 @@ spec:
                       replication:
                         description: |-
                           replication narrows the fault to what passes between the target and the other
-                          instances of its database cluster, as they are when it begins.
+                          instances of its database cluster, as they are when it begins. Only what reaches the target
+                          is delayed or narrowed: for a replica that falls behind, that is the target.
                         type: boolean
                     required:
                     - percent
@@ -1282,7 +1336,8 @@ spec:
                       replication:
                         description: |-
                           replication narrows the fault to what passes between the target and the other
-                          instances of its database cluster, as they are when it begins.
+                          instances of its database cluster, as they are when it begins. Only what reaches the target
+                          is delayed or narrowed: for a replica that falls behind, that is the target.
                         type: boolean
                     type: object
                     x-kubernetes-validations:
@@ -1416,7 +1471,8 @@ spec:
                       replication:
                         description: |-
                           replication narrows the fault to what passes between the target and the other
-                          instances of its database cluster, as they are when it begins.
+                          instances of its database cluster, as they are when it begins. Only what reaches the target
+                          is delayed or narrowed: for a replica that falls behind, that is the target.
                         type: boolean
                     required:
                     - percent
@@ -1535,7 +1591,8 @@ spec:
                       replication:
                         description: |-
                           replication narrows the fault to what passes between the target and the other
-                          instances of its database cluster, as they are when it begins.
+                          instances of its database cluster, as they are when it begins. Only what reaches the target
+                          is delayed or narrowed: for a replica that falls behind, that is the target.
                         type: boolean
                     type: object
                     x-kubernetes-validations:
@@ -1655,7 +1712,8 @@ spec:
                       replication:
                         description: |-
                           replication narrows the fault to what passes between the target and the other
-                          instances of its database cluster, as they are when it begins.
+                          instances of its database cluster, as they are when it begins. Only what reaches the target
+                          is delayed or narrowed: for a replica that falls behind, that is the target.
                         type: boolean
                     type: object
                     x-kubernetes-validations:
@@ -1782,7 +1840,8 @@ spec:
                       replication:
                         description: |-
                           replication narrows the fault to what passes between the target and the other
-                          instances of its database cluster, as they are when it begins.
+                          instances of its database cluster, as they are when it begins. Only what reaches the target
+                          is delayed or narrowed: for a replica that falls behind, that is the target.
                         type: boolean
                     required:
                     - percent
@@ -1904,7 +1963,8 @@ spec:
                       replication:
                         description: |-
                           replication narrows the fault to what passes between the target and the other
-                          instances of its database cluster, as they are when it begins.
+                          instances of its database cluster, as they are when it begins. Only what reaches the target
+                          is delayed or narrowed: for a replica that falls behind, that is the target.
                         type: boolean
                     type: object
                     x-kubernetes-validations:
@@ -2157,7 +2217,8 @@ spec:
                       replication:
                         description: |-
                           replication narrows the fault to what passes between the target and the other
-                          instances of its database cluster, as they are when it begins.
+                          instances of its database cluster, as they are when it begins. Only what reaches the target
+                          is delayed or narrowed: for a replica that falls behind, that is the target.
                         type: boolean
                       statement:
                         description: |-
@@ -2286,7 +2347,8 @@ spec:
                       replication:
                         description: |-
                           replication narrows the fault to what passes between the target and the other
-                          instances of its database cluster, as they are when it begins.
+                          instances of its database cluster, as they are when it begins. Only what reaches the target
+                          is delayed or narrowed: for a replica that falls behind, that is the target.
                         type: boolean
                       statement:
                         description: |-

@@ -1,3 +1,4 @@
+# PostgreSQL could lose rows of the replica by this: it is refused there without `--set accept=damage`.
 apiVersion: mooring.dev/v1alpha1
 kind: ChaosTemplate
 metadata:

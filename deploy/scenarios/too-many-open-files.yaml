@@ -1,3 +1,4 @@
+# PostgreSQL could lose rows of the replica by this: it is refused there without `--set accept=damage`.
 # Exec probes of the container fail as well, so the kubelet may restart it.
 apiVersion: mooring.dev/v1alpha1
 kind: ChaosTemplate

@@ -150,7 +150,10 @@ func builders() map[string]builder {
 			begin: func(f *v1alpha1.Fault) { f.DiskFull = &v1alpha1.DiskFull{} },
 			set:   files(func(f *v1alpha1.Fault) *v1alpha1.FileFault { return &f.DiskFull.FileFault }, map[string]setter{}),
 		},
-		"disk-read-only": {begin: func(f *v1alpha1.Fault) { f.DiskReadOnly = &v1alpha1.DiskReadOnly{} }},
+		"disk-read-only": {
+			begin: func(f *v1alpha1.Fault) { f.DiskReadOnly = &v1alpha1.UnreachableFiles{} },
+			set:   unreachable(func(f *v1alpha1.Fault) *v1alpha1.UnreachableFiles { return f.DiskReadOnly }),
+		},
 		"disk-corruption": {
 			begin: func(f *v1alpha1.Fault) { f.DiskCorruption = &v1alpha1.DiskCorruption{} },
 			set: map[string]setter{
@@ -173,7 +176,10 @@ func builders() map[string]builder {
 		},
 		"descriptor-exhaustion": {
 			begin: func(f *v1alpha1.Fault) { f.DescriptorExhaustion = &v1alpha1.DescriptorExhaustion{} },
-			set:   map[string]setter{"percent": amount(func(f *v1alpha1.Fault) **resource.Quantity { return &f.DescriptorExhaustion.Percent })},
+			set: map[string]setter{
+				"percent": amount(func(f *v1alpha1.Fault) **resource.Quantity { return &f.DescriptorExhaustion.Percent }),
+				"accept":  accept(func(f *v1alpha1.Fault) *v1alpha1.AcceptedDamage { return &f.DescriptorExhaustion.Accept }),
+			},
 		},
 		"start-denied": {begin: func(f *v1alpha1.Fault) { f.StartDenied = &v1alpha1.StartDenied{} }},
 		"freeze":       {begin: func(f *v1alpha1.Fault) { f.Freeze = &v1alpha1.Freeze{} }},
@@ -222,10 +228,11 @@ func builders() map[string]builder {
 			// As without parameters; in the resource, what is not given is not limited.
 			begin: func(f *v1alpha1.Fault) { f.DiskThrottle = &v1alpha1.DiskThrottle{ReadIOPS: 100, WriteIOPS: 100} },
 			set: map[string]setter{
-				"riops": number(func(f *v1alpha1.Fault) *int32 { return &f.DiskThrottle.ReadIOPS }),
-				"wiops": number(func(f *v1alpha1.Fault) *int32 { return &f.DiskThrottle.WriteIOPS }),
-				"rbps":  number(func(f *v1alpha1.Fault) *int64 { return &f.DiskThrottle.ReadBytesPerSecond }),
-				"wbps":  number(func(f *v1alpha1.Fault) *int64 { return &f.DiskThrottle.WriteBytesPerSecond }),
+				"riops":     number(func(f *v1alpha1.Fault) *int32 { return &f.DiskThrottle.ReadIOPS }),
+				"wiops":     number(func(f *v1alpha1.Fault) *int32 { return &f.DiskThrottle.WriteIOPS }),
+				"rbps":      number(func(f *v1alpha1.Fault) *int64 { return &f.DiskThrottle.ReadBytesPerSecond }),
+				"wbps":      number(func(f *v1alpha1.Fault) *int64 { return &f.DiskThrottle.WriteBytesPerSecond }),
+				"directory": directory(func(f *v1alpha1.Fault) *string { return &f.DiskThrottle.Directory }),
 			},
 		},
 		"disk-delay": {
@@ -239,6 +246,7 @@ func builders() map[string]builder {
 					f.DiskDelay.Operations = v1alpha1.IOOperations(strings.ToUpper(v[:1]) + v[1:])
 					return nil
 				},
+				"directory": directory(func(f *v1alpha1.Fault) *string { return &f.DiskDelay.Directory }),
 			},
 		},
 		"process-hang": {
@@ -336,7 +344,10 @@ func builders() map[string]builder {
 		},
 		"disk-fill": {
 			begin: func(f *v1alpha1.Fault) { f.DiskFill = &v1alpha1.DiskFill{} },
-			set:   map[string]setter{"free": amount(func(f *v1alpha1.Fault) **resource.Quantity { return &f.DiskFill.Free })},
+			set: map[string]setter{
+				"free":      amount(func(f *v1alpha1.Fault) **resource.Quantity { return &f.DiskFill.Free }),
+				"directory": directory(func(f *v1alpha1.Fault) *string { return &f.DiskFill.Directory }),
+			},
 		},
 		"node-isolate":   {begin: func(f *v1alpha1.Fault) { f.NodeIsolate = &v1alpha1.NodeFault{} }},
 		"node-restart":   {begin: func(f *v1alpha1.Fault) { f.NodeRestart = &v1alpha1.NodeFault{} }},

@@ -65,14 +65,19 @@ func path(of func(*v1alpha1.Fault) *v1alpha1.FileFault) setter {
 // files adds the parameters that narrow a fault to some files.
 func files(of func(*v1alpha1.Fault) *v1alpha1.FileFault, set map[string]setter) map[string]setter {
 	set["path"] = path(of)
-	set["directory"] = func(f *v1alpha1.Fault, v string) error {
+	set["directory"] = directory(func(f *v1alpha1.Fault) *string { return &of(f).Directory })
+	return set
+}
+
+// directory sets the name of one; a resource leaves out that of the data.
+func directory(of func(*v1alpha1.Fault) *string) setter {
+	return func(f *v1alpha1.Fault, v string) error {
 		if v == "data" {
 			v = ""
 		}
-		of(f).Directory = v
+		*of(f) = v
 		return nil
 	}
-	return set
 }
 
 // unreachable are the parameters of the faults that keep files from a server.

@@ -255,6 +255,12 @@ spec:
                         description: descriptorExhaustion has the instance open no
                           file and take no connection.
                         properties:
+                          accept:
+                            description: 'accept has to be Damage for PostgreSQL:
+                              rows may be lost for good.'
+                            enum:
+                            - Damage
+                            type: string
                           percent:
                             anyOf:
                             - type: integer
@@ -325,6 +331,13 @@ spec:
                             - message: must be from 1ms to 10s
                               rule: duration(self) >= duration('1ms') && duration(self)
                                 <= duration('10s')
+                          directory:
+                            description: |-
+                              directory is one that the policy names in its directories, such as log: the fault is for
+                              its volume in place of that of the data.
+                            maxLength: 31
+                            pattern: ^[a-z][-a-z0-9]*$
+                            type: string
                           operations:
                             default: All
                             description: operations says which are delayed.
@@ -341,6 +354,13 @@ spec:
                           diskFill fills the file system of the data directory, which must be the
                           instance's own.
                         properties:
+                          directory:
+                            description: |-
+                              directory is one that the policy names in its directories, such as log: the fault is for
+                              its volume in place of that of the data.
+                            maxLength: 31
+                            pattern: ^[a-z][-a-z0-9]*$
+                            type: string
                           free:
                             anyOf:
                             - type: integer
@@ -376,8 +396,30 @@ spec:
                             type: string
                         type: object
                       diskReadOnly:
-                        description: diskReadOnly has the data device refuse every
-                          change.
+                        description: diskReadOnly has the data device, or some files,
+                          refuse every change.
+                        properties:
+                          accept:
+                            description: |-
+                              accept has to be Damage where it meets tables of PostgreSQL: rows may be lost or come
+                              back for good.
+                            enum:
+                            - Damage
+                            type: string
+                          directory:
+                            description: |-
+                              directory is one that the policy names in its directories, such as log, in place of the
+                              data directory. It may be on another volume.
+                            maxLength: 31
+                            pattern: ^[a-z][-a-z0-9]*$
+                            type: string
+                          path:
+                            description: |-
+                              path narrows it to one file, or to what is in one folder, below the data
+                              directory, such as pg_wal.
+                            maxLength: 1024
+                            minLength: 1
+                            type: string
                         type: object
                       diskThrottle:
                         description: |-
@@ -385,6 +427,13 @@ spec:
                           refused where others have data on the same file system.
                         minProperties: 1
                         properties:
+                          directory:
+                            description: |-
+                              directory is one that the policy names in its directories, such as log: the fault is for
+                              its volume in place of that of the data.
+                            maxLength: 31
+                            pattern: ^[a-z][-a-z0-9]*$
+                            type: string
                           readBytesPerSecond:
                             description: readBytesPerSecond is how much is read.
                             format: int64
@@ -765,7 +814,8 @@ spec:
                           replication:
                             description: |-
                               replication narrows the fault to what passes between the target and the other
-                              instances of its database cluster, as they are when it begins.
+                              instances of its database cluster, as they are when it begins. Only what reaches the target
+                              is delayed or narrowed: for a replica that falls behind, that is the target.
                             type: boolean
                         required:
                         - bytesPerSecond
@@ -887,7 +937,8 @@ spec:
                           replication:
                             description: |-
                               replication narrows the fault to what passes between the target and the other
-                              instances of its database cluster, as they are when it begins.
+                              instances of its database cluster, as they are when it begins. Only what reaches the target
+                              is delayed or narrowed: for a replica that falls behind, that is the target.
                             type: boolean
                         required:
                         - percent
@@ -1014,7 +1065,8 @@ spec:
                           replication:
                             description: |-
                               replication narrows the fault to what passes between the target and the other
-                              instances of its database cluster, as they are when it begins.
+                              instances of its database cluster, as they are when it begins. Only what reaches the target
+                              is delayed or narrowed: for a replica that falls behind, that is the target.
                             type: boolean
                         required:
                         - delay
@@ -1135,7 +1187,8 @@ spec:
                           replication:
                             description: |-
                               replication narrows the fault to what passes between the target and the other
-                              instances of its database cluster, as they are when it begins.
+                              instances of its database cluster, as they are when it begins. Only what reaches the target
+                              is delayed or narrowed: for a replica that falls behind, that is the target.
                             type: boolean
                         required:
                         - percent
@@ -1312,7 +1365,8 @@ spec:
                           replication:
                             description: |-
                               replication narrows the fault to what passes between the target and the other
-                              instances of its database cluster, as they are when it begins.
+                              instances of its database cluster, as they are when it begins. Only what reaches the target
+                              is delayed or narrowed: for a replica that falls behind, that is the target.
                             type: boolean
                         type: object
                         x-kubernetes-validations:
@@ -1447,7 +1501,8 @@ spec:
                           replication:
                             description: |-
                               replication narrows the fault to what passes between the target and the other
-                              instances of its database cluster, as they are when it begins.
+                              instances of its database cluster, as they are when it begins. Only what reaches the target
+                              is delayed or narrowed: for a replica that falls behind, that is the target.
                             type: boolean
                         required:
                         - percent
@@ -1567,7 +1622,8 @@ spec:
                           replication:
                             description: |-
                               replication narrows the fault to what passes between the target and the other
-                              instances of its database cluster, as they are when it begins.
+                              instances of its database cluster, as they are when it begins. Only what reaches the target
+                              is delayed or narrowed: for a replica that falls behind, that is the target.
                             type: boolean
                         type: object
                         x-kubernetes-validations:
@@ -1688,7 +1744,8 @@ spec:
                           replication:
                             description: |-
                               replication narrows the fault to what passes between the target and the other
-                              instances of its database cluster, as they are when it begins.
+                              instances of its database cluster, as they are when it begins. Only what reaches the target
+                              is delayed or narrowed: for a replica that falls behind, that is the target.
                             type: boolean
                         type: object
                         x-kubernetes-validations:
@@ -1816,7 +1873,8 @@ spec:
                           replication:
                             description: |-
                               replication narrows the fault to what passes between the target and the other
-                              instances of its database cluster, as they are when it begins.
+                              instances of its database cluster, as they are when it begins. Only what reaches the target
+                              is delayed or narrowed: for a replica that falls behind, that is the target.
                             type: boolean
                         required:
                         - percent
@@ -1939,7 +1997,8 @@ spec:
                           replication:
                             description: |-
                               replication narrows the fault to what passes between the target and the other
-                              instances of its database cluster, as they are when it begins.
+                              instances of its database cluster, as they are when it begins. Only what reaches the target
+                              is delayed or narrowed: for a replica that falls behind, that is the target.
                             type: boolean
                         type: object
                         x-kubernetes-validations:
@@ -2193,7 +2252,8 @@ spec:
                           replication:
                             description: |-
                               replication narrows the fault to what passes between the target and the other
-                              instances of its database cluster, as they are when it begins.
+                              instances of its database cluster, as they are when it begins. Only what reaches the target
+                              is delayed or narrowed: for a replica that falls behind, that is the target.
                             type: boolean
                           statement:
                             description: |-
@@ -2323,7 +2383,8 @@ spec:
                           replication:
                             description: |-
                               replication narrows the fault to what passes between the target and the other
-                              instances of its database cluster, as they are when it begins.
+                              instances of its database cluster, as they are when it begins. Only what reaches the target
+                              is delayed or narrowed: for a replica that falls behind, that is the target.
                             type: boolean
                           statement:
                             description: |-
