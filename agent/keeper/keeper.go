@@ -293,7 +293,18 @@ func Main(marker string) error {
 			return os.Remove(marker)
 		default:
 			pause = poll
-			time.Sleep(pause)
+			awaitDisarm(latest)
+		}
+	}
+}
+
+// awaitDisarm waits for poll, or until the marker is gone. An agent removes it about now, and the
+// keeper is then the last that is left of the fault.
+func awaitDisarm(latest func() (Duty, error)) {
+	for end := bootTime() + poll; bootTime() < end; {
+		time.Sleep(poll / 10)
+		if _, err := latest(); errors.Is(err, fs.ErrNotExist) {
+			return
 		}
 	}
 }

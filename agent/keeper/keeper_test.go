@@ -313,3 +313,15 @@ func TestAKeeperHasAProcessGoOn(t *testing.T) {
 	}, 20*time.Second, 5*time.Millisecond)
 	require.NoError(t, Disarm(dir, "f1"))
 }
+
+func TestPastItsDeadlineAKeeperLooksOftenWhetherItIsDisarmed(t *testing.T) {
+	looks := 0
+	awaitDisarm(func() (Duty, error) {
+		looks++
+		return Duty{}, fs.ErrNotExist
+	})
+	require.Equal(t, 1, looks, "it waits no longer once the marker is gone")
+	begun := time.Now()
+	awaitDisarm(func() (Duty, error) { return Duty{}, errSlow })
+	require.GreaterOrEqual(t, time.Since(begun), poll, "while it is there, nothing is restored more often for that")
+}
