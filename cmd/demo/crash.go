@@ -15,6 +15,9 @@ const (
 	// inForce is how long at least the faults of a round are in force together: what
 	// happens to the agent happens then.
 	inForce = 5 * time.Second
+	// slowestBeginning is the most that is allowed for: a fault without an effect uses up all the
+	// time that it is given, and would be given twice that again and again.
+	slowestBeginning = 20 * time.Second
 	// inKernel is how long after its deadline a fault may still be met that the kernel ends, and gone
 	// one that somebody has to take back, also when nobody renews its lease. In that time the node
 	// is to be as it was, too.
@@ -73,12 +76,16 @@ func (d *demo) events() (names []string) {
 	return names
 }
 
-func (d *demo) wanted(event string) bool { return d.accident == "" || d.accident == event }
+func (d *demo) wanted(event string) bool {
+	return d.accident == "" || slices.Contains(strings.Split(d.accident, ","), event)
+}
 
 // checkNarrowed refuses a name that the suite does not have: with nothing to try, all would pass.
 func (d *demo) checkNarrowed() error {
-	if len(d.events()) == 0 {
-		return fmt.Errorf("there is no accident %q: there are %s", d.accident, strings.Join(new(demo).events(), ", "))
+	for name := range strings.SplitSeq(d.accident, ",") {
+		if len((&demo{accident: name}).events()) == 0 {
+			return fmt.Errorf("there is no accident %q: there are %s", name, strings.Join(new(demo).events(), ", "))
+		}
 	}
 	for kind := range strings.SplitSeq(d.only, ",") {
 		if len((&demo{only: kind}).rounds()) == 0 {
@@ -235,7 +242,7 @@ func (d *demo) begin(ctx context.Context, round []crashed, leased bool) (*trial,
 			t.close()
 			return nil, err
 		}
-		if d.beginning = time.Since(begun); len(idle) == 0 && time.Until(t.over) >= inForce {
+		if d.beginning = min(time.Since(begun), slowestBeginning); len(idle) == 0 && time.Until(t.over) >= inForce {
 			return t, nil
 		}
 		t.close()

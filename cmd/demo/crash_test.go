@@ -55,6 +55,6 @@ func TestASuiteThatWouldTryNothingIsRefused(t *testing.T) {
 	require.NoError(t, new(demo).checkNarrowed())
 	require.NoError(t, (&demo{only: "freeze,io-hang", accident: restart}).checkNarrowed())
 	require.ErrorContains(t, (&demo{only: "freeze,io-hangs"}).checkNarrowed(), `"io-hangs"`)
-	require.ErrorContains(t, (&demo{accident: "flood"}).checkNarrowed(), "there are node restarted, agent killed, ")
+	require.ErrorContains(t, (&demo{accident: "agent killed,flood"}).checkNarrowed(), "there are node restarted, agent killed, ")
 	require.Equal(t, []string{"server killed"}, (&demo{accident: "server killed"}).events())
 }

@@ -100,7 +100,7 @@ type demo struct {
 	onVolume bool
 	// host is how long cgroups take on the machine that this one is emulated on.
 	host costs
-	// restarts is nil but for the crash suite. That may be narrowed to only some kinds of faults, and to one accident.
+	// restarts is nil but for the crash suite. That may be narrowed to only some kinds of faults, and accidents.
 	restarts       *reboots
 	only, accident string
 	// callers are the clients of orders while it is broken, in the crash suite.
@@ -165,7 +165,7 @@ func (d *demo) parse(args []string) error {
 			return err
 		}
 		f.StringVar(&d.only, "only", "", "only what is in force together with these kinds of faults, with commas between them")
-		f.StringVar(&d.accident, "accident", "", "only this accident, as the matrix names it, such as \"agent killed\"")
+		f.StringVar(&d.accident, "accident", "", "only these accidents, as the matrix names them, with commas between them")
 	case "accuracy":
 		d.suite, d.onVolume = d.accuracy, true
 	case "shrink":
