@@ -162,8 +162,8 @@ const (
 )
 
 // lost says that an agent which has news from after the start does not know the
-// fault: it was restarted, and agents undo every fault when they stop or start,
-// and let go of its record only when that was verified.
+// fault: it was restarted without its records. What was in force has ended with the last one, or
+// by the kernel or a keeper.
 func lost(x *v1alpha1.ChaosTargetStatus, s fleet.Status) bool {
 	const margin = 3 * time.Second // a status may be older than the time it bears
 	return (x.State == v1alpha1.ChaosActive || x.State == v1alpha1.ChaosStuck) && x.StartedAt != nil &&

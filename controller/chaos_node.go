@@ -28,10 +28,11 @@ func wholeNode(f *v1alpha1.Fault) bool { return f.NodeIsolate != nil || takesDow
 func takesDown(f *v1alpha1.Fault) bool { return f.NodeRestart != nil || f.NodePowerOff != nil }
 
 // resumable says whether a fault that ended for this reason is begun again for the time that is
-// left. One that takes the node down always ends with its agent, and is not.
+// left. One that takes the node down always ends with its agent, and is not. Nor is one of which no
+// record is left: the next one would take what that has left behind for how things are.
 func resumable(e *v1alpha1.ChaosExperiment, reason string) bool {
 	switch reason {
-	case reasonAgentStopped, reasonRecovered, reasonUnknown:
+	case reasonAgentStopped, reasonRecovered:
 		return e.Spec.OnAgentRestart == v1alpha1.Resume && !takesDown(&e.Spec.Fault)
 	case reasonContainerEnded:
 		return e.Spec.OnContainerRestart == v1alpha1.Resume

@@ -185,7 +185,7 @@ func TestAnAgentThatIsRestarted(t *testing.T) {
 		w.experiment(resumes)
 		w.chaos("lag")
 		n := w.agents.nodes[w.target()]
-		n.reply.Faults = nil
+		w.agents.endFault(w.agents.fault(w.target()), "agent stopped")
 		known := n.reply.Instances
 		n.reply.Instances = nil
 		w.after(5 * time.Second)
@@ -194,6 +194,16 @@ func TestAnAgentThatIsRestarted(t *testing.T) {
 		n.reply.Instances = known
 		w.chaos("lag")
 		require.Len(t, w.agents.inForce(), 1)
+	})
+	t.Run("Resume: not where nobody has looked at what the last one left", func(t *testing.T) {
+		w := newWorld(t)
+		w.experiment(resumes)
+		w.chaos("lag")
+		w.agents.nodes[w.target()].reply.Faults = nil
+		w.after(5 * time.Second)
+		w.chaos("lag")
+		require.Empty(t, w.agents.inForce())
+		require.Equal(t, v1alpha1.ExperimentFailed, w.lag().Status.Phase)
 	})
 	t.Run("Resume: not while another member is lost", func(t *testing.T) {
 		w := newWorld(t)

@@ -171,7 +171,7 @@ func TestLeasesAreRenewed(t *testing.T) {
 		w.after(time.Second)
 		w.chaos("lag")
 		require.Empty(t, w.agents.inForce())
-		require.Equal(t, v1alpha1.ExperimentRecovered, w.lag().Status.Phase)
+		require.Equal(t, v1alpha1.ExperimentFailed, w.lag().Status.Phase)
 	})
 	t.Run("a lease that ran out ends the experiment as its spec says", func(t *testing.T) {
 		w := newWorld(t)

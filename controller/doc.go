@@ -69,10 +69,11 @@
 //
 // A fault that ended and was read back leads to Recovered, Aborted or, where
 // something was left behind or the start had failed, Failed. An agent that was
-// restarted ends its faults, verifies that, and may then not know them any more;
-// such a target counts as over, and RecoveryVerified is Unknown, because nobody
-// can say when. While an agent cannot be asked, the experiment stays Recovering.
-// A fault that ended with its container is no failure, as that may be its very effect.
+// restarted ends its faults and verifies that, by its records. Where it has lost these, the
+// target counts as over, RecoveryVerified is Unknown and the experiment Failed, unless its
+// fault was to take the node down. While an agent cannot be asked, the experiment stays
+// Recovering. A fault that ended with its container is no failure, as that may be its very
+// effect.
 //
 // # Resizes
 //

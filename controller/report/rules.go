@@ -325,7 +325,7 @@ func failure(e *v1alpha1.ChaosExperiment) string {
 	recovery := meta.FindStatusCondition(e.Status.Conditions, v1alpha1.RecoveryVerified)
 	active := meta.FindStatusCondition(e.Status.Conditions, v1alpha1.FaultActive)
 	switch {
-	case recovery != nil && recovery.Reason == "Residue":
+	case recovery != nil && slices.Contains([]string{"Residue", "AgentRestarted", "AgentSilent"}, recovery.Reason):
 		return recovery.Message
 	case active != nil:
 		return active.Message
