@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -77,6 +78,15 @@ func (a *Agent) aimAtVolume(t *chaos.Target, folder string) error {
 	if t.Taken = a.taken(&t.Instance, volume); t.Taken == nil || t.Taken[volume] != "" {
 		return nil
 	}
+	if t.Instance.PodUID == "" {
+		// Nobody has given it that volume: it may be one for all of /home or /srv.
+		whole := false
+		err := eachMount(a.cfg.ProcRoot, t.Instance.MainPID, func(_, root, at string) { whole = whole || root == "/" && at == path.Clean(folder) })
+		if !whole {
+			t.Taken[volume] = fmt.Sprintf("what others keep beside %q, which is not where it is mounted", folder)
+			return err
+		}
+	}
 	for _, o := range t.Others {
 		err := eachMount(a.cfg.ProcRoot, o.MainPID, func(device, _, at string) {
 			if device == volume.String() {
@@ -84,7 +94,7 @@ func (a *Agent) aimAtVolume(t *chaos.Target, folder string) error {
 			}
 		})
 		if err != nil {
-			return fmt.Errorf("see whether instance %q has it, too: %w", o.ID, err)
+			return fmt.Errorf("see whether instance %q has it, too; if that has just ended, try again: %w", o.ID, err)
 		}
 	}
 	return nil

@@ -52,7 +52,7 @@ func TestFaultsOfTheVolumeOfALog(t *testing.T) {
 	require.NoError(t, os.WriteFile("/sys/fs/cgroup/cgroup.subtree_control", []byte("+io"), 0))
 	a, in := tangible(t)
 	in.DataDir, in.DataDevice = data.Mount, state.Device{Major: data.Major, Minor: data.Minor}
-	in.Declared = &state.Declared{Directories: [state.MaxDirectories]state.NamedPath{{Name: "log", Path: log.Mount}, {Name: "gone", Path: "/nowhere"}}}
+	in.Declared = &state.Declared{Directories: [state.MaxDirectories]state.NamedPath{{Name: "log", Path: log.Mount}, {Name: "gone", Path: "/nowhere"}, {Name: "part", Path: log.Mount + "/lost+found"}}}
 	for _, name := range []string{"disk-delay", "disk-throttle", "load"} {
 		a.capabilities = append(a.capabilities, state.Capability{Name: name, OK: true})
 	}
@@ -80,9 +80,11 @@ func TestFaultsOfTheVolumeOfALog(t *testing.T) {
 	}
 
 	require.ErrorContains(t, a.breakAs(t, "gone", "disk-fill directory=gone"), `look at the volume of "/nowhere"`)
+	require.ErrorContains(t, a.breakAs(t, "part", "disk-fill directory=part"), "which is not where it is mounted")
 	found := &a.source.(*fixture).result
 	found.Instances = append(found.Instances, inhabitedBy(t, "/mooring-beside-log", "other-0", "", ""))
 	found.Instances[1].Declared = nil
+	a.collector.discovered = time.Time{}
 	a.tick(t.Context())
 	for _, text := range faults {
 		require.ErrorContains(t, a.breakAs(t, "shared", text+" directory=log"), `also holds what instance "bank/other-0/db" may keep in`)

@@ -158,6 +158,7 @@ func fixtures() map[string]Target {
 		"no-memory-limit": pod(func(t *Target) { t.PodMemoryBytes = 0 }),
 		"one-volume":      pod(func(t *Target) { t.Others[1].DataDevice = t.Instance.DataDevice }),
 		"log-shared":      pod(func(t *Target) { t.Taken[t.OtherDevice] = "a volume of the pod with uid 2" }),
+		"log-at-data":     pod(func(t *Target) { t.OtherDevice = t.Instance.DataDevice }),
 		"log-at-other":    pod(func(t *Target) { t.Others[1].DataDevice = t.OtherDevice }),
 		"on-root":         pod(func(t *Target) { t.Instance.DataDevice = state.Device{Major: 8, Minor: 1} }),
 		"hidden-node":     pod(func(t *Target) { t.Taken = nil }),

@@ -43,6 +43,9 @@ func ownVolume(t Target, directory, others, instead string) (volume, error) {
 			return v, err
 		}
 		v = volume{t.OtherDevice, fmt.Sprintf("the directory %q", directory), folder}
+		if v.Device == in.DataDevice {
+			return v, fmt.Errorf("%s of instance %q is on the volume of its data, all of which would be %s: if that is meant, leave out directory", v.holds, in.ID, others)
+		}
 	}
 	if v.Device == (state.Device{}) {
 		return v, fmt.Errorf("the device that holds %s of instance %q is not known: see why its %s directory could not be found", v.holds, in.ID, directory)

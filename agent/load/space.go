@@ -115,6 +115,9 @@ func (h *Handler) openDataDir(r change.LoadRule, flags int) (int, error) {
 // system can be filled, and fills Before.
 func (h *Handler) openSpace(r *change.LoadRule) (*os.File, error) {
 	dir, err := h.openDataDir(*r, unix.O_RDONLY)
+	if errors.Is(err, unix.ELOOP) {
+		return nil, fmt.Errorf("there is a symbolic link in %q: name the directory to which it leads", r.Directory)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("open data directory %s: %w", h.dataDir(*r), err)
 	}
@@ -124,7 +127,7 @@ func (h *Handler) openSpace(r *change.LoadRule) (*os.File, error) {
 	}
 	fd, err := unix.Openat(dir, ".", unix.O_TMPFILE|unix.O_RDWR|unix.O_CLOEXEC, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("make a file without a name in the data directory (its file system must be writable and support O_TMPFILE): %w", err)
+		return nil, fmt.Errorf("make a file without a name (its file system must be writable and support O_TMPFILE): %w", err)
 	}
 	return os.NewFile(uintptr(fd), "space"), nil
 }

@@ -13,7 +13,8 @@ const (
 	FaultActive = "Active"
 	// EffectObserved is true once the kernel applied the fault on every target.
 	EffectObserved = "EffectObserved"
-	// RecoveryVerified is true when every target reads as it did before.
+	// RecoveryVerified is true when every target reads as it did before; of a custom command,
+	// when the one that takes it back has succeeded.
 	RecoveryVerified = "RecoveryVerified"
 	// SteadyState is true as long as every guard holds. It is there where there are any.
 	SteadyState = "SteadyState"
@@ -39,7 +40,8 @@ const (
 	ExperimentDryRun ExperimentPhase = "DryRun"
 	// ExperimentRefused means never begun, for the reason in the conditions.
 	ExperimentRefused ExperimentPhase = "Refused"
-	// ExperimentFailed means begun, and then not carried out as asked.
+	// ExperimentFailed means begun, and then not carried out as asked, or not seen to have left
+	// nothing behind.
 	ExperimentFailed ExperimentPhase = "Failed"
 )
 
@@ -287,11 +289,12 @@ type Fault struct {
 	// threadLimit keeps the instance from starting threads and processes.
 	// +optional
 	ThreadLimit *ThreadLimit `json:"threadLimit,omitempty"`
-	// diskThrottle slows down the disk that holds the instance's data, for it alone. It is
-	// refused where others have data on the same file system.
+	// diskThrottle slows down the disk that holds the instance's data, or another of its
+	// directories, for it alone. It is refused where others have data on the same file system.
 	// +optional
 	DiskThrottle *DiskThrottle `json:"diskThrottle,omitempty"`
-	// diskDelay has each request to the volume that holds the instance's data take longer.
+	// diskDelay has each request to the volume that holds the instance's data, or another of its
+	// directories, take longer.
 	// +optional
 	DiskDelay *DiskDelay `json:"diskDelay,omitempty"`
 	// processHang has one process of the instance stand still while the others go on.
@@ -318,8 +321,8 @@ type Fault struct {
 	// database needs.
 	// +optional
 	MemoryLoad *MemoryLoad `json:"memoryLoad,omitempty"`
-	// diskFill fills the file system of the data directory, which must be the
-	// instance's own.
+	// diskFill fills the file system of the data directory, or of another one, which must be
+	// the instance's own.
 	// +optional
 	DiskFill *DiskFill `json:"diskFill,omitempty"`
 	// nodeIsolate has all databases of the instance's node lose the network at once. Like

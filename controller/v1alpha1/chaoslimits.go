@@ -75,6 +75,7 @@ type ThreadLimit struct {
 // DiskThrottle limits requests to the disk, and bytes. What is not given is not
 // limited.
 // +kubebuilder:validation:MinProperties=1
+// +kubebuilder:validation:XValidation:rule="!has(self.directory) || has(self.readIOPS) || has(self.writeIOPS) || has(self.readBytesPerSecond) || has(self.writeBytesPerSecond)",message="give at least one limit"
 type DiskThrottle struct {
 	VolumeFault `json:",inline"`
 	// readIOPS is how many reads a second are served.

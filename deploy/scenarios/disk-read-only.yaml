@@ -1,4 +1,3 @@
-# PostgreSQL could lose rows of the replica by this: it is refused there without `--set accept=damage`.
 apiVersion: mooring.dev/v1alpha1
 kind: ChaosTemplate
 metadata:
@@ -9,6 +8,7 @@ spec:
   expect: >-
     The replica ends or stops replaying, and monitoring says so. Reads go on elsewhere, the
     primary is as fast as before. After the end the replica goes on by itself.
+    PostgreSQL may lose rows of the replica: there it begins only with `--set accept=damage`.
   emergency:
   - >-
     End the fault: `kubectl mooring chaos abort NAME -n NAMESPACE`.

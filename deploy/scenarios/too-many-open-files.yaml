@@ -1,4 +1,3 @@
-# PostgreSQL could lose rows of the replica by this: it is refused there without `--set accept=damage`.
 # Exec probes of the container fail as well, so the kubelet may restart it.
 apiVersion: mooring.dev/v1alpha1
 kind: ChaosTemplate
@@ -10,6 +9,7 @@ spec:
   expect: >-
     Reads go on elsewhere within seconds. The server reports the cause and does not end, or is
     started again. After the end it takes connections without anybody's help.
+    PostgreSQL may lose rows of the replica: there it begins only with `--set accept=damage`.
   emergency:
   - >-
     End the fault: `kubectl mooring chaos abort NAME -n NAMESPACE`.

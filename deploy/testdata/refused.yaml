@@ -73,6 +73,9 @@ ChaosExperiment:
 - is: a disk of no limit
   says: at least 1
   spec: {target: {policy: p}, fault: {diskThrottle: {}}, duration: 5s}
+- is: a log of no limit
+  says: at least one limit
+  spec: {target: {policy: p}, fault: {diskThrottle: {directory: log}}, duration: 5s}
 - is: a disk that stands still
   says: greater than or equal to 2
   spec: {target: {policy: p}, fault: {diskThrottle: {readIOPS: 1}}, duration: 5s}

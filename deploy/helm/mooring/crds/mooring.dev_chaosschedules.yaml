@@ -319,8 +319,9 @@ spec:
                             leave out directory'
                           rule: '!has(self.directory)'
                       diskDelay:
-                        description: diskDelay has each request to the volume that
-                          holds the instance's data take longer.
+                        description: |-
+                          diskDelay has each request to the volume that holds the instance's data, or another of its
+                          directories, take longer.
                         properties:
                           delay:
                             description: |-
@@ -351,8 +352,8 @@ spec:
                         type: object
                       diskFill:
                         description: |-
-                          diskFill fills the file system of the data directory, which must be the
-                          instance's own.
+                          diskFill fills the file system of the data directory, or of another one, which must be
+                          the instance's own.
                         properties:
                           directory:
                             description: |-
@@ -423,8 +424,8 @@ spec:
                         type: object
                       diskThrottle:
                         description: |-
-                          diskThrottle slows down the disk that holds the instance's data, for it alone. It is
-                          refused where others have data on the same file system.
+                          diskThrottle slows down the disk that holds the instance's data, or another of its
+                          directories, for it alone. It is refused where others have data on the same file system.
                         minProperties: 1
                         properties:
                           directory:
@@ -460,6 +461,10 @@ spec:
                             minimum: 2
                             type: integer
                         type: object
+                        x-kubernetes-validations:
+                        - message: give at least one limit
+                          rule: '!has(self.directory) || has(self.readIOPS) || has(self.writeIOPS)
+                            || has(self.readBytesPerSecond) || has(self.writeBytesPerSecond)'
                       dnsDelay:
                         description: dnsDelay has the instance's questions for names
                           answered late.
