@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
 )
 
 func TestAFaultEndsBetweenTwoTries(t *testing.T) {
@@ -17,4 +19,12 @@ func TestAFaultEndsBetweenTwoTries(t *testing.T) {
 	require.Equal(t, span{4 * time.Second, 5001 * time.Millisecond}, w.ended("net-loss"))
 	w.expect(due.Add(time.Minute))
 	require.Equal(t, span{}, w.ended("net-loss"), "it was over before")
+}
+
+func TestAFaultThatIsStillMetIsWaitedForHoweverLateOneBeginsToLook(t *testing.T) {
+	over := time.Now().Add(-gone / 2)
+	w := &watch{stop: func() {}, met: map[string]time.Time{"freeze": time.Now()}, free: map[string]time.Time{}}
+	x := &trial{over: over, watch: w, asked: []*agentpb.ApplyRequest{request("1", crashed{kind: "freeze"}, time.Minute)}}
+	require.NoError(t, x.settle())
+	require.GreaterOrEqual(t, time.Since(over), gone/2+calm)
 }

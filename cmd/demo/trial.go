@@ -134,12 +134,9 @@ func (t *trial) settle() error {
 		return nil // it was waited for already
 	}
 	t.watch.expect(t.over)
-	for last := t.over; time.Since(last) < calm && time.Since(t.over) < gone+calm; time.Sleep(10 * time.Millisecond) {
-		for _, r := range t.asked {
-			if met := t.watch.last(r.GetFault().GetKind()); met.After(last) {
-				last = met
-			}
-		}
+	// It may be long after the end by now, and a fault that is still met is waited for all the same.
+	for time.Since(t.lastMet()) < calm && time.Since(t.over) < gone+calm {
+		time.Sleep(10 * time.Millisecond)
 	}
 	t.watch.end()
 	t.ended = map[string]span{}
@@ -155,6 +152,17 @@ func (t *trial) settle() error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// lastMet is when one of the faults was met last, or their end where that is later.
+func (t *trial) lastMet() time.Time {
+	last := t.over
+	for _, r := range t.asked {
+		if met := t.watch.last(r.GetFault().GetKind()); met.After(last) {
+			last = met
+		}
+	}
+	return last
 }
 
 // mayLast is how long after its end a fault may be met.
