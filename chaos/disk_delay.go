@@ -15,7 +15,7 @@ func diskDelay() Kind {
 		Ending:      Guarded,
 		MaxDuration: MaxDuration,
 		Params: []Param{
-			{Name: "delay", Help: "time added to each request, from 1ms to 10s, in whole milliseconds", Required: true, Example: "20ms"},
+			{Name: "delay", Help: "time added to each request, from 1ms to 10s, in whole milliseconds; the kernel may be off by one of its ticks, which are 1ms to 10ms", Required: true, Example: "20ms"},
 			{Name: "operations", Help: "which are delayed: read, write or all", Default: "all", Example: "write"},
 			volumeParam(),
 		},
@@ -26,7 +26,7 @@ func diskDelay() Kind {
 func planDiskDelay(p *params) build {
 	delay := p.duration("delay", time.Millisecond, 10*time.Second)
 	if delay%time.Millisecond != 0 {
-		p.malformed("delay", "whole milliseconds, which is what the kernel counts in")
+		p.malformed("delay", "whole milliseconds, which is what the kernel takes")
 	}
 	operations, directory := p.choice("operations", "read", "write", "all"), p.directory("directory")
 	return func(t Target, _ time.Duration) ([]change.Change, error) {

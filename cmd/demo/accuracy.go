@@ -26,6 +26,10 @@ const (
 // accuracy compares what faults are asked to do with what happens, by counters that are not
 // the agent's.
 func (d *demo) accuracy(ctx context.Context) error {
+	tick, err := kernelTick()
+	if err != nil {
+		return err
+	}
 	for _, part := range []struct {
 		title   string
 		fault   crashed
@@ -39,7 +43,7 @@ func (d *demo) accuracy(ctx context.Context) error {
 		{"packets that arrive twice", crashed{"net-duplicate", []string{"percent=20"}}, d.packetsLost, -20, "%", 1},
 		{"bytes received in a second", crashed{"net-bandwidth", []string{"rate=1Mi"}}, d.received, 1 << 20, "B/s", 0.05 * (1 << 20)},
 		{"reads that fail", crashed{"io-error", []string{"operations=read", "percent=20", "path=" + readFile}}, d.failedReads, 20, "%", 1},
-		{"delay of a read from the disk", crashed{"disk-delay", []string{"delay=20ms", "operations=read"}}, d.diskRead, 20, "ms", 1},
+		{"delay of a read from the disk", crashed{"disk-delay", []string{"delay=20ms", "operations=read"}}, d.diskRead, 20, "ms", ms(tick)},
 		{"bytes read from the disk in a second", crashed{"disk-throttle", []string{"riops=none", "wiops=none", "rbps=1048576"}}, d.diskRate, 1 << 20, "B/s", 0.05 * (1 << 20)},
 		{"processor time used up", crashed{"cpu-burn", []string{"percent=50"}}, d.processorUsed, startMillicores / 2, "m", 0.02 * startMillicores / 2},
 	} {

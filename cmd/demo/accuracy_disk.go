@@ -17,6 +17,15 @@ import (
 // diskBytes is how much is read of the disk: ten seconds' worth under the limit.
 const diskBytes = 10 << 20
 
+// kernelTick is the unit in which dm-delay counts (drivers/md/dm-delay.c), and by which it may be off.
+func kernelTick() (time.Duration, error) {
+	var t unix.Timespec
+	if err := unix.ClockGetres(unix.CLOCK_MONOTONIC_COARSE, &t); err != nil {
+		return 0, fmt.Errorf("ask for the kernel's tick: %w", err)
+	}
+	return time.Duration(t.Nano()), nil
+}
+
 // onDisk returns a file on the volume of orders that has been written there.
 func (d *demo) onDisk() (string, error) {
 	name := filepath.Join(d.orders.Dir, "accuracy-disk")
