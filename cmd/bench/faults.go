@@ -139,7 +139,7 @@ func (f *breaker) find(ctx context.Context) error {
 	defer cancel()
 	for range 100 {
 		s, err := f.agent.Status(ctx, &agentpb.StatusRequest{}, grpc.WaitForReady(true))
-		if err != nil {
+		if err != nil && grpcstatus.Code(err) != codes.FailedPrecondition { // as while it probes the node
 			return fmt.Errorf("ask the agent: %w", err)
 		}
 		for _, in := range s.GetInstances() {

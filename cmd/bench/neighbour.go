@@ -14,7 +14,7 @@ func (b *bench) neighbour(ctx context.Context) error {
 	const alone = "--probe=off"
 	ready := b.noticed(ctx, "an agent that is ready for faults", func(_ int, load func() (outcome, error)) (o outcome, err error) {
 		err = b.onRedis(ctx, func(*breaker, int) error {
-			time.Sleep(rest) // its start is no price of that
+			time.Sleep(3 * time.Second) // its start, and its first look at everything, are no price of that
 			o, err = load()
 			return err
 		}, alone)
