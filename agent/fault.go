@@ -337,9 +337,7 @@ func (a *Agent) finish(f *fault, reason string) {
 	if f.timer != nil {
 		f.timer.Stop()
 	}
-	if hits, err := a.hits(f); err == nil {
-		f.Hits = max(f.Hits, hits)
-	}
+	a.count(f)
 	uid, early, failed := f.UID, a.early(f), a.failed(f)
 	if err := a.breaker.Undo(f.op); err != nil {
 		f.Phase, f.Err = state.FaultStuck, err.Error()

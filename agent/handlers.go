@@ -133,14 +133,14 @@ func (h *netHandler) Revert(c change.Change) error {
 
 // shut has a fault disturb no packet any more; Revert is still to come. drain then waits for the
 // packets that the fault has delayed, and holds up no other fault.
-func (h *netHandler) shut(r *change.NetRule) (drain func(), err error) {
+func (h *netHandler) shut(r *change.NetRule) (drain func() error, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.f == nil {
-		return func() {}, nil
+		return func() error { return nil }, nil
 	}
 	f, rule := h.f, *r
-	return func() { f.Drain(rule) }, f.Shut(rule)
+	return func() error { f.Drain(rule); return nil }, f.Shut(rule)
 }
 
 // Observe lists what is on the rule's interface beside the network faults in force.
@@ -184,8 +184,8 @@ func (h *netHandler) Close() error {
 	return h.f.Close()
 }
 
-// ioHandler carries out changes of class IO. Its programs are attached from
-// the first fault on and detached with this process.
+// ioHandler carries out changes of class IO. Its programs are attached while
+// a rule is set, and go with this process.
 type ioHandler struct {
 	procRoot string
 	files    peek.Files
@@ -260,6 +260,18 @@ func (h *ioHandler) Revert(c change.Change) error {
 		return nil
 	}
 	return h.f.Clear(ioUID(c))
+}
+
+// shut removes the rule. drain then takes the programs off the kernel's hooks where no other rule
+// needs them, which is what takes time, and holds up no other fault's end.
+func (h *ioHandler) shut(c change.Change) (drain func() error, err error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.f == nil {
+		return func() error { return nil }, nil
+	}
+	_, err = h.f.Shut(ioUID(c))
+	return h.f.Detach, err
 }
 
 // ioUID names a rule: there is at most one at a place of a cgroup and device.

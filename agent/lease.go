@@ -207,34 +207,48 @@ func (a *Agent) judge(uid string) (reason string) {
 	return reason
 }
 
-// shut has a fault disturb no packet any more. The function returned waits for those that it has
-// delayed; whoever ends many faults has all of them shut before the first is waited for.
+// shut has a fault disturb no packet, file or clock any more. The function returned waits, without
+// faultMu, for what takes time then: packets that were delayed, and programs that leave their hooks.
+// Whoever ends many faults has all of them shut before the first is waited for.
 func (a *Agent) shut(uid string) (drain func()) {
 	a.faultMu.Lock()
 	defer a.faultMu.Unlock()
-	var drains []func()
-	if f := a.faults[uid]; f != nil && f.op != nil && f.Phase != state.FaultEnded {
-		for _, c := range f.op.Changes {
-			if c.Class == change.Clock {
-				if err := a.clocks.Shut(*c.Clock); err != nil {
-					a.log.Warn("clock not put right before the undo", "component", "chaos", "uid", uid, "err", err)
-				}
-			}
-			if c.Class != change.Net {
-				continue
-			}
-			drain, err := a.net.shut(c.Net)
-			if err != nil {
-				a.log.Warn("gate not closed before the undo", "component", "chaos", "uid", uid, "err", err)
-				continue
-			}
+	f := a.faults[uid]
+	if f == nil || f.op == nil || f.Phase == state.FaultEnded {
+		return func() {}
+	}
+	a.count(f) // a rule for files takes its count with it
+	var drains []func() error
+	for _, c := range f.op.Changes {
+		var drain func() error
+		var err error
+		switch c.Class {
+		case change.Clock:
+			err = a.clocks.Shut(*c.Clock)
+		case change.Net:
+			drain, err = a.net.shut(c.Net)
+		case change.IO:
+			drain, err = a.io.shut(c)
+		}
+		if err != nil {
+			a.log.Warn("fault not shut before the undo", "component", "chaos", "uid", uid, "class", c.Class, "err", err)
+		} else if drain != nil {
 			drains = append(drains, drain)
 		}
 	}
 	return func() {
 		for _, drain := range drains {
-			drain()
+			if err := drain(); err != nil {
+				a.log.Warn("fault not drained before the undo", "component", "chaos", "uid", uid, "err", err)
+			}
 		}
+	}
+}
+
+// count brings the hits of f up to date where they can be read. The caller holds faultMu.
+func (a *Agent) count(f *fault) {
+	if hits, err := a.hits(f); err == nil {
+		f.Hits = max(f.Hits, hits)
 	}
 }
 

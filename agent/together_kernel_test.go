@@ -58,6 +58,30 @@ func TestALogIsFullWhileReadsFail(t *testing.T) {
 	}
 }
 
+// TestALimitDoesNotWaitForTheHooksOfFiles ends one while the programs of another fault are still to be detached.
+func TestALimitDoesNotWaitForTheHooksOfFiles(t *testing.T) {
+	a, in := tangible(t)
+	file := filepath.Join(in.DataDir, "folder/table")
+	require.NoError(t, os.WriteFile(file, []byte("rows"), 0o600))
+	before := traces(t, in)
+	require.NoError(t, a.breakAs(t, "reads", "io-error operations=read"))
+	require.NoError(t, a.breakAs(t, "limit", "cpu-throttle cpu=0.5"))
+	require.Error(t, readIn(t, heldDir, file))
+
+	drain := a.shut("reads")
+	require.NoError(t, readIn(t, heldDir, file), "the fault is over before anything slow is done")
+	limit, err := a.StopFault("limit")
+	require.NoError(t, err)
+	require.True(t, limit.Verified, limit.Err)
+	drain()
+
+	reads, err := a.StopFault("reads")
+	require.NoError(t, err)
+	require.True(t, reads.Verified, reads.Err)
+	require.NotZero(t, reads.Hits, "they were read before the rule went")
+	require.Equal(t, before, traces(t, in))
+}
+
 // TestAnInstanceBurnsWhatAThrottleLeavesIt has a limit lowered and used up at a time.
 func TestAnInstanceBurnsWhatAThrottleLeavesIt(t *testing.T) {
 	a, in := tangible(t)

@@ -54,10 +54,14 @@ var ErrBusy = errors.New("another rule holds the target")
 //
 // The methods are safe for concurrent use.
 type IOFaults struct {
+	hook ioHook
+	maps iofaultMaps
+
+	// linksMu is taken before mu, and is held for as long as the kernel takes to attach or detach.
+	linksMu sync.Mutex
+	links   map[string]link.Link // by program; none while no rule is set
+
 	mu    sync.Mutex
-	hook  ioHook
-	maps  iofaultMaps
-	links map[string]link.Link // by program; none while no rule is set
 	rules map[string]ioHeld
 }
 
@@ -107,6 +111,8 @@ func (f *IOFaults) Set(uid string, r change.IORule) error {
 	if r.CgroupID == rootCgroup {
 		return errors.New("file fault: refusing the root cgroup, it is no instance")
 	}
+	f.linksMu.Lock()
+	defer f.linksMu.Unlock()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
@@ -157,16 +163,25 @@ func (f *IOFaults) Get(uid string) (r change.IORule, hits uint64, ok bool, err e
 	return r, hits, true, nil
 }
 
-// Clear removes the rule that uid holds and checks that it is gone. When it
-// returns no operation fails through the rule any more. It is idempotent.
+// Clear is Shut and then, where uid held a rule, Detach.
 func (f *IOFaults) Clear(uid string) error {
+	held, err := f.Shut(uid)
+	if !held || err != nil {
+		return err
+	}
+	return f.Detach()
+}
+
+// Shut removes the rule that uid holds, if any, and checks that it is gone. When it
+// returns no operation fails through the rule any more. The programs stay until Detach.
+func (f *IOFaults) Shut(uid string) (held bool, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	h, ok := f.rules[uid]
-	if !ok {
-		return nil
+	h, held := f.rules[uid]
+	if !held {
+		return false, nil
 	}
-	return f.drop(uid, h.key)
+	return true, f.remove(uid, h.key)
 }
 
 // Renew makes every armed rule last for lease from now, at most until its own
@@ -180,6 +195,8 @@ func (f *IOFaults) Renew(lease time.Duration) error {
 
 // Close ends all faults and releases the programs.
 func (f *IOFaults) Close() error {
+	f.linksMu.Lock()
+	defer f.linksMu.Unlock()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.rules = nil
@@ -219,7 +236,15 @@ func (f *IOFaults) get(h ioHeld) (change.IORule, uint64, error) {
 	return r, val.Hits, nil
 }
 
+// drop is Clear for one who holds both locks, or has f to itself.
 func (f *IOFaults) drop(uid string, key iofaultIoKey) error {
+	if err := f.remove(uid, key); err != nil || len(f.rules) > 0 {
+		return err
+	}
+	return f.detach()
+}
+
+func (f *IOFaults) remove(uid string, key iofaultIoKey) error {
 	rules := f.maps.IoRules
 	if err := rules.Delete(key); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
 		return fmt.Errorf("clear file fault: %w", err)
@@ -235,10 +260,7 @@ func (f *IOFaults) drop(uid string, key iofaultIoKey) error {
 	// left out: a hook runs for less than a microsecond.
 	_, _, _ = unix.Syscall(unix.SYS_MEMBARRIER, membarrierGlobal, 0, 0)
 	delete(f.rules, uid)
-	if len(f.rules) > 0 {
-		return f.markPlaces()
-	}
-	return f.detach()
+	return f.markPlaces()
 }
 
 // markPlaces tells the programs at which places there are rules.
@@ -259,45 +281,6 @@ func (f *IOFaults) renew(lease time.Duration) error {
 		return fmt.Errorf("renew lease of file faults: %w", err)
 	}
 	return nil
-}
-
-// attach loads and attaches the programs that a rule needs and that are not there
-// yet. A program is loaded anew each time: before Linux 5.13 one that was detached
-// cannot be attached again.
-func (f *IOFaults) attach(r change.IORule) error {
-	for _, o := range ioOperations {
-		hook := o.by(f.hook)
-		program := hook.prefix + o.program
-		if !o.needed(r) || f.links[program] != nil {
-			continue
-		}
-		prog, err := f.load(program)
-		if o.since != "" && errors.Is(err, ebpf.ErrNotSupported) {
-			continue
-		}
-		if err != nil {
-			return err
-		}
-		l, err := hook.attach(prog)
-		// The link holds the program.
-		_ = prog.Close()
-		if err != nil {
-			return fmt.Errorf("attach %s: %w", program, err)
-		}
-		f.links[program] = l
-	}
-	return nil
-}
-
-func (f *IOFaults) detach() error {
-	var errs []error
-	for program, l := range f.links {
-		if err := l.Close(); err != nil {
-			errs = append(errs, fmt.Errorf("detach %s: %w", program, err))
-		}
-		delete(f.links, program)
-	}
-	return errors.Join(errs...)
 }
 
 // checkIORule refuses what the kernel program would not do or would do to

@@ -3,6 +3,7 @@
 package bpf
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -65,5 +66,42 @@ func TestFileFaultsOfOneInstanceEndOneByOne(t *testing.T) {
 	require.NoError(t, f.Clear("soon"))
 	require.NoError(t, f.Clear("reads"))
 	require.Equal(t, "0 0", lab.target.ask(t, "read %s 10", lab.victim))
+	require.Empty(t, f.links)
+}
+
+// TestFileFaultsAnswerWhileTheirProgramsAreDetached stands in for a kernel that takes its time by holding the lock of the links.
+func TestFileFaultsAnswerWhileTheirProgramsAreDetached(t *testing.T) {
+	f, err := OpenIOFaults()
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, f.Close()) })
+	lab := newIOLab(t)
+	first, second := lab.rule(time.Minute), lab.rule(time.Minute)
+	second.Place = 1
+	setIO(t, f, "first", first)
+	setIO(t, f, "second", second)
+	held, err := f.Shut("first")
+	require.NoError(t, err)
+	require.True(t, held)
+	require.NoError(t, f.Detach())
+	require.Equal(t, fmt.Sprintf("10 %d", int(unix.EIO)), lab.target.ask(t, "write %s 10", lab.victim), "the other rule keeps the programs")
+
+	f.linksMu.Lock()
+	answered := make(chan error, 1)
+	go func() {
+		_, shut := f.Shut("second")
+		_, _, _, got := f.Get("second")
+		_, listed := f.Rules(second.CgroupID)
+		answered <- errors.Join(shut, got, listed, f.Renew(Lease), f.Clear("second"))
+	}()
+	select {
+	case err = <-answered:
+	case <-time.After(time.Minute):
+		err = errors.New("one of them waits for the links")
+	}
+	f.linksMu.Unlock()
+	require.NoError(t, err)
+	require.Equal(t, "0 0", lab.target.ask(t, "write %s 10", lab.victim))
+	require.NotEmpty(t, f.links)
+	require.NoError(t, f.Detach())
 	require.Empty(t, f.links)
 }
