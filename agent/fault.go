@@ -40,6 +40,8 @@ type fault struct {
 	op *change.Operation
 	// on is the instance as it was found; op hits no container that comes after it.
 	on state.Instance
+	// lock is that of the instance's cgroup, one for all its faults; nil when it has ended.
+	lock *cgroup.Lock
 	// before is what op may touch, as it was.
 	before baseline
 	// counted is how often the kernel had held the instance to the limits of op
@@ -116,13 +118,8 @@ func (a *Agent) startFault(ctx context.Context, spec chaos.Spec, o FaultOptions)
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := a.breaker.Prepare(f.op); err != nil {
-		return nil, nil, refused(fmt.Errorf("prepare %s on %q: %w", f.Kind, f.Instance, inTheWay(err)))
-	}
-	if !o.DryRun {
-		if err := a.begin(ctx, f); err != nil {
-			return nil, nil, err
-		}
+	if err := a.launch(ctx, f, o.DryRun); err != nil {
+		return nil, nil, err
 	}
 	out := f.Fault
 	return &out, lines(f.op.Changes), nil

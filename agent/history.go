@@ -90,6 +90,7 @@ func (a *Agent) rememberStuck(records [][]byte, undone []*change.Operation) {
 func (a *Agent) conclude(f *fault, reason string) {
 	a.concluded++
 	f.Phase, f.Reason, f.Ended, f.order = state.FaultEnded, reason, time.Now(), a.concluded
+	a.admit(f)
 }
 
 // forget drops the oldest ended faults beyond keepEnded. The caller holds
