@@ -81,7 +81,9 @@ type Kind struct {
 	Ending Ending
 	// MaxDuration is the longest it may last, at most the constant.
 	MaxDuration time.Duration
-	Params      []Param
+	// LongerThan is what it has to last more than; 0 for all but few.
+	LongerThan time.Duration
+	Params     []Param
 	// plan reads the parameters. What is wrong with them it leaves in p, and
 	// the function returned is then not called.
 	plan func(p *params) build
@@ -180,6 +182,8 @@ func read(spec Spec) (Kind, build, error) {
 	switch {
 	case spec.Duration <= 0:
 		errs = append(errs, fmt.Errorf("duration %v: a fault must have an end, give a duration above 0 and at most %v", spec.Duration, k.MaxDuration))
+	case spec.Duration <= k.LongerThan:
+		errs = append(errs, fmt.Errorf("duration %v is too short: %s has to last more than %v", spec.Duration, k.Name, k.LongerThan))
 	case spec.Duration > k.MaxDuration:
 		errs = append(errs, fmt.Errorf("duration %v is too long: %s may last at most %v", spec.Duration, k.Name, k.MaxDuration))
 	}

@@ -56,7 +56,9 @@ func TestExplain(t *testing.T) {
 		require.Contains(t, e.Does, "direction both, peers each replica, ports any")
 	})
 	t.Run("what cannot be is not explained", func(t *testing.T) {
-		_, err := Explain(Spec{UID: "u", Kind: "net-delay", Instance: "orders-0", Duration: time.Minute}, nil)
+		_, err := Explain(Spec{UID: "u", Kind: "node-power-off", Instance: "orders-0", Duration: time.Minute}, nil)
+		require.ErrorContains(t, err, "node-power-off has to last more than 1m0s")
+		_, err = Explain(Spec{UID: "u", Kind: "net-delay", Instance: "orders-0", Duration: time.Minute}, nil)
 		require.ErrorContains(t, err, `needs the parameter "delay"`)
 	})
 }

@@ -20,7 +20,7 @@ import (
 
 // example is a spec of the kind that is as its help says.
 func example(k Kind) Spec {
-	s := Spec{UID: "u1", Kind: k.Name, Instance: "prod/db-0/postgres", Params: map[string]string{}, Duration: time.Minute}
+	s := Spec{UID: "u1", Kind: k.Name, Instance: "prod/db-0/postgres", Params: map[string]string{}, Duration: k.LongerThan + time.Minute}
 	for _, p := range k.Params {
 		s.Params[p.Name] = p.Example
 	}
