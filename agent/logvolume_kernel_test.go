@@ -81,6 +81,7 @@ func TestFaultsOfTheVolumeOfALog(t *testing.T) {
 
 	require.ErrorContains(t, a.breakAs(t, "gone", "disk-fill directory=gone"), `look at the volume of "/nowhere"`)
 	require.ErrorContains(t, a.breakAs(t, "part", "disk-fill directory=part"), "which is not where it is mounted")
+
 	found := &a.source.(*fixture).result
 	found.Instances = append(found.Instances, inhabitedBy(t, "/mooring-beside-log", "other-0", "", ""))
 	found.Instances[1].Declared = nil
@@ -89,4 +90,29 @@ func TestFaultsOfTheVolumeOfALog(t *testing.T) {
 	for _, text := range faults {
 		require.ErrorContains(t, a.breakAs(t, "shared", text+" directory=log"), `also holds what instance "bank/other-0/db" may keep in`)
 	}
+}
+
+func TestVolumesOfALogThatAreRefused(t *testing.T) {
+	data, log := kerneltest.NewVolume(t, "data"), kerneltest.NewVolume(t, "log")
+	require.NoError(t, os.WriteFile("/sys/fs/cgroup/cgroup.subtree_control", []byte("+io"), 0))
+	link := filepath.Join(data.Mount, "pg_wal")
+	require.NoError(t, os.Symlink(log.Mount, link))
+	a, in := tangible(t)
+	in.PodUID = "u1" // outside a pod a link is refused before, for not being where the volume is mounted
+	in.DataDir, in.DataDevice = data.Mount, state.Device{Major: data.Major, Minor: data.Minor}
+	in.Declared = &state.Declared{Directories: [state.MaxDirectories]state.NamedPath{{Name: "log", Path: log.Mount}, {Name: "link", Path: link}}}
+	a.capabilities = append(a.capabilities, state.Capability{Name: "disk-throttle", OK: true}, state.Capability{Name: "load", OK: true})
+	a.tick(t.Context())
+	require.ErrorContains(t, a.breakAs(t, "link", "disk-fill directory=link"), "there is a symbolic link in")
+
+	// Both volumes are made to look like partitions of one disk.
+	a.cfg.SysRoot = t.TempDir()
+	disk := filepath.Join(a.cfg.SysRoot, "devices/sda")
+	write(t, filepath.Join(disk, "dev"), "8:0\n")
+	require.NoError(t, os.MkdirAll(filepath.Join(a.cfg.SysRoot, "dev/block"), 0o755))
+	for _, v := range []*kerneltest.Volume{data, log} {
+		write(t, filepath.Join(disk, v.Name, "partition"), "1\n")
+		require.NoError(t, os.Symlink(filepath.Join(disk, v.Name), fmt.Sprintf("%s/dev/block/%d:%d", a.cfg.SysRoot, v.Major, v.Minor)))
+	}
+	require.ErrorContains(t, a.breakAs(t, "beside", "disk-throttle directory=log"), "on another partition of the disk that has its data")
 }

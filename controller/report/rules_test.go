@@ -342,6 +342,20 @@ func TestAFaultThatNeverBeganHasAReport(t *testing.T) {
 	require.Equal(t, []string{"began", "never"}, Table(r)[1])
 }
 
+func TestAnEndThatNobodySawIsWhyAnExperimentFailed(t *testing.T) {
+	for _, reason := range []string{"AgentRestarted", "AgentSilent"} {
+		e := experiment()
+		e.Status.Phase = v1alpha1.ExperimentFailed
+		e.Status.Conditions = []metav1.Condition{
+			{Type: v1alpha1.FaultActive, Reason: "Ended", Message: "it is over"},
+			{Type: v1alpha1.RecoveryVerified, Reason: reason, Message: "nobody has seen how it ended"},
+		}
+		r := New(e, noon, nil, func(*v1alpha1.ChaosTargetStatus) Memory { return Memory{} })
+		require.Equal(t, "failed", r.Verdict.Outcome)
+		require.Contains(t, r.Verdict.Text, "nobody has seen how it ended", reason)
+	}
+}
+
 func TestWindow(t *testing.T) {
 	for lasted, want := range map[time.Duration][2]time.Duration{
 		0:                {2 * time.Minute, Watched}, // a signal
