@@ -71,6 +71,7 @@ enum call_kind {
 #define STEP_MONGO_LOGIN 12
 #define STEP_SHAPE 13
 #define STEP_FRAMES 14
+#define STEP_REPLY_NOSQL 15
 
 struct {
 	__uint(type, BPF_MAP_TYPE_PROG_ARRAY);
@@ -219,8 +220,10 @@ static __always_inline void exit_send(void *ctx, const struct arguments *args, _
 	/* Nothing is being answered on a descriptor that nothing was received on. */
 	if (!c)
 		return;
-	if (n > 0)
+	if (n > 0 && engines_of(c) == ENGINES_SQL)
 		bpf_tail_call(ctx, &steps, STEP_REPLY);
+	else if (n > 0)
+		bpf_tail_call(ctx, &steps, STEP_REPLY_NOSQL);
 	else if (n == -EAGAIN)
 		not_sent(c);
 }
@@ -314,9 +317,8 @@ static __always_inline struct connection *this_connection(__u64 *ctx, __u64 *key
 	return bpf_map_lookup_elem(&connections, key);
 }
 
-/* What was sent: see sent. */
-SEC("raw_tp/sys_exit")
-int on_reply(__u64 *ctx)
+/* reply takes what was sent: see sent. */
+static __always_inline int reply(__u64 *ctx, int engines)
 {
 	struct arguments args = {};
 	__u64 key;
@@ -332,7 +334,7 @@ int on_reply(__u64 *ctx)
 	if (!first_piece(syscall_number(ctx[0]), &args.second, &args.third))
 		return 0;
 	c->seen += ctx[1];
-	known = sent(c, key, args.second, args.third, ctx[1]);
+	known = sent(c, key, args.second, args.third, ctx[1], engines);
 	if (known & SENT_DOUBT) {
 		c->buffer = args.second;
 		c->extent = args.third < ctx[1] ? args.third : ctx[1];
@@ -342,6 +344,18 @@ int on_reply(__u64 *ctx)
 	if (known & SENT_ALL)
 		bpf_tail_call(ctx, &steps, STEP_FINISH);
 	return 0;
+}
+
+SEC("raw_tp/sys_exit")
+int on_reply(__u64 *ctx)
+{
+	return reply(ctx, ENGINES_SQL);
+}
+
+SEC("raw_tp/sys_exit")
+int on_reply_nosql(__u64 *ctx)
+{
+	return reply(ctx, ENGINES_NOSQL);
 }
 
 /* What was sent may end in an error: see take_refusal. */
@@ -512,7 +526,7 @@ int on_redis(__u64 *ctx)
 	if (!c)
 		return 0;
 	redis_begin(ctx, c, key, c->buffer, c->extent);
-	if (c->statements + c->skip > 1)
+	if (redis_pipelined(c))
 		bpf_tail_call(ctx, &steps, STEP_PIPELINE);
 	return 0;
 }

@@ -48,6 +48,7 @@ const (
 	queryLegacyProgOnRedis      = "on_redis"
 	queryLegacyProgOnRefusal    = "on_refusal"
 	queryLegacyProgOnReply      = "on_reply"
+	queryLegacyProgOnReplyNosql = "on_reply_nosql"
 	queryLegacyProgOnSyscall    = "on_syscall"
 	queryLegacyProgOnWait       = "on_wait"
 )
@@ -106,6 +107,7 @@ type queryLegacyProgramSpecs struct {
 	OnRedis      *ebpf.ProgramSpec `ebpf:"on_redis"`
 	OnRefusal    *ebpf.ProgramSpec `ebpf:"on_refusal"`
 	OnReply      *ebpf.ProgramSpec `ebpf:"on_reply"`
+	OnReplyNosql *ebpf.ProgramSpec `ebpf:"on_reply_nosql"`
 	OnSyscall    *ebpf.ProgramSpec `ebpf:"on_syscall"`
 	OnWait       *ebpf.ProgramSpec `ebpf:"on_wait"`
 }
@@ -231,6 +233,7 @@ type queryLegacyPrograms struct {
 	OnRedis      *ebpf.Program `ebpf:"on_redis"`
 	OnRefusal    *ebpf.Program `ebpf:"on_refusal"`
 	OnReply      *ebpf.Program `ebpf:"on_reply"`
+	OnReplyNosql *ebpf.Program `ebpf:"on_reply_nosql"`
 	OnSyscall    *ebpf.Program `ebpf:"on_syscall"`
 	OnWait       *ebpf.Program `ebpf:"on_wait"`
 }
@@ -249,6 +252,7 @@ func (p *queryLegacyPrograms) Close() error {
 		p.OnRedis,
 		p.OnRefusal,
 		p.OnReply,
+		p.OnReplyNosql,
 		p.OnSyscall,
 		p.OnWait,
 	)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/bpf/kerneltest"
+	"github.com/mooring-dev/mooring/bpf/kerneltest/wire"
 )
 
 func TestStatementsOfRedis(t *testing.T) {
@@ -53,6 +55,90 @@ func TestStatementsOfRedis(t *testing.T) {
 	}
 }
 
+func TestLongRepliesOfRedis(t *testing.T) {
+	db := kerneltest.Redis(t, kerneltest.Dir(t), kerneltest.Port(t), kerneltest.Cgroup(t))
+	eachTimer(t, func(t *testing.T, timer *Statements) {
+		w := Watched{
+			ID: "long", Protocol: ProtocolRedis, Ports: []uint16{db.Port},
+			CgroupID: kerneltest.CgroupID(t, db.Cgroup), PIDs: kerneltest.PIDs(t, db.Cgroup),
+		}
+		require.NoError(t, timer.Set([]Watched{w}))
+		requireLongReplies(t, timer, w, db.Address())
+		require.NoError(t, timer.Set(nil))
+	})
+}
+
+// requireLongReplies asks a Redis for more than sockets hold, and lets it wait before it reads.
+func requireLongReplies(t *testing.T, timer *Statements, w Watched, address string) {
+	t.Helper()
+	const size, pause = 8 << 20, 300 * time.Millisecond
+	bulk := func(n int) int { return len(fmt.Sprintf("$%d\r\n", n)) + n + 2 }
+	const fill = `redis.call('DEL', 'list'); redis.call('SET', 'big', string.rep('x', ARGV[1]))
+		for i = 1, ARGV[1] / 1024 do redis.call('RPUSH', 'list', string.rep('x', 1024)) end; return 1`
+	require.Equal(t, ":1", dialRedis(t, "tcp4", address).ask(t, string(wire.RESP("EVAL", fill, "0", strconv.Itoa(size)))))
+	reads := func() Operation {
+		ops, err := timer.Read(w.ID)
+		require.NoError(t, err)
+		for _, op := range ops {
+			if op.Name == "read" && !op.Error {
+				return op
+			}
+		}
+		return Operation{}
+	}
+	// begin returns when the first byte of the reply is there.
+	begin := func(command ...string) *redisClient {
+		c := dialRedis(t, "tcp4", address)
+		require.NoError(t, c.conn.(*net.TCPConn).SetReadBuffer(128<<10))
+		_, err := c.conn.Write(wire.RESP(command...))
+		require.NoError(t, err)
+		_, err = c.in.Peek(1)
+		require.NoError(t, err)
+		return c
+	}
+	for _, tt := range []struct {
+		command []string
+		bytes   int
+	}{
+		{[]string{"GET", "big"}, bulk(size)},
+		{[]string{"MGET", "none", "big"}, len("*2\r\n$-1\r\n") + bulk(size)},
+		{[]string{"LRANGE", "list", "0", "-1"}, len("*8192\r\n") + size/1024*bulk(1024)},
+	} {
+		before, begun, name := reads(), time.Now(), tt.command[0]
+		c := begin(tt.command...)
+		time.Sleep(pause)
+		require.Equal(t, before.Count, reads().Count, "%s is not over", name)
+		_, err := io.CopyN(io.Discard, c.in, int64(tt.bytes))
+		require.NoError(t, err)
+		took := time.Since(begun)
+		if name != "GET" { // only one value tells where it ends
+			time.Sleep(3 * pause)
+			require.Equal(t, "+PONG", c.ask(t, "PING\r\n"))
+		}
+		require.Eventually(t, func() bool { return reads().Count == before.Count+1 }, 10*time.Second, 10*time.Millisecond, name)
+		after := reads()
+		require.EqualValues(t, tt.bytes, after.ResponseBytes-before.ResponseBytes, name)
+		timed := time.Duration(after.SumNanoseconds - before.SumNanoseconds)
+		require.GreaterOrEqual(t, timed, pause, name)
+		require.Less(t, timed, took+2*pause, "%s: the time until the next command is not its own", name)
+		if name == "GET" {
+			require.Greater(t, time.Duration(after.BlockedNanoseconds-before.BlockedNanoseconds), pause/2)
+		}
+	}
+
+	aborted := func() uint64 {
+		require.NoError(t, timer.Set([]Watched{w})) // by system calls it is the agent that sees a connection gone
+		lost, err := timer.Lost()
+		require.NoError(t, err)
+		return lost["aborted"]
+	}
+	before, lost := reads(), aborted()
+	gone := begin("GET", "big")
+	require.NoError(t, gone.conn.Close())
+	require.Eventually(t, func() bool { return aborted() > lost }, 20*time.Second, 50*time.Millisecond, "a client that is gone")
+	require.Equal(t, before.Count, reads().Count)
+}
+
 // followsReads tells whether calls of read and write are looked at.
 func followsReads(t *testing.T, s *Statements) bool {
 	t.Helper()
@@ -70,7 +156,7 @@ func dialRedis(t *testing.T, network, address string) *redisClient {
 	t.Helper()
 	conn, err := net.Dial(network, address)
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, conn.Close()) })
+	t.Cleanup(func() { _ = conn.Close() }) // a test may have done so
 	return &redisClient{conn: conn, in: bufio.NewReader(conn)}
 }
 

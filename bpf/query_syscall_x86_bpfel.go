@@ -48,6 +48,7 @@ const (
 	querySyscallProgOnRedis      = "on_redis"
 	querySyscallProgOnRefusal    = "on_refusal"
 	querySyscallProgOnReply      = "on_reply"
+	querySyscallProgOnReplyNosql = "on_reply_nosql"
 	querySyscallProgOnShape      = "on_shape"
 	querySyscallProgOnSyscall    = "on_syscall"
 	querySyscallProgOnWait       = "on_wait"
@@ -107,6 +108,7 @@ type querySyscallProgramSpecs struct {
 	OnRedis      *ebpf.ProgramSpec `ebpf:"on_redis"`
 	OnRefusal    *ebpf.ProgramSpec `ebpf:"on_refusal"`
 	OnReply      *ebpf.ProgramSpec `ebpf:"on_reply"`
+	OnReplyNosql *ebpf.ProgramSpec `ebpf:"on_reply_nosql"`
 	OnShape      *ebpf.ProgramSpec `ebpf:"on_shape"`
 	OnSyscall    *ebpf.ProgramSpec `ebpf:"on_syscall"`
 	OnWait       *ebpf.ProgramSpec `ebpf:"on_wait"`
@@ -233,6 +235,7 @@ type querySyscallPrograms struct {
 	OnRedis      *ebpf.Program `ebpf:"on_redis"`
 	OnRefusal    *ebpf.Program `ebpf:"on_refusal"`
 	OnReply      *ebpf.Program `ebpf:"on_reply"`
+	OnReplyNosql *ebpf.Program `ebpf:"on_reply_nosql"`
 	OnShape      *ebpf.Program `ebpf:"on_shape"`
 	OnSyscall    *ebpf.Program `ebpf:"on_syscall"`
 	OnWait       *ebpf.Program `ebpf:"on_wait"`
@@ -252,6 +255,7 @@ func (p *querySyscallPrograms) Close() error {
 		p.OnRedis,
 		p.OnRefusal,
 		p.OnReply,
+		p.OnReplyNosql,
 		p.OnShape,
 		p.OnSyscall,
 		p.OnWait,

@@ -10,6 +10,7 @@ import (
 	"unsafe"
 
 	"github.com/cilium/ebpf"
+	"github.com/cilium/ebpf/asm"
 	"github.com/stretchr/testify/require"
 )
 
@@ -63,7 +64,8 @@ func TestStatementObjects(t *testing.T) {
 			spec, err := ebpf.LoadCollectionSpec(file)
 			require.NoError(t, err)
 			for name, p := range spec.Programs {
-				require.Less(t, len(p.Instructions), legacyInstructions, "%s: %s", file, name)
+				// A load of 64 bits is two instructions to the kernel.
+				require.Less(t, int(p.Instructions.Size()/asm.InstructionSize), legacyInstructions, "%s: %s", file, name)
 			}
 		}
 		for name, p := range legacy.Programs {

@@ -36,6 +36,7 @@ const (
 	stepMongoLogin = 12
 	stepShape      = 13
 	stepFrames     = 14
+	stepReplyNoSQL = 15
 )
 
 // stepPrograms are the programs that on_syscall jumps to; those that read a
@@ -53,6 +54,7 @@ func stepPrograms() map[uint32]string {
 		stepMongoLogin:           "on_mongo_login",
 		stepShape:                "on_shape",
 		stepFrames:               "on_frames",
+		stepReplyNoSQL:           "on_reply_nosql",
 	}
 }
 

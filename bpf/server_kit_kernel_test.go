@@ -49,6 +49,9 @@ func (e engineTest) run(t *testing.T, timer *Statements) {
 		require.NoError(t, err)
 	}
 	requireOperations(t, timer, w.ID, counts{e.operation: 3})
+	if e.protocol == ProtocolRedis { // releases differ in how they send
+		requireLongReplies(t, timer, w, net.JoinHostPort(o.Address, strconv.Itoa(o.Port)))
+	}
 }
 
 // options are a server's on a free port in a cgroup of its own.

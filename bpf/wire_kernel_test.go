@@ -94,7 +94,9 @@ func requireDetail(t *testing.T, timer *Statements, id string, s wire.Scenario) 
 	for _, step := range s.Steps {
 		pauses += step.Rest
 	}
-	if pauses > 0 {
+	if s.Detail.Waits {
+		require.GreaterOrEqual(t, took, pauses)
+	} else if pauses > 0 {
 		require.Less(t, took, pauses)
 	}
 	if s.Detail.Statements > 0 {

@@ -148,7 +148,8 @@ struct connection {
 	__u64 out;     /* and of the reply */
 	__u64 rows;
 	__u64 code;    /* of the error: characters, or a number with CODE_NUMBER */
-	__u64 head;    /* PostgreSQL: first bytes of the next message, where they were read */
+	__u64 head;    /* PostgreSQL: first bytes of the next message, where they were read;
+			  Redis: length of a reply that is one value, or 0 */
 	__u64 opening; /* first bytes of the text that was just read; else 0 */
 	__u64 seen;    /* bytes received and sent that were seen, not yet added to traffic */
 	__u64 carried; /* the same by the socket's own count */

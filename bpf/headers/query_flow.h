@@ -267,6 +267,9 @@ static __always_inline int ends_before(struct connection *c, __u64 at, __u64 n)
 	}
 	if (!n && !c->waits && pg_waits(c))
 		c->waits = bpf_ktime_get_ns();
+	/* Redis learns by a receive that its client is gone. */
+	if (!n && redis_owes(c))
+		return 0;
 	return finishing(c);
 }
 
@@ -344,16 +347,28 @@ static __always_inline void not_sent(struct connection *c)
 		c->stalled = bpf_ktime_get_ns();
 }
 
+/* Whose replies a program reads: the legacy ones have no room for all in one. */
+#define ENGINES_SQL 1
+#define ENGINES_NOSQL 2
+
+static __always_inline int engines_of(const struct connection *c)
+{
+	return c->protocol == QUERY_POSTGRES || c->protocol == QUERY_MYSQL ? ENGINES_SQL :
+									     ENGINES_NOSQL;
+}
+
 /*
- * sent is called when the server has sent n > 0 bytes, of which the first
- * extent stand at address at. It returns what is known then: with SENT_DOUBT
+ * sent is called when the server has sent n > 0 bytes, and the first piece of what it offered were
+ * extent bytes at address at; engines is a constant. It returns what is known then: with SENT_DOUBT
  * take_refusal has to be called, and with SENT_ALL finish.
  */
-static __always_inline int sent(struct connection *c, __u64 key, __u64 at, __u64 extent, __u64 n)
+static __always_inline int sent(struct connection *c, __u64 key, __u64 at, __u64 extent, __u64 n,
+				int engines)
 {
 	int first = c->phase == PHASE_REQUEST;
 	/* A server that is still reading a pipeline may go on in the middle of a message. */
-	int begins = first && (!c->first || (c->flags & CONN_OPEN)), known;
+	int begins = first && (!c->first || (c->flags & CONN_OPEN));
+	int sql = engines & ENGINES_SQL, nosql = engines & ENGINES_NOSQL;
 
 	if (c->flags & CONN_IGNORED) {
 		count_stream(c, 0, n);
@@ -361,10 +376,12 @@ static __always_inline int sent(struct connection *c, __u64 key, __u64 at, __u64
 	}
 	if (c->phase == PHASE_IDLE) {
 		count_stream(c, 0, n);
-		if ((c->flags & CONN_ADRIFT) && extent >= n)
+		if (sql && (c->flags & CONN_ADRIFT) && extent >= n)
 			pg_regains(c, at, n);
 		return 0;
 	}
+	if (nosql && c->protocol == QUERY_REDIS && redis_pushes(c, at, extent < n ? extent : n))
+		return SENT_ALL;
 	c->sent = bpf_ktime_get_ns();
 	c->waits = 0; /* it was at work, on another thread */
 	if (!c->first)
@@ -375,29 +392,23 @@ static __always_inline int sent(struct connection *c, __u64 key, __u64 at, __u64
 	}
 	c->out += n;
 	c->phase = PHASE_REPLY;
-	if (extent > n)
-		extent = n;
 	if (c->operation == QUERY_TLS)
 		return 0;
-	switch (c->protocol) {
-	case QUERY_POSTGRES:
+	if (nosql && c->protocol == QUERY_REDIS)
+		return redis_replied(c, at, extent, n, first);
+	if (extent > n)
+		extent = n;
+	if (sql && c->protocol == QUERY_POSTGRES) {
 		if (begins)
 			pg_reply(c, at, extent);
 		if (c->flags & CONN_IGNORED)
 			return 0;
 		return extent == n ? pg_replied(c, at, n) : 0;
-	case QUERY_MYSQL:
-		return mysql_reply(c, key, at, extent, first, extent == n);
-	case QUERY_REDIS:
-		/*
-		 * An event loop does not come back to receive before the client
-		 * has sent again, so the send ends the request.
-		 */
-		known = redis_reply(c, at, extent);
-		return c->flags & CONN_IGNORED ? 0 : SENT_ALL | known;
-	case QUERY_MONGO:
-		return mongo_replied(c, at, extent, first);
 	}
+	if (sql && c->protocol == QUERY_MYSQL)
+		return mysql_reply(c, key, at, extent, first, extent == n);
+	if (nosql && c->protocol == QUERY_MONGO)
+		return mongo_replied(c, at, extent, first);
 	return 0;
 }
 

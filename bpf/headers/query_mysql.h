@@ -228,8 +228,10 @@ static __always_inline __u64 mysql_number(__u64 *at)
 }
 
 /* The most attributes of a query behind which its text is found. */
-#ifdef QUERY_LEGACY
+#ifdef QUERY_SHAPES
 #define MYSQL_ATTRIBUTES 3
+#elif defined(QUERY_LEGACY)
+#define MYSQL_ATTRIBUTES 1
 #else
 #define MYSQL_ATTRIBUTES 8
 #endif

@@ -88,7 +88,7 @@ static __always_inline void read_pipeline(struct connection *c, __u64 at, __u64 
 {
 	struct server_rules *r = rules_of(c->slot);
 
-	if (c->statements + c->skip < 2 || !r || !r->audit)
+	if (!redis_pipelined(c) || !r || !r->audit)
 		return;
 	for (int i = 0; i < REDIS_LOOKS; i++) {
 		__u64 took = read_command(connection_to_arg(c), at, left);
@@ -120,7 +120,7 @@ __noinline int read_reply(connection_arg of, __u64 at, __u64 extent, __u64 n)
 {
 	struct connection *c = connection_from_arg(of);
 
-	return c ? sent(c, c->key, at, extent, n) : 0;
+	return c ? sent(c, c->key, at, extent, n, ENGINES_SQL | ENGINES_NOSQL) : 0;
 }
 
 __noinline int read_refusal(connection_arg of, __u64 at, __u64 n)
@@ -274,12 +274,12 @@ static __always_inline struct connection *new_connection(__u64 key, struct sock 
 
 /*
  * cut_off tells of a reply that has begun whether it is known not to be complete.
- * PostgreSQL says where one ends, and it was counted then, but for pipelines.
+ * PostgreSQL says where one ends, and it was counted then, but for pipelines. So was a value of Redis.
  */
 static __always_inline int cut_off(const struct connection *c)
 {
-	return c->stalled || (c->protocol == QUERY_POSTGRES &&
-			      !(c->flags & (CONN_SEVERAL | CONN_LOST)));
+	return c->stalled || redis_owes(c) ||
+	       (c->protocol == QUERY_POSTGRES && !(c->flags & (CONN_SEVERAL | CONN_LOST)));
 }
 
 /*

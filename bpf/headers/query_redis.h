@@ -557,19 +557,42 @@ static __always_inline void redis_code(struct connection *c, __u64 word)
 	c->code = word;
 }
 
+/* redis_pipelined tells whether a request has several replies. */
+static __always_inline int redis_pipelined(const struct connection *c)
+{
+	return c->statements + c->skip > 1;
+}
+
+/* redis_bulk returns how long a reply is that begins with "$" and a length, or 0. */
+static __always_inline __u64 redis_bulk(const __u8 *head)
+{
+	__u64 size = 0;
+
+	if (!digit(head[1]))
+		return 0;
+#pragma unroll
+	for (int i = 1; i <= 10; i++) {
+		if (!digit(head[i]))
+			return i + 2 + size + 2;
+		size = 10 * size + head[i] - '0';
+	}
+	return 0;
+}
+
 /*
- * redis_reply looks at how a reply begins. An error is "-" and a word of capitals,
- * in RESP3 also "!21\r\n" and that word. Behind the first reply of a pipeline there may
- * be another: see SENT_DOUBT. MULTI puts a login off ("+QUEUED"), and what the server says
- * unasked (">") may come before its reply.
+ * redis_reply looks at how a reply begins, and returns whether that tells it to be all. An error
+ * is "-" and a word of capitals, in RESP3 also "!21\r\n" and that word. MULTI puts a login off
+ * ("+QUEUED"), and what the server says unasked (">") may come before its reply.
  */
 static __always_inline int redis_reply(struct connection *c, __u64 at, __u64 n)
 {
 	__u8 head[16] = {};
 	__u64 word, marks;
+	int alone = !redis_pipelined(c);
 
+	c->head = 0;
 	if (!query_read_most(head, 16, n, at))
-		return 0;
+		return 1;
 	if ((c->flags & CONN_LEAVES) && head[0] != '-') {
 		begin_stream(c);
 		return 0;
@@ -578,19 +601,97 @@ static __always_inline int redis_reply(struct connection *c, __u64 at, __u64 n)
 		return 0;
 	if (c->operation == QUERY_AUTH && (head[1] == 'Q' || head[0] == '>'))
 		c->flags |= CONN_NO_VERDICT;
-	/* Behind a login it would seem to be refused. */
-	if (head[0] != '-' && head[0] != '!')
-		return c->statements + c->skip > 1 && c->operation != QUERY_AUTH ? SENT_DOUBT : 0;
+	if (head[0] != '-' && head[0] != '!') {
+		/* "=" is a text in RESP3, such as that of INFO. */
+		if (alone && (head[0] == '$' || head[0] == '='))
+			c->head = redis_bulk(head);
+		return alone && (head[0] == '+' || head[0] == ':' || head[1] == '-');
+	}
 	c->error = 1;
 	word = *(__u64 *)(head + 8) << 56 | *(__u64 *)head >> 8;
 	if (head[0] == '!') {
 		marks = bytes_equal(word, '\n');
 		if (!marks)
-			return 0;
+			return alone;
 		word = text_word(at + 1 + first_byte(marks) + 1, at + n);
 	}
 	redis_code(c, word);
-	return 0;
+	return alone;
+}
+
+/*
+ * redis_ends tells whether a reply can end with these n bytes: with a line, and with none that
+ * announces a value or elements. Before 7.0 Redis sends that one apart from a long value.
+ */
+static __always_inline int redis_ends(__u64 at, __u64 n)
+{
+	__u8 tail[16] = {};
+
+	if (n < 2 || !query_read(tail, sizeof(tail), at + n - sizeof(tail)))
+		return n >= 2;
+	if (tail[14] != '\r' || tail[15] != '\n')
+		return 0;
+#pragma unroll
+	for (__u64 back = 3; back <= 12; back++) {
+		__u8 b = tail[16 - back];
+
+		if (back > n)
+			return 1;
+		if (digit(b))
+			continue;
+		if (back == 3 || (back == 4 && tail[13] == '0') || (back < n && tail[15 - back] != '\n'))
+			return 1;
+		return b != '$' && b != '*' && b != '%' && b != '~';
+	}
+	return 1;
+}
+
+/* A send of so many bytes may be a full block (PROTO_REPLY_CHUNK_BYTES), behind which there are others. */
+#define REDIS_BLOCK 16000
+/* So many a socket takes at once from a server whose client waits for them (SOCK_MIN_SNDBUF). */
+#define REDIS_TAKEN 4096
+
+/*
+ * redis_replied takes a send of n bytes, whose first piece at address at had extent bytes: see sent.
+ * An event loop does not come back to receive before the client has sent again, so a send that is
+ * known to be the last ends the request. One value tells its length. Of all else the last send is
+ * known by being short, see writeToClient in Redis' networking.c; where it is not, finishing ends it.
+ */
+static __always_inline int redis_replied(struct connection *c, __u64 at, __u64 extent, __u64 n,
+					 int first)
+{
+	int all = first && redis_reply(c, at, extent < n ? extent : n), doubt;
+
+	if (c->flags & CONN_IGNORED)
+		return 0;
+	/* Behind the first reply there may be an error. Behind a login it would seem to be refused. */
+	doubt = redis_pipelined(c) && !c->error && c->operation != QUERY_AUTH ? SENT_DOUBT : 0;
+	/* What a subscriber gets next is no reply. */
+	if (all || (c->flags & CONN_STREAM) || (c->head && c->out >= c->head))
+		return SENT_ALL | doubt;
+	/* Redis does not try again at once, and is not refused. A value is offered whole. */
+	if (extent > n || (c->head && extent < n))
+		c->stalled = c->sent;
+	if (c->head || extent > n)
+		return doubt;
+	all = extent < n ? first && n < REDIS_TAKEN : n < REDIS_BLOCK && redis_ends(at, n);
+	return all ? SENT_ALL | doubt : doubt;
+}
+
+/* redis_owes tells of a reply that has begun and is not counted whether more of it is known to come. */
+static __always_inline int redis_owes(const struct connection *c)
+{
+	return c->protocol == QUERY_REDIS && (c->head || c->stalled);
+}
+
+/* redis_pushes tells whether what is sent behind a reply that may be complete is unasked (RESP3). */
+static __always_inline int redis_pushes(const struct connection *c, __u64 at, __u64 n)
+{
+	__u8 head[4] = {};
+
+	return c->phase == PHASE_REPLY && !redis_owes(c) && c->operation != QUERY_TLS &&
+	       query_read_most(head, 4, n, at) && head[0] == '>' && digit(head[1]) &&
+	       head[2] == '\r' && head[3] == '\n';
 }
 
 #endif

@@ -162,6 +162,8 @@ func MySQL() []Scenario {
 		{Name: "query attributes of several types", Steps: []Step{
 			asked(comQuery + "\x03\x01\x02\x01\xfe\x00\x01a\x06\x00\x01b\x08\x00\x01c\x06select12345678DELETE FROM t"), Server(mysqlOK(1, 4, autocommit))},
 			Want: map[string]uint64{"delete": 1}, Detail: Detail{Rows: 4}},
+		{Name: "a reset of the connection", Steps: []Step{asked("\x1f"), Server(mysqlOK(1, 0, autocommit)), asked(comQuery + "SELECT 1"), Server(mysqlRows(1, 1, autocommit))},
+			Want: map[string]uint64{"set": 1, "select": 1}},
 		{Name: "a local file", Steps: []Step{asked(comQuery + "LOAD DATA LOCAL INFILE 'f' INTO TABLE t"), Server(Packet(1, "\xfbf")),
 			{Pieces: Pieces(Packet(2, "1\n2\n"))}, {Pieces: Pieces(Packet(3, ""))}, Server(mysqlOK(4, 2, autocommit))},
 			Want: map[string]uint64{"copy": 1}, Detail: Detail{Rows: 2}},

@@ -63,9 +63,11 @@ type Detail struct {
 	Transactions []string
 	// Stream says that bytes go by that belong to no request.
 	Stream bool
+	// Waits says that the pauses are in the middle of a reply, and count.
+	Waits bool
 }
 
-// Pause is a step in which nothing happens. Its time belongs to no statement.
+// Pause is a step in which nothing happens. Its time belongs to no statement, but see Detail.Waits.
 func Pause() Step { return Step{Rest: 300 * time.Millisecond} }
 
 // Client and Server make a step of one piece for each argument.
