@@ -91,9 +91,12 @@ func (s *Statements) openSockets() error {
 // to see them by before they return, and a kernel may have no kprobes.
 func (s *Statements) attachWait() {
 	const function = "sk_stream_wait_memory"
+	// Where the kernel has no kprobes the library looks for tracefs, and does so once in the life of
+	// a process: after a miss no tracepoint could be attached any more.
+	mounted := mountTracefs()
 	l, err := link.Kprobe(function, s.coll.Programs[waitHook], nil)
 	if err != nil {
-		s.waitsUnseen = fmt.Errorf("attach %s to %s: %w", waitHook, function, err)
+		s.waitsUnseen = fmt.Errorf("attach %s to %s: %w", waitHook, function, errors.Join(err, mounted))
 		return
 	}
 	s.waitsUnseen = nil
