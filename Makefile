@@ -127,10 +127,12 @@ engines-test: ## MySQL and MongoDB themselves, started as root on this machine
 	go test -tags kernel,engines -count 1 -p 1 -timeout 10m -run 'MySQL|MongoDB' ./agent/active ./agent/load ./agent/servercache
 	MOORING_TEST_MODES=tracepoint go test -tags kernel,engines -count 1 -timeout 10m -run '^TestStatementsOf(MySQL|MongoDB)$$' ./bpf
 
-servers-test: ## the statement timer on servers of three Debian releases and on two written in Go, as root on this machine
+servers-test: ## the statement timer on servers of three Debian releases and on two written in Go, and bad input at full size, as root on this machine
 	@$(SETUP) vm
 	@$(SETUP) servers
 	MOORING_TEST_MODES=tracepoint go test -tags kernel,servers -count 1 -timeout 20m -run '^TestStatementsOf(Releases|AServerInGo|FerretDB)$$' ./bpf
+	@echo "bad input, in sizes that the virtual machine has no time for:"
+	MOORING_TEST_MODES=tracepoint go test -tags kernel -count 1 -p 1 -timeout 20m -run '^Test(HostileClients|AFloodOfDistinctTexts)$$' ./bpf ./agent
 
 scheduler-test: tools build ## a real kube-scheduler asks the controller which nodes may have a database
 	@$(SETUP) kube
