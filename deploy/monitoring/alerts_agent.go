@@ -48,7 +48,7 @@ func probeAlerts() []Rule {
 		alert("DBProbeOverheadHigh", warning, 10*time.Minute,
 			overheadCores+" > 0.3",
 			"Mooring uses {{ $value | humanize }} cores "+onNode,
-			"Agent and BPF programs together have used more than 0.3 of a core for ten minutes.",
+			"Agent and BPF programs together have used more than 0.3 of a core for ten minutes. The programs count only on nodes with kernel.bpf_stats_enabled=1.",
 			"Dashboard Mooring / Agents, panel Overhead: is it the agent (too many digests: raise the slow threshold, lower the number of digests) or the programs (statements a second)? --probe=off ends the latter; deploy/README.md says under Options how agents get a flag."),
 	}
 }

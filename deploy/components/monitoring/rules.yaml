@@ -596,7 +596,7 @@ spec:
     - alert: DBProbeOverheadHigh
       annotations:
         description: Agent and BPF programs together have used more than 0.3 of a
-          core for ten minutes.
+          core for ten minutes. The programs count only on nodes with kernel.bpf_stats_enabled=1.
         runbook: 'Dashboard Mooring / Agents, panel Overhead: is it the agent (too
           many digests: raise the slow threshold, lower the number of digests) or
           the programs (statements a second)? --probe=off ends the latter; deploy/README.md
