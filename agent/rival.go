@@ -19,11 +19,12 @@ func (a *Agent) exclude(f *fault) error {
 		}
 	}
 	g, err := a.open(&f.on)
-	if err == nil {
-		f.lock, err = g.Lock()
+	if err != nil {
+		// Such as one without the controllers of version 1: a fault that needs it was refused by its plan.
+		return nil
 	}
-	if errors.Is(err, cgroup.ErrLocked) {
-		err = fmt.Errorf("another agent has a fault on instance %q: a node is to have one agent, stop the other (lslocks shows who has %s)", f.Instance, g.Itself().Path)
+	if f.lock, err = g.Lock(); errors.Is(err, cgroup.ErrLocked) {
+		err = fmt.Errorf("another agent has a fault on instance %q, or somebody else has locked %s: lslocks shows who; a node is to have one agent", f.Instance, g.Itself().Path)
 	}
 	if err != nil {
 		return refused(err)

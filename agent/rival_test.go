@@ -48,3 +48,15 @@ func TestTwoAgentsDoNotBreakOneInstance(t *testing.T) {
 	require.NoError(t, start(second, "rival", "orders", "read", FaultOptions{}))
 	require.NoError(t, start(first, "beside", "ledger", "read", FaultOptions{}))
 }
+
+func TestAFaultThatNeedsNoCgroupDoesWithoutItsLock(t *testing.T) {
+	f := newFixture(t)
+	in := f.instance(t, "/db/orders", "orders")
+	a, _ := leased(t, f)
+	unopened := &fault{on: *in}
+	unopened.on.Cgroup.Version, unopened.on.Cgroup.Paths = 1, nil
+	_, err := a.open(&unopened.on)
+	require.Error(t, err)
+	require.NoError(t, a.exclude(unopened))
+	require.Nil(t, unopened.lock)
+}
