@@ -95,6 +95,7 @@ func (a *Agent) startFault(ctx context.Context, spec chaos.Spec, o FaultOptions)
 	if err := errors.Join(validUID(spec.UID), validLease(o.Lease)); err != nil {
 		return nil, nil, invalid(err)
 	}
+	a.makeWay(spec)
 	o.pages = a.checkPages(spec, o.PodUID)
 	a.faultMu.Lock()
 	defer a.faultMu.Unlock()

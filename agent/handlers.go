@@ -262,16 +262,27 @@ func (h *ioHandler) Revert(c change.Change) error {
 	return h.f.Clear(ioUID(c))
 }
 
-// shut removes the rule. drain then takes the programs off the kernel's hooks where no other rule
-// needs them, which is what takes time, and holds up no other fault's end.
-func (h *ioHandler) shut(c change.Change) (drain func() error, err error) {
+// shut removes the rule and leaves the programs to detach.
+func (h *ioHandler) shut(c change.Change) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.f == nil {
-		return func() error { return nil }, nil
+		return nil
 	}
-	_, err = h.f.Shut(ioUID(c))
-	return h.f.Detach, err
+	_, err := h.f.Shut(ioUID(c))
+	return err
+}
+
+// detach takes the programs off the kernel's hooks where no rule needs them. That takes time, in
+// which no other fault's end is held up.
+func (h *ioHandler) detach() error {
+	h.mu.Lock()
+	f := h.f
+	h.mu.Unlock()
+	if f == nil {
+		return nil
+	}
+	return f.Detach()
 }
 
 // ioUID names a rule: there is at most one at a place of a cgroup and device.

@@ -11,6 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/keeper"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/bpf"
+	"github.com/mooring-dev/mooring/chaos"
 )
 
 const (
@@ -103,6 +104,23 @@ func (a *Agent) renew(f *fault, d time.Duration) error {
 		return fmt.Errorf("renew the lease of fault %q, which was ended: %w", f.UID, err)
 	}
 	return nil
+}
+
+// makeWay waits for what a request would else wait for with faultMu, and all other faults with it:
+// the end of its own fault where that is over, and programs that are leaving the hooks it needs.
+func (a *Agent) makeWay(spec chaos.Spec) {
+	reason := ""
+	a.faultMu.Lock()
+	if f := a.faults[spec.UID]; f != nil && f.Phase == state.FaultActive {
+		reason = a.expired(f)
+	}
+	a.faultMu.Unlock()
+	if reason != "" {
+		a.end(spec.UID, reason)
+	}
+	if k, _ := chaos.Find(spec.Kind); k.Family == chaos.IO || k.Family == chaos.Start {
+		_ = a.io.detach() // whoever began that tells of it
+	}
 }
 
 // keeperDeadline is when the keeper steps in: an agent that died cannot watch
@@ -228,7 +246,7 @@ func (a *Agent) shut(uid string) (drain func()) {
 		case change.Net:
 			drain, err = a.net.shut(c.Net)
 		case change.IO:
-			drain, err = a.io.shut(c)
+			drain, err = a.io.detach, a.io.shut(c)
 		}
 		if err != nil {
 			a.log.Warn("fault not shut before the undo", "component", "chaos", "uid", uid, "class", c.Class, "err", err)
