@@ -57,6 +57,7 @@ enum call_kind {
 	CALL_BIND,
 	CALL_READ,
 	CALL_WRITE,
+	CALL_CLOSE,
 };
 
 /*
@@ -116,6 +117,8 @@ static __always_inline enum call_kind call_kind(__u64 number)
 	case NR_WRITE:
 	case NR_WRITEV:
 		return CALL_WRITE;
+	case NR_CLOSE:
+		return CALL_CLOSE;
 	}
 	return CALL_OTHER;
 }
@@ -228,6 +231,27 @@ static __always_inline void exit_send(void *ctx, const struct arguments *args, _
 		not_sent(c);
 }
 
+/*
+ * exit_close keeps the next file of that number from being read as a client: Redis opens some in
+ * /proc ten times a second. It accepts and closes them on its first thread; behind any other
+ * close the number may be a new connection's by now. Over TLS the last that is sent answers nothing.
+ */
+static __always_inline void exit_close(void *ctx, const struct server *server,
+				       const struct arguments *args)
+{
+	__u64 key = connection_key(args->first), thread = bpf_get_current_pid_tgid();
+	struct connection *c;
+
+	if (server->protocol != QUERY_REDIS || (__u32)thread != thread >> 32)
+		return;
+	c = bpf_map_lookup_elem(&connections, &key);
+	if (!c || c->slot != server->slot)
+		return;
+	c->flags &= ~CONN_SERVER;
+	if (c->operation != QUERY_TLS && ends_before(c, 0, 0))
+		bpf_tail_call(ctx, &steps, STEP_FINISH);
+}
+
 /* What is accepted from a listener on a port of no interest is of none either. */
 static __always_inline void exit_accept(const struct server *server, const struct arguments *args,
 					__s64 fd, __u64 regs)
@@ -299,6 +323,9 @@ int on_syscall(__u64 *ctx)
 		return 0;
 	case CALL_BIND:
 		exit_bind(server, &args);
+		return 0;
+	case CALL_CLOSE:
+		exit_close(ctx, server, &args);
 		return 0;
 	default:
 		exit_send(ctx, &args, ctx[1]);

@@ -135,6 +135,7 @@ func requireLongReplies(t *testing.T, timer *Statements, w Watched, address stri
 	before, lost := reads(), aborted()
 	gone := begin("GET", "big")
 	require.NoError(t, gone.conn.Close())
+	time.Sleep(pause) // in which the server reads a file by the number that the connection had
 	require.Eventually(t, func() bool { return aborted() > lost }, 20*time.Second, 50*time.Millisecond, "a client that is gone")
 	require.Equal(t, before.Count, reads().Count)
 }

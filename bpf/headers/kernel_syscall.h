@@ -27,6 +27,7 @@ static __always_inline int kernel_read(void *dst, __u32 size, __u64 at)
 /* arch/x86/entry/syscalls/syscall_64.tbl */
 #define NR_READ 0
 #define NR_WRITE 1
+#define NR_CLOSE 3
 #define NR_READV 19
 #define NR_WRITEV 20
 #define NR_CONNECT 42
@@ -126,6 +127,7 @@ static __always_inline int syscall_arguments(struct arguments *args, __u64 regs)
 #elif defined(__TARGET_ARCH_arm64)
 
 /* include/uapi/asm-generic/unistd.h */
+#define NR_CLOSE 57
 #define NR_READ 63
 #define NR_WRITE 64
 #define NR_READV 65
