@@ -33,6 +33,7 @@ type observer struct {
 type contest struct {
 	name     string
 	load     load
+	steady   steady
 	protocol bpf.Protocol
 	bare     *dbserver.Server
 	own      observer
@@ -42,10 +43,10 @@ type contest struct {
 
 func (b *bench) contests() []contest {
 	return []contest{
-		{"pgbench -S", selectOnly, bpf.ProtocolPostgres, b.postgres, observer{"pg_stat_statements", b.postgresStats, func(ctx context.Context) (int, error) {
+		{"pgbench -S", selectOnly, steadySelects, bpf.ProtocolPostgres, b.postgres, observer{"pg_stat_statements", b.postgresStats, func(ctx context.Context) (int, error) {
 			return number(ctx, b.postgresStats, "SELECT coalesce(sum(calls), 0) FROM pg_stat_statements WHERE query LIKE 'SELECT abalance%'")
 		}}, 2},
-		{"sysbench point select", pointSelect, bpf.ProtocolMySQL, b.mariadb, observer{"performance_schema", b.mariadbSchema, func(ctx context.Context) (int, error) {
+		{"sysbench point select", pointSelect, steadyPointSelects, bpf.ProtocolMySQL, b.mariadb, observer{"performance_schema", b.mariadbSchema, func(ctx context.Context) (int, error) {
 			return number(ctx, b.mariadbSchema, "SELECT ifnull(sum(COUNT_STAR), 0) FROM performance_schema.events_statements_summary_by_digest WHERE DIGEST_TEXT LIKE '%`sbtest1`%'")
 		}}, 0},
 	}
@@ -78,6 +79,9 @@ func (b *bench) compare(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", c.name, err)
 		}
+		if err := b.steadyPrice(ctx, c, mode); err != nil {
+			return fmt.Errorf("%s: %w", c.name, err)
+		}
 		missed, err := b.missed(ctx, c, mode)
 		if err != nil {
 			return fmt.Errorf("%s: %w", c.name, err)
@@ -91,7 +95,7 @@ func (b *bench) compare(ctx context.Context) error {
 			fmt.Fprintf(t, "%s\t%s\t%.3f\t%.3f\t%s\n", c.name, name, throughput.Value, cpu.Value, missed)
 		}
 		shares := func(s [2]float64) string { return fmt.Sprintf("%.4f %%\t%.4f %%", 100*s[0], 100*s[1]) }
-		row(probe, f.MedianAtLeast(c.name+": throughput with "+probe+", of without", prices[withProbe].throughput, "", 0.99),
+		row(probe, f.Noted(c.name+": throughput with "+probe+", of without", "", prices[withProbe].throughput...),
 			f.MedianAtMost(c.name+": processor time a statement with the probe, of without", prices[withProbe].cpu, "", 1.01), shares(missed[0]))
 		for _, o := range []struct {
 			run          int
@@ -165,6 +169,46 @@ func (b *bench) price(ctx context.Context, c contest, mode bpf.Mode) (prices [ru
 		fmt.Println()
 	}
 	return prices, nil
+}
+
+// steadyPrice takes what the probe costs more exactly than rounds do: it comes and goes under one load.
+func (b *bench) steadyPrice(ctx context.Context, c contest, mode bpf.Mode) error {
+	probed := func(name string, servers ...bpf.Watched) arm {
+		return arm{name, time.Second, rest, func(during func() error) (err error) {
+			p, err := openProbe(ctx, mode, servers...)
+			if err != nil {
+				return err
+			}
+			defer func() { err = errors.Join(err, p.close()) }()
+			if err := during(); err != nil || len(servers) == 0 {
+				return err
+			}
+			op, err := p.operation(c.bare, "select")
+			if err == nil && op.Count == 0 {
+				err = errors.New("the probe saw no statement: what was measured is not its price")
+			}
+			return err
+		}}
+	}
+	return underLoad(ctx, c.bare, c.steady, func() error {
+		// The processes of these connections are there before the probe is.
+		server := watched(c.bare, c.protocol)
+		pids, err := childrenOf(c.bare.PID)
+		if err != nil {
+			return err
+		}
+		server.PIDs = append(server.PIDs, pids...)
+		ratios, err := b.inTurns(ctx, c.name, probed("the probe", server))
+		if err != nil {
+			return err
+		}
+		b.figures.MedianAtLeast(c.name+", one load: throughput with the probe, of without", ratios, "", 0.99)
+		if ratios, err = b.inTurns(ctx, c.name, probed("the probe watching nothing")); err != nil {
+			return err
+		}
+		b.figures.Noted(c.name+", one load: throughput with the probe watching nothing, of without", "", ratios...)
+		return nil
+	})
 }
 
 // unobserved runs the load with a probe attached that watches nothing.

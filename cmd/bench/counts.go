@@ -179,6 +179,7 @@ func (b *bench) restart(ctx context.Context, agent *lab.Program, witnesses []*wi
 	if err := old.askOften(); err != nil {
 		return err
 	}
+	away := time.Since(stopped)
 	if _, err := b.startAgent(ctx); err != nil {
 		return err
 	}
@@ -187,12 +188,13 @@ func (b *bench) restart(ctx context.Context, agent *lab.Program, witnesses []*wi
 	if err != nil {
 		return err
 	}
-	started := series(text, "process_start_time_seconds")
-	if len(started) != 1 {
-		return fmt.Errorf("/metrics tells %d starts of the agent", len(started))
+	told := series(text, "mooring_agent_gap_seconds")
+	if len(told) != 1 {
+		return fmt.Errorf("/metrics tells of %d gaps", len(told))
 	}
 	fmt.Printf("agent away for %.1f s: the %d statements of that time are in no count\n", gap.Seconds(), sent)
 	b.figures.Noted("gap of the restart: statements in no count", "", float64(sent))
-	b.figures.AtLeast("gap of the restart: from the agent's end to its new start, by /metrics", started[0]-float64(stopped.UnixMilli())/1000, "s", 0)
+	b.figures.AtLeast("gap of the restart: by /metrics, beyond the time without any agent", told[0]-away.Seconds(), "s", 0)
+	b.figures.AtMost("gap of the restart: by /metrics, beyond the time until the next one watched", told[0]-gap.Seconds(), "s", 10)
 	return nil
 }

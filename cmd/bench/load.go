@@ -150,15 +150,31 @@ func usage(pid int) (used, error) {
 			return used{}, fmt.Errorf("read stat of process %d: %w", pid, err)
 		}
 	}
-	children, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/children", pid, pid))
+	children, err := childrenOf(pid)
 	if err != nil {
 		return used{}, err
 	}
 	const tick = time.Second / 100 // USER_HZ
 	return used{
 		cpu: time.Duration(n[0]+n[1]+n[2]+n[3]) * tick, resident: float64(n[4]) * float64(os.Getpagesize()) / (1 << 20),
-		children: len(strings.Fields(string(children))),
+		children: len(children),
 	}, nil
+}
+
+// childrenOf lists those of a process's first thread.
+func childrenOf(pid int) (pids []int, err error) {
+	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/children", pid, pid))
+	if err != nil {
+		return nil, err
+	}
+	for _, field := range strings.Fields(string(b)) {
+		child, err := strconv.Atoi(field)
+		if err != nil {
+			return nil, fmt.Errorf("read children of process %d: %w", pid, err)
+		}
+		pids = append(pids, child)
+	}
+	return pids, nil
 }
 
 // settledUsage waits until a server has as few children as before its clients

@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
 	"time"
 )
 
@@ -11,57 +14,71 @@ import (
 // Redis, and takes what its clients notice. Redis does nothing meanwhile: what it would use is no
 // price of a fault. The probe of statements is off, which has its own figures.
 func (b *bench) neighbour(ctx context.Context) error {
-	const alone = "--probe=off"
-	ready := b.noticed(ctx, "an agent that is ready for faults", func(_ int, load func() (outcome, error)) (o outcome, err error) {
-		err = b.onRedis(ctx, func(*breaker, int) error {
-			time.Sleep(3 * time.Second) // its start, and its first look at everything, are no price of that
-			o, err = load()
+	const alone, load, short = "--probe=off", "pgbench -S", 100 * time.Millisecond
+	noticed := func(a arm) error {
+		ratios, err := b.inTurns(ctx, load, a)
+		if err != nil {
 			return err
-		}, alone)
-		return o, err
-	})
-	return errors.Join(ready, b.onRedis(ctx, func(f *breaker, _ int) error {
-		return b.noticed(ctx, "a server with faults", func(round int, load func() (outcome, error)) (outcome, error) {
-			return f.beside(ctx, round, load)
-		})
-	}, alone))
-}
-
-// noticed compares a load by itself with the same one beside something, in turns.
-func (b *bench) noticed(ctx context.Context, what string, beside func(round int, load func() (outcome, error)) (outcome, error)) error {
-	if _, err := selectOnly(ctx, b.postgres, request{connections: busy, seconds: 1}); err != nil { // warms the caches
-		return err
-	}
-	load := func() (outcome, error) {
-		return selectOnly(ctx, b.postgres, request{connections: busy, seconds: b.seconds})
-	}
-	var throughput, cpu []float64
-	for i := range b.pairs {
-		var rounds [2]outcome
-		for _, n := range [][2]int{{0, 1}, {1, 0}}[i%2] {
-			var err error
-			if n == 0 {
-				rounds[n], err = load()
-			} else {
-				rounds[n], err = beside(i, load)
-			}
-			if err != nil {
-				return err
-			}
-			time.Sleep(rest)
 		}
-		each := func(o outcome) float64 { return o.cpu.Seconds() / float64(o.statements) }
-		throughput, cpu = append(throughput, rounds[1].rate/rounds[0].rate), append(cpu, each(rounds[1])/each(rounds[0]))
-		fmt.Printf("pgbench -S %d:  without %.0f/s %.2f us  beside %s %.0f/s %.2f us\n", i+1,
-			rounds[0].rate, 1e6*each(rounds[0]), what, rounds[1].rate, 1e6*each(rounds[1]))
+		b.figures.MedianAtLeast(load+": throughput beside "+a.name+", of without", ratios, "", 0.995)
+		// Turns are too short for what is done every few seconds, and the machine too restless for a thousandth.
+		return a.around(func() error {
+			share, err := mooringUses(ctx, 20*time.Second)
+			if err == nil {
+				b.figures.AtMost("agent and keepers beside it, "+a.name+": processor time", 100*share, "% of the machine's", 0.5)
+			}
+			return err
+		})
 	}
-	b.figures.MedianAtLeast("pgbench -S: throughput beside "+what+", of without", throughput, "", 0.995)
-	b.figures.MedianAtMost("pgbench -S: processor time a statement beside "+what+", of without", cpu, "", 1.005)
-	return nil
+	return underLoad(ctx, b.postgres, steadySelects, func() error {
+		ratios, err := b.inTurns(ctx, load, arm{"nothing", short, 0, func(during func() error) error { return during() }})
+		if err != nil {
+			return err
+		}
+		b.figures.Noted(load+": throughput beside nothing, of without: the error of the method", "", ratios...)
+		return errors.Join(
+			noticed(arm{"an agent that is ready for faults", 2 * time.Second, rest, func(during func() error) error {
+				return b.onRedis(ctx, func(*breaker, int) error { return during() }, alone)
+			}}),
+			b.onRedis(ctx, func(f *breaker, _ int) error {
+				return noticed(arm{"a server with faults", short, short, func(during func() error) error { return f.beside(ctx, during) }})
+			}, alone))
+	})
 }
 
-// beside runs a load while a fault of each row is in force.
-func (f *breaker) beside(ctx context.Context, round int, load func() (outcome, error)) (o outcome, err error) {
+// mooringUses returns the share of all processors' time that processes of the agent's program take in
+// so much time, by the scheduler's own count (Documentation/scheduler/sched-stats.rst).
+func mooringUses(ctx context.Context, d time.Duration) (float64, error) {
+	ran := func() (sum time.Duration) {
+		programs, _ := filepath.Glob("/proc/[0-9]*/exe") // both patterns are sound
+		for _, exe := range programs {
+			if path, _ := os.Readlink(exe); filepath.Base(path) != "mooring-agent" {
+				continue
+			}
+			threads, _ := filepath.Glob(filepath.Dir(exe) + "/task/*/schedstat")
+			for _, file := range threads {
+				ns, _ := firstNumber(file) // none of one that has just ended
+				sum += time.Duration(ns)
+			}
+		}
+		return sum
+	}
+	if err := pause(ctx, time.Second); err != nil { // they have just begun
+		return 0, err
+	}
+	before, begun := ran(), time.Now()
+	if err := pause(ctx, d); err != nil {
+		return 0, err
+	}
+	used := ran() - before
+	if used <= 0 {
+		return 0, errors.New("the kernel tells of no time that the agent has run")
+	}
+	return float64(used) / float64(time.Since(begun)) / float64(runtime.NumCPU()), nil
+}
+
+// beside calls during while a fault of each row is in force.
+func (f *breaker) beside(ctx context.Context, during func() error) (err error) {
 	var uids []string
 	defer func() {
 		for _, uid := range uids {
@@ -69,15 +86,15 @@ func (f *breaker) beside(ctx context.Context, round int, load func() (outcome, e
 		}
 	}()
 	for _, row := range breakages() {
-		uid := fmt.Sprintf("%s-beside-%d", row[0].kind, round)
+		uid := fmt.Sprintf("%s-beside-%d", row[0].kind, len(f.begins))
 		began, err := f.begin(ctx, uid, row[0])
 		if err != nil {
-			return o, err
+			return err
 		}
 		if !began {
-			return o, fmt.Errorf("begin %s: %s", uid, f.why)
+			return fmt.Errorf("begin %s: %s", uid, f.why)
 		}
 		uids = append(uids, uid)
 	}
-	return load()
+	return during()
 }
