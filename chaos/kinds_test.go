@@ -282,7 +282,7 @@ func TestPlansAreBounded(t *testing.T) {
 			}
 			require.Equal(t, want, FirstProcess{c.Signal.PID, c.Signal.Started})
 		case change.Table:
-			require.Equal(t, target.Instance.DataDevice, state.Device{Major: c.Table.Major, Minor: c.Table.Minor})
+			require.Equal(t, target.OtherDevice, state.Device{Major: c.Table.Major, Minor: c.Table.Minor}, "the example is for the log")
 			require.Positive(t, c.Table.Read+c.Table.Write)
 		case change.Load:
 			require.Equal(t, target.Instance.MainPID, c.Load.PID)
@@ -339,7 +339,7 @@ func requireBounded(t require.TestingT, target Target, r *change.LoadRule) {
 		require.Equal(t, target.Instance.DataDevice, state.Device{Major: r.Major, Minor: r.Minor})
 		require.Equal(t, target.Instance.MainPID, r.Life)
 	default:
-		require.Equal(t, target.Instance.DataDevice, state.Device{Major: r.Major, Minor: r.Minor})
+		require.Equal(t, target.OtherDevice, state.Device{Major: r.Major, Minor: r.Minor})
 		require.Equal(t, target.PodProcess, r.Life)
 		require.GreaterOrEqual(t, r.FreeBytes, int64(0))
 	}
