@@ -26,6 +26,18 @@ type observer struct {
 	server *dbserver.Server
 	// count is its own count of the load's statements; the probe has none.
 	count func(context.Context) (int, error)
+	// off and on are the statements by which it rests and works again while its server runs.
+	off, on []string
+}
+
+// say has its server execute them.
+func (o *observer) say(ctx context.Context, statements []string) error {
+	for _, s := range statements {
+		if _, err := o.server.Query(ctx, s); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // contest is one load on a database: by itself, with the probe, and with what the
@@ -42,13 +54,19 @@ type contest struct {
 }
 
 func (b *bench) contests() []contest {
+	tracks := func(what, id string) []string {
+		return []string{"ALTER SYSTEM SET pg_stat_statements.track = " + what, "ALTER SYSTEM SET compute_query_id = " + id, "SELECT pg_reload_conf()"}
+	}
+	consumes := func(enabled string) []string {
+		return []string{"UPDATE performance_schema.setup_consumers SET ENABLED = '" + enabled + "' WHERE NAME = 'global_instrumentation'"}
+	}
 	return []contest{
 		{"pgbench -S", selectOnly, steadySelects, bpf.ProtocolPostgres, b.postgres, observer{"pg_stat_statements", b.postgresStats, func(ctx context.Context) (int, error) {
 			return number(ctx, b.postgresStats, "SELECT coalesce(sum(calls), 0) FROM pg_stat_statements WHERE query LIKE 'SELECT abalance%'")
-		}}, 2},
+		}, tracks("none", "off"), tracks("top", "auto")}, 2},
 		{"sysbench point select", pointSelect, steadyPointSelects, bpf.ProtocolMySQL, b.mariadb, observer{"performance_schema", b.mariadbSchema, func(ctx context.Context) (int, error) {
 			return number(ctx, b.mariadbSchema, "SELECT ifnull(sum(COUNT_STAR), 0) FROM performance_schema.events_statements_summary_by_digest WHERE DIGEST_TEXT LIKE '%`sbtest1`%'")
-		}}, 0},
+		}, consumes("NO"), consumes("YES")}, 0},
 	}
 }
 
@@ -77,9 +95,6 @@ func (b *bench) compare(ctx context.Context) error {
 	for _, c := range b.contests() {
 		prices, err := b.price(ctx, c, mode)
 		if err != nil {
-			return fmt.Errorf("%s: %w", c.name, err)
-		}
-		if err := b.steadyPrice(ctx, c, mode); err != nil {
 			return fmt.Errorf("%s: %w", c.name, err)
 		}
 		missed, err := b.missed(ctx, c, mode)
@@ -171,7 +186,20 @@ func (b *bench) price(ctx context.Context, c contest, mode bpf.Mode) (prices [ru
 	return prices, nil
 }
 
-// steadyPrice takes what the probe costs more exactly than rounds do: it comes and goes under one load.
+// overhead takes what the probe costs more exactly than rounds do: it comes and goes under one load.
+func (b *bench) overhead(ctx context.Context) error {
+	mode, err := bestMode(ctx)
+	if err != nil {
+		return err
+	}
+	for _, c := range b.contests() {
+		if err := errors.Join(b.steadyPrice(ctx, c, mode), b.steadyOwnPrice(ctx, c)); err != nil {
+			return fmt.Errorf("%s: %w", c.name, err)
+		}
+	}
+	return nil
+}
+
 func (b *bench) steadyPrice(ctx context.Context, c contest, mode bpf.Mode) error {
 	probed := func(name string, servers ...bpf.Watched) arm {
 		return arm{name, time.Second, rest, func(during func() error) (err error) {
@@ -208,6 +236,39 @@ func (b *bench) steadyPrice(ctx context.Context, c contest, mode bpf.Mode) error
 		}
 		b.figures.Noted(c.name+", one load: throughput with the probe watching nothing, of without", "", ratios...)
 		return nil
+	})
+}
+
+// steadyOwnPrice does the same with the database's own means. What they cost while they rest is in both sides.
+func (b *bench) steadyOwnPrice(ctx context.Context, c contest) (err error) {
+	o := &c.own
+	defer func() { err = errors.Join(err, o.say(ctx, o.on)) }()
+	return underLoad(ctx, o.server, c.steady, func() error {
+		counts := func(during func() error) (bool, error) {
+			before, err1 := o.count(ctx)
+			err2 := during()
+			after, err3 := o.count(ctx)
+			return after > before, errors.Join(err1, err2, err3)
+		}
+		if err := errors.Join(o.say(ctx, o.off), pause(ctx, rest)); err != nil {
+			return err
+		}
+		if grew, err := counts(func() error { return pause(ctx, rest) }); grew || err != nil {
+			return errors.Join(fmt.Errorf("%s is not seen to rest", o.name), err)
+		}
+		ratios, err := b.inTurns(ctx, c.name, arm{o.name, time.Second, rest, func(during func() error) error {
+			if err := o.say(ctx, o.on); err != nil {
+				return err
+			}
+			if grew, err := counts(during); !grew || err != nil {
+				return errors.Join(fmt.Errorf("%s is not seen to count", o.name), err)
+			}
+			return o.say(ctx, o.off)
+		}})
+		if err == nil {
+			b.figures.Noted(c.name+", one load: throughput with "+o.name+", of while it rests", "", ratios...)
+		}
+		return err
 	})
 }
 

@@ -138,6 +138,33 @@ func (b *bench) testify(ctx context.Context, witnesses []*witness, old *postgres
 			before = own
 		}
 	}
+	return b.addUp(ctx, witnesses, prepared)
+}
+
+// shownAfter is longer than a digest that is new on the list is served as zeros.
+const shownAfter = 35 * time.Second
+
+// addUp holds the counts of each server's digests against those of its operations.
+func (b *bench) addUp(ctx context.Context, witnesses []*witness, prepared bool) error {
+	if err := pause(ctx, shownAfter); err != nil {
+		return err
+	}
+	text, err := b.scrape(ctx)
+	if err != nil {
+		return err
+	}
+	for _, w := range witnesses {
+		sum := func(name string, labels ...string) (n float64) {
+			for _, v := range series(text, name, append(labels, ofServer(w.server))...) {
+				n += v
+			}
+			return n
+		}
+		const digests = "db_query_digest_duration_seconds_count"
+		name, all := fmt.Sprintf("%s, prepared %t: ", w.name, prepared), sum("db_server_operation_duration_seconds_count")
+		b.figures.Equal(name+"sum of the digests less that of the operations", sum(digests)-all, "", 0)
+		b.figures.Noted(name+"share of other and unsampled in it", "", (sum(digests, `digest="other"`)+sum(digests, `digest="unsampled"`))/all)
+	}
 	return nil
 }
 

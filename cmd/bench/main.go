@@ -39,6 +39,7 @@ type part struct {
 
 func parts() []part {
 	return []part{
+		{"overhead", (*bench).overhead},
 		{"compare", (*bench).compare},
 		{"agent", (*bench).footprint},
 		{"counts", (*bench).counts},
