@@ -53,6 +53,10 @@ type Open struct {
 	// InFlight are requests without a complete reply.
 	InFlight       int
 	OldestInFlight time.Duration
+	// Blocked are those of them whose client takes no more of the reply just now, and OldestBlocked
+	// for how long one has not. OldestAtWork is the age of the oldest of the others.
+	Blocked                     int
+	OldestBlocked, OldestAtWork time.Duration
 	// Transactions are those open after the last reply.
 	Transactions      int
 	OldestTransaction time.Duration
@@ -166,6 +170,12 @@ func (o *Open) add(c *queryCoreConnection, now time.Duration) {
 	if c.Phase == phaseRequest || c.Phase != phaseIdle && (c.Flags&connOpen != 0 || c.Stalled != 0) {
 		o.InFlight++
 		o.OldestInFlight = max(o.OldestInFlight, now-time.Duration(c.Started))
+		if c.Stalled == 0 {
+			o.OldestAtWork = max(o.OldestAtWork, now-time.Duration(c.Started))
+		} else {
+			o.Blocked++
+			o.OldestBlocked = max(o.OldestBlocked, now-time.Duration(c.Stalled))
+		}
 	}
 	if c.Transaction != 0 {
 		o.Transactions++

@@ -88,7 +88,7 @@ func (l *hostileLab) waitsInSend(t *testing.T) {
 	reply := slices.Concat(wire.PG('D', strings.Repeat("x", 16<<20)), pgAnswer("SELECT 1"))
 	sent := make(chan error, 1)
 	go func() { sent <- c.Reply(reply) }()
-	require.Eventually(t, func() bool { return l.stalled(t) }, 10*time.Second, 5*time.Millisecond, "nothing shows while it waits")
+	requireBlocked(t, l.timer, id)
 	time.Sleep(slow)
 	_, err := io.ReadFull(c.Client, make([]byte, len(reply)))
 	require.NoError(t, err)
@@ -101,12 +101,14 @@ func (l *hostileLab) waitsInSend(t *testing.T) {
 	require.Less(t, ops[0].BlockedNanoseconds, ops[0].SumNanoseconds)
 }
 
-// stalled tells whether a client is seen not to take its reply.
-func (l *hostileLab) stalled(t *testing.T) (stalled bool) {
-	require.NoError(t, each(l.timer.coll.Maps["connections"], func(_ uint64, c *queryCoreConnection) {
-		stalled = stalled || c.Stalled != 0
-	}))
-	return stalled
+// requireBlocked waits until one client is seen not to take its reply.
+func requireBlocked(t *testing.T, timer *Statements, id string) {
+	t.Helper()
+	require.Eventually(t, func() bool {
+		open, err := timer.Open()
+		o := open[id]
+		return err == nil && o.InFlight == 1 && o.Blocked == 1 && o.OldestBlocked > 100*time.Millisecond && o.OldestAtWork == 0
+	}, time.Minute, 5*time.Millisecond, "nothing shows while it waits")
 }
 
 // twoBuffers has something behind the first buffer that was not received.
