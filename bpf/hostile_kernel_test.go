@@ -4,7 +4,9 @@ package bpf
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"math/rand/v2"
 	"net"
@@ -30,6 +32,7 @@ func TestHostileClients(t *testing.T) {
 			t.Run("connections come and go", lab.comeAndGo)
 			t.Run("a statement of 64 MiB", lab.endless)
 			t.Run("a client that never reads", lab.neverReads)
+			t.Run("one that reads late", lab.readsLate)
 			t.Run("a server that closes by itself", lab.serverCloses)
 		})
 	}
@@ -327,9 +330,14 @@ func (l *hostileLab) endless(t *testing.T) {
 		protocol    Protocol
 		long, short []byte
 		done        []byte
+		first, then string
 	}{
-		{ProtocolPostgres, pgAsk(text), pgAsk("DELETE FROM t"), pgAnswer("INSERT 0 1")},
-		{ProtocolMySQL, wire.Packet(0, "\x03"+text), wire.Packet(0, "\x03DELETE FROM t"), wire.Packet(1, "\x00\x01\x00\x02\x00\x00\x00")},
+		{ProtocolPostgres, pgAsk(text), pgAsk("DELETE FROM t"), pgAnswer("INSERT 0 1"), "insert", "delete"},
+		{ProtocolMySQL, wire.Packet(0, "\x03"+text), wire.Packet(0, "\x03DELETE FROM t"), wire.Packet(1, "\x00\x01\x00\x02\x00\x00\x00"), "insert", "delete"},
+		{ProtocolRedis, wire.RESP("SET", "k", text), wire.RESP("PING"), []byte("+OK\r\n"), "write", "ping"},
+		// Its messages have 48 MB at most.
+		{ProtocolMongo, wire.Msg(0, wire.D{{Name: "insert", Value: "t"}, {Name: "documents", Value: text[:size/2]}}),
+			wire.Msg(0, wire.D{{Name: "delete", Value: "t"}}), wire.Msg(0, wire.D{{Name: "ok", Value: 1.0}}), "insert", "delete"},
 	} {
 		id := l.watch(t, tt.protocol)
 		before, began := l.lost(t, nil), time.Now()
@@ -342,39 +350,77 @@ func (l *hostileLab) endless(t *testing.T) {
 		require.NoError(t, wire.Play(ctx, l.port, wire.Scenario{Steps: []wire.Step{
 			wire.Client(pieces...), wire.Server(tt.done), wire.Client(tt.short), wire.Server(tt.done),
 		}}))
-		requireCounts(t, l.timer, id, counts{"insert": 1, "delete": 1})
-		require.EqualValues(t, len(tt.long), readDetails(t, l.timer, id)["insert"].in)
+		requireCounts(t, l.timer, id, counts{tt.first: 1, tt.then: 1})
+		require.EqualValues(t, len(tt.long), readDetails(t, l.timer, id)[tt.first].in)
 		lost := l.lost(t, before)
 		t.Logf("protocol %d: %d bytes in %v, lost %v", tt.protocol, len(tt.long), time.Since(began), lost)
 		require.Zero(t, lost["unreadable"]+lost["aborted"], "%v", lost)
 	}
 }
 
-// neverReads has a client that asks for more than the buffers hold, takes nothing
-// of it, and resets the connection in the end.
-func (l *hostileLab) neverReads(t *testing.T) {
-	id := l.watch(t, ProtocolPostgres)
-	before := l.lost(t, nil)
+// longReply is a request, and a reply to it that no buffers hold.
+type longReply struct {
+	name, operation string
+	protocol        Protocol
+	request, reply  []byte
+}
+
+func longReplies() []longReply {
+	value := strings.Repeat("x", 15<<20)
+	eof := "\xfe\x00\x00\x02\x00"
+	return []longReply{
+		{"PostgreSQL", "select", ProtocolPostgres, pgAsk("SELECT * FROM t"), append(wire.PG('D', value), pgAnswer("SELECT 1")...)},
+		{"MySQL", "select", ProtocolMySQL, wire.Packet(0, "\x03SELECT * FROM t"), slices.Concat(wire.Packet(1, "\x01"), wire.Packet(2, value), wire.Packet(3, eof))},
+		{"Redis", "read", ProtocolRedis, wire.RESP("GET", "k"), fmt.Appendf(nil, "$%d\r\n%s\r\n", len(value), value)},
+		{"MongoDB", "read", ProtocolMongo, wire.Msg(0, wire.D{{Name: "find", Value: "t"}}), wire.Msg(0, wire.D{{Name: "cursor", Value: value}, {Name: "ok", Value: 1.0}})},
+	}
+}
+
+// block has a client ask and take nothing. It returns once that shows, with what tells how the send ends.
+func (l *hostileLab) block(t *testing.T, id string, r longReply) (*wire.Conn, <-chan error) {
+	t.Helper()
 	c := l.open(t)
-	require.NoError(t, c.Request(pgAsk("SELECT * FROM t")))
+	require.NoError(t, c.Request(r.request))
 	sent := make(chan error, 1)
-	go func() { sent <- c.Reply(make([]byte, 64<<20)) }()
-	require.Eventually(t, func() bool {
+	go func() { sent <- c.Reply(r.reply) }()
+	requireBlocked(t, l.timer, id)
+	return c, sent
+}
+
+// neverReads has a client that takes nothing of its reply, and resets the connection in the end.
+func (l *hostileLab) neverReads(t *testing.T) {
+	for _, r := range longReplies() {
+		id := l.watch(t, r.protocol)
+		before := l.lost(t, nil)
+		c, sent := l.block(t, id, r)
+		require.NoError(t, c.Client.SetLinger(0))
+		require.NoError(t, c.Client.Close())
+		require.Error(t, <-sent)
+		require.NoError(t, c.Server.Close())
+		l.sweep(t, r.protocol)
+		require.Empty(t, read(t, l.timer, id), "%s: it was never answered", r.name)
 		open, err := l.timer.Open()
 		require.NoError(t, err)
-		return open[id].InFlight == 1 && open[id].OldestInFlight > 300*time.Millisecond
-	}, 10*time.Second, 20*time.Millisecond, "a reply that nobody takes is under way")
-	require.NoError(t, c.Client.SetLinger(0))
-	require.NoError(t, c.Client.Close())
-	require.Error(t, <-sent)
-	require.NoError(t, c.Server.Close())
-	l.sweep(t, ProtocolPostgres)
-	require.Empty(t, read(t, l.timer, id), "it was never answered")
-	open, err := l.timer.Open()
-	require.NoError(t, err)
-	require.Zero(t, open[id].InFlight)
-	lost := l.lost(t, before)
-	require.EqualValues(t, 1, lost["aborted"], "%v", lost)
+		require.Zero(t, open[id].InFlight, r.name)
+		lost := l.lost(t, before)
+		require.EqualValues(t, 1, lost["aborted"], "%s: %v", r.name, lost)
+	}
+}
+
+// readsLate has one that takes all of it after a while.
+func (l *hostileLab) readsLate(t *testing.T) {
+	for _, r := range longReplies() {
+		id := l.watch(t, r.protocol)
+		c, sent := l.block(t, id, r)
+		_, err := io.CopyN(io.Discard, c.Client, int64(len(r.reply)))
+		require.NoError(t, errors.Join(err, <-sent, c.Close()))
+		requireCounts(t, l.timer, id, counts{r.operation: 1})
+		ops, err := l.timer.Read(id)
+		require.NoError(t, err)
+		require.Greater(t, time.Duration(ops[0].BlockedNanoseconds), 100*time.Millisecond, r.name)
+		require.Less(t, ops[0].BlockedNanoseconds, ops[0].SumNanoseconds, r.name)
+		require.EqualValues(t, len(r.reply), ops[0].ResponseBytes, r.name)
+	}
 }
 
 // serverCloses has a server of MySQL that refuses a login and closes without
@@ -392,9 +438,6 @@ func (l *hostileLab) serverCloses(t *testing.T) {
 		require.NoError(t, c.Client.Close())
 	}
 	l.sweep(t, ProtocolMySQL)
-	got, lost := read(t, l.timer, id), l.lost(t, before)
-	require.EqualValues(t, n, got["auth!"]+lost["aborted"], "%v counted, lost %v", got, lost)
-	if !l.timer.syscalls {
-		require.EqualValues(t, n, got["auth!"])
-	}
+	require.Equal(t, counts{"auth!": n}, read(t, l.timer, id))
+	require.Zero(t, l.lost(t, before)["aborted"])
 }

@@ -112,24 +112,30 @@ static __always_inline struct connection *connection_on(struct sock *sk)
 	return settings_for(sk) ? bpf_map_lookup_elem(&connections, &key) : NULL;
 }
 
+/* connection_of finds or adds the connection that a watched server receives on, or refuses. */
+static __always_inline struct connection *connection_of(struct sock *sk, const struct server *server)
+{
+	__u64 key = (__u64)sk;
+	struct connection *c = bpf_map_lookup_elem(&connections, &key);
+
+	if (c && c->slot == server->slot)
+		return c;
+	if (!server_side(sk, server->slot))
+		return NULL;
+	c = new_connection(key, sk, server);
+	if (c)
+		c->cookie = cookie_of(sk, c);
+	return c;
+}
+
 static __always_inline int enter_receive(struct sock *sk, struct msghdr *msg, __u32 flags)
 {
 	struct query_settings *set = settings_for(sk);
 	struct server *server = set ? server_by(set) : NULL;
-	struct connection *c;
-	__u64 key = (__u64)sk;
+	struct connection *c = server ? connection_of(sk, server) : NULL;
 
-	if (!server)
+	if (!c)
 		return 0;
-	c = bpf_map_lookup_elem(&connections, &key);
-	if (!c || c->slot != server->slot) {
-		if (!server_side(sk, server->slot))
-			return 0;
-		c = new_connection(key, sk, server);
-		if (!c)
-			return 0;
-		c->cookie = cookie_of(sk, c);
-	}
 	asks(c);
 	note_buffer(msg, &c->buffer, &c->extent);
 	if (flags & MSG_PEEK)
@@ -160,10 +166,21 @@ static __always_inline int exit_receive(struct sock *sk, int n)
 
 static __always_inline int enter_send(struct sock *sk, struct msghdr *msg)
 {
+	struct query_settings *set = settings_for(sk);
 	struct connection *c = connection_on(sk);
+	struct server *server = set && !c ? server_by(set) : NULL;
+	__u32 extent;
+	__u64 at;
 
-	if (c)
-		note_buffer(msg, &c->reply, &c->reply_extent);
+	if (!c && !server)
+		return 0;
+	note_buffer(msg, &at, &extent);
+	if (server && turns_away(server->protocol, at, extent))
+		c = connection_of(sk, server);
+	if (c) {
+		c->reply = at;
+		c->reply_extent = extent;
+	}
 	return 0;
 }
 

@@ -7,6 +7,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -33,6 +34,7 @@ func TestStatementsOfMariaDB(t *testing.T) {
 			t.Run("transactions count exactly", lab.transactions)
 			t.Run("commands are told apart", lab.commands)
 			t.Run("a server without statements stays at zero", lab.neighbour)
+			t.Run("a slow client is told from a slow server", lab.slowClient)
 		})
 	}
 }
@@ -157,6 +159,62 @@ func (l *mariadbLab) commands(t *testing.T) {
 			requireCounts(t, l.timer, id, tt.want)
 		})
 	}
+}
+
+func (l *mariadbLab) slowClient(t *testing.T) {
+	const slow = 200 * time.Millisecond
+	pool, err := sql.Open("mysql", fmt.Sprintf("%s:%[1]s@tcp(%s)/sbtest", kerneltest.MariaDBUser, l.db.Address()))
+	require.NoError(t, err)
+	defer pool.Close()
+	id := l.watch(t)
+	rows, err := pool.QueryContext(t.Context(), "SELECT repeat('x', 100000) FROM seq_1_to_200")
+	require.NoError(t, err)
+	requireBlocked(t, l.timer, id)
+	time.Sleep(slow)
+	require.NoError(t, errors.Join(rows.Close(), pool.Close()))
+	requireCounts(t, l.timer, id, counts{"auth": 1, "select": 1})
+	ops, err := l.timer.Read(id)
+	require.NoError(t, err)
+	op := ops[slices.IndexFunc(ops, func(op Operation) bool { return op.Name == "select" })]
+	require.GreaterOrEqual(t, time.Duration(op.BlockedNanoseconds), slow)
+	require.Less(t, op.BlockedNanoseconds, op.SumNanoseconds)
+}
+
+// TestAFullServerRefusesLogins has servers that answer before they have received anything.
+func TestAFullServerRefusesLogins(t *testing.T) {
+	maria := kerneltest.MariaDB(t, kerneltest.Dir(t), kerneltest.Port(t), kerneltest.Cgroup(t))
+	maria.MariaDB(t, "SET GLOBAL max_connections = 10, connect_timeout = 3600")
+	redis := kerneltest.Redis(t, kerneltest.Dir(t), kerneltest.Port(t), kerneltest.Cgroup(t))
+	require.Equal(t, "+OK", dialRedis(t, "tcp4", redis.Address()).ask(t, "CONFIG SET maxclients 1\r\n"))
+	// first connects, stays, and returns what the server says first.
+	first := func(t *testing.T, db *kerneltest.Database) string {
+		said := make([]byte, 512)
+		n, err := dialRedis(t, "tcp4", db.Address()).in.Read(said)
+		require.NoError(t, err)
+		return string(said[:n])
+	}
+	for n := 0; !strings.Contains(first(t, maria), "Too many connections"); n++ {
+		require.Less(t, n, 20)
+	}
+	eachTimer(t, func(t *testing.T, timer *Statements) {
+		heard := listen(t, timer)
+		for _, s := range []struct {
+			db         *kerneltest.Database
+			protocol   Protocol
+			says, code string
+		}{{maria, ProtocolMySQL, "Too many connections", "1040"}, {redis, ProtocolRedis, "max number of clients", "ERR"}} {
+			require.NoError(t, timer.Set([]Watched{{
+				ID: s.code, Protocol: s.protocol, Ports: []uint16{s.db.Port},
+				CgroupID: kerneltest.CgroupID(t, s.db.Cgroup), PIDs: kerneltest.PIDs(t, s.db.Cgroup),
+			}}))
+			for range 3 {
+				require.Contains(t, first(t, s.db), s.says)
+			}
+			requireCounts(t, timer, s.code, counts{"auth!": 3})
+			requireErrors(t, timer, s.code, map[string]uint64{s.code: 3})
+			require.Eventually(t, func() bool { return slices.Equal(heard.users(s.code), []string{"-!", "-!", "-!"}) }, 10*time.Second, 20*time.Millisecond)
+		}
+	})
 }
 
 func (l *mariadbLab) neighbour(t *testing.T) {

@@ -93,7 +93,7 @@ static __always_inline struct connection *known_connection(struct sock *sk, __u6
 	return c && c->cookie == cookie_of(sk) ? c : NULL;
 }
 
-/* connection_of finds or adds the connection that a watched server receives on. */
+/* connection_of finds or adds the connection that a watched server receives on, or refuses. */
 static __always_inline struct connection *connection_of(struct sock *sk, __u64 key,
 							const struct query_settings *set)
 {
@@ -153,13 +153,18 @@ int BPF_PROG(on_received, struct sock *sk, int n, int flags)
 SEC("tp_btf/sock_send_length")
 int BPF_PROG(on_sent, struct sock *sk, int n)
 {
+	struct query_settings *set = settings_in_question(sk);
 	struct place place = {};
 	struct connection *c;
+	struct server *server;
 	struct tcp_sock *tcp;
 
-	if ((n <= 0 && n != -EAGAIN) || !settings_in_question(sk) || !find_place(&place))
+	if ((n <= 0 && n != -EAGAIN) || !set || !find_place(&place))
 		return 0;
 	c = known_connection(sk, place.key);
+	server = c ? NULL : server_by(set);
+	if (server && turns_away(server->protocol, place.at, place.size))
+		c = connection_of(sk, place.key, set);
 	if (!c)
 		return 0;
 	if (n > 0) {

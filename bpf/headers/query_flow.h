@@ -296,6 +296,31 @@ static __always_inline void count_stream(const struct connection *c, __u64 in, _
 		__sync_fetch_and_add(&t->stream_out, out);
 }
 
+/* begin_request forgets the request before, for one of which n bytes have come. */
+static __always_inline void begin_request(struct connection *c, __u64 n)
+{
+	c->started = bpf_ktime_get_ns();
+	c->flags &= CONN_KEEP;
+	c->skip = redis_fills(c);
+	c->begun = 0;
+	if (!c->skip) {
+		c->operation = QUERY_OTHER;
+		c->text = 0;
+		c->digest = 0;
+	}
+	c->error = 0;
+	c->first = 0;
+	c->stalled = 0;
+	c->blocked = 0;
+	c->waits = 0;
+	c->in = n;
+	c->out = 0;
+	c->rows = 0;
+	c->code = 0;
+	c->statements = 0;
+	c->status = STATUS_UNKNOWN;
+}
+
 /*
  * received is called with n > 0 bytes that the server got at address at, once
  * what they end is finished. It returns whether the engine's reader is to look at
@@ -317,26 +342,7 @@ static __always_inline int received(struct connection *c, __u64 n)
 			return (c->flags & CONN_ASKED) || !(c->flags & (CONN_LOST | CONN_OPEN));
 		return c->flags & CONN_HEADER;
 	}
-	c->started = bpf_ktime_get_ns();
-	c->flags &= CONN_KEEP;
-	c->skip = redis_fills(c);
-	c->begun = 0;
-	if (!c->skip) {
-		c->operation = QUERY_OTHER;
-		c->text = 0;
-		c->digest = 0;
-	}
-	c->error = 0;
-	c->first = 0;
-	c->stalled = 0;
-	c->blocked = 0;
-	c->waits = 0;
-	c->in = n;
-	c->out = 0;
-	c->rows = 0;
-	c->code = 0;
-	c->statements = 0;
-	c->status = STATUS_UNKNOWN;
+	begin_request(c, n);
 	return 1;
 }
 
@@ -345,6 +351,19 @@ static __always_inline void not_sent(struct connection *c)
 {
 	if (c->phase != PHASE_IDLE && !c->stalled)
 		c->stalled = bpf_ktime_get_ns();
+}
+
+/*
+ * turns_away tells whether a server refuses a client by the n bytes at address at, which it sends
+ * before it has received any. PostgreSQL listens first, and MongoDB closes without a word.
+ */
+static __always_inline int turns_away(__u8 protocol, __u64 at, __u64 n)
+{
+	__u64 word = 0;
+
+	if ((protocol != QUERY_MYSQL && protocol != QUERY_REDIS) || n < 8 || !query_read(&word, 8, at))
+		return 0;
+	return protocol == QUERY_MYSQL ? mysql_turns_away(word) : redis_turns_away(word);
 }
 
 /* Whose replies a program reads: the legacy ones have no room for all in one. */
@@ -365,15 +384,21 @@ static __always_inline int engines_of(const struct connection *c)
 static __always_inline int sent(struct connection *c, __u64 key, __u64 at, __u64 extent, __u64 n,
 				int engines)
 {
-	int first = c->phase == PHASE_REQUEST;
-	/* A server that is still reading a pipeline may go on in the middle of a message. */
-	int begins = first && (!c->first || (c->flags & CONN_OPEN));
-	int sql = engines & ENGINES_SQL, nosql = engines & ENGINES_NOSQL;
+	int sql = engines & ENGINES_SQL, nosql = engines & ENGINES_NOSQL, first, begins;
 
 	if (c->flags & CONN_IGNORED) {
 		count_stream(c, 0, n);
 		return 0;
 	}
+	/* That is a login of no bytes, and this its reply. */
+	if (!c->started && turns_away(c->protocol, at, extent)) {
+		begin_request(c, 0);
+		c->operation = QUERY_AUTH;
+		c->phase = PHASE_REQUEST;
+	}
+	first = c->phase == PHASE_REQUEST;
+	/* A server that is still reading a pipeline may go on in the middle of a message. */
+	begins = first && (!c->first || (c->flags & CONN_OPEN));
 	if (c->phase == PHASE_IDLE) {
 		count_stream(c, 0, n);
 		if (sql && (c->flags & CONN_ADRIFT) && extent >= n)

@@ -730,6 +730,19 @@ static __always_inline void mysql_refused(struct connection *c, const __u8 *payl
 	c->code = CODE_NUMBER | payload[1] | (__u64)payload[2] << 8;
 }
 
+/*
+ * mysql_turns_away tells whether a packet stands in the place of the greeting: too many connections, a
+ * host that has no name, is blocked or is not allowed, no thread. Another error that answers nothing
+ * may end a connection that was idle since before we came.
+ */
+static __always_inline int mysql_turns_away(__u64 word)
+{
+	__u16 number = word >> 40;
+
+	return (__u16)(word >> 24) == 0xff00 &&
+	       (number == 1040 || number == 1042 || number == 1129 || number == 1130 || number == 1135);
+}
+
 /* mysql_verdict looks at how a server answers what belongs to a login. */
 static __always_inline void mysql_verdict(struct connection *c, const __u8 *head)
 {
@@ -787,7 +800,7 @@ static __always_inline int mysql_reply(struct connection *c, __u64 key, __u64 at
 		return 0;
 	if (c->operation == QUERY_AUTH) {
 		mysql_verdict(c, head);
-		return 0;
+		return c->error ? SENT_ALL : 0; /* refused; the server closes */
 	}
 	/* MariaDB tells of its progress in an error with a number that is none. */
 	if (head[4] == 0xff && head[5] == 0xff && head[6] == 0xff) {

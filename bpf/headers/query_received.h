@@ -204,7 +204,7 @@ static __always_inline void read_sent(struct connection *c, __u64 at, __u64 exte
 	int known;
 
 	/* The greater part of all sends on a node is not a reply. */
-	if (c->phase == PHASE_IDLE && !(c->flags & (CONN_STREAM | CONN_ADRIFT)))
+	if (c->phase == PHASE_IDLE && c->started && !(c->flags & (CONN_STREAM | CONN_ADRIFT)))
 		return;
 	known = read_reply(connection_to_arg(c), at, extent, n);
 	if (known & SENT_DOUBT)

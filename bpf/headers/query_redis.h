@@ -557,6 +557,13 @@ static __always_inline void redis_code(struct connection *c, __u64 word)
 	c->code = word;
 }
 
+/* redis_turns_away tells the errors of too many clients and of the protected mode. */
+static __always_inline int redis_turns_away(__u64 word)
+{
+	return word == EIGHT('-', 'E', 'R', 'R', ' ', 'm', 'a', 'x') ||
+	       word == EIGHT('-', 'D', 'E', 'N', 'I', 'E', 'D', ' ');
+}
+
 /* redis_pipelined tells whether a request has several replies. */
 static __always_inline int redis_pipelined(const struct connection *c)
 {
