@@ -319,12 +319,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	wg.Go(func() { a.afterTicks(ctx, a.holdCaches) })
 	wg.Go(func() { a.afterTicks(ctx, func(ctx context.Context, _ *state.Snapshot) { a.tellOverdue(ctx) }) })
 	wg.Go(func() { a.profiles.keep(ctx, a.log) })
-	wg.Go(func() { a.readEvents(ctx) })
-	wg.Go(func() {
-		if err := a.records.Run(ctx); err != nil && ctx.Err() == nil {
-			a.log.Error("records end", "component", "records", "err", err)
-		}
-	})
+	wg.Go(func() { a.keepRecords(ctx) })
 	a.loop(ctx)
 	// Before anything else is waited for: moving a database's memory may take
 	// longer than this process is given to end.

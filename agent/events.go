@@ -69,6 +69,22 @@ func (h *heard) tell() (bugs uint64, err error) {
 	return h.bugs, nil
 }
 
+// keepRecords reads events and writes the records made of them until ctx ends, and then those of
+// what the kernel had told by then.
+func (a *Agent) keepRecords(ctx context.Context) {
+	writing, end := context.WithCancel(context.WithoutCancel(ctx))
+	var reader sync.WaitGroup
+	defer reader.Wait()
+	reader.Go(func() {
+		defer end()
+		a.readEvents(ctx)
+		<-ctx.Done() // without a probe there are other records all the same
+	})
+	if err := a.records.Run(writing); err != nil {
+		a.log.Error("records end", "component", "records", "err", err)
+	}
+}
+
 // readEvents hands on the kernel's events until ctx ends. Without it statements
 // are counted all the same, their digests as "unsampled", and nothing is recorded.
 func (a *Agent) readEvents(ctx context.Context) {

@@ -49,8 +49,7 @@ func TestAFloodOfDistinctTexts(t *testing.T) {
 	}}))
 	ctx, cancel := context.WithCancel(t.Context())
 	var ended sync.WaitGroup
-	ended.Go(func() { a.readEvents(ctx) })
-	ended.Go(func() { _ = a.records.Run(ctx) }) // it returns nil
+	ended.Go(func() { a.keepRecords(ctx) })
 	defer func() { cancel(); ended.Wait() }()
 
 	before, began := heap(), time.Now()
@@ -101,6 +100,20 @@ func TestAFloodOfDistinctTexts(t *testing.T) {
 	require.GreaterOrEqual(t, lost["budget"]+lost["texts"]+lost["records"]+lost["preempted"], byID[state.DigestUnsampled], "what is unsampled was lost for a reason")
 	require.Zero(t, lost["audit"])
 	require.Empty(t, log.String())
+
+	// What the kernel has told when the agent is stopped is still written.
+	cancel()
+	ended.Wait()
+	c, err = wire.Open(patient, l, wire.RecvSend)
+	require.NoError(t, err)
+	for i := range 20 {
+		require.NoError(t, c.Ask(wire.PG('Q', fmt.Sprintf("DROP TABLE last%d\x00", i)), reply))
+	}
+	require.NoError(t, c.Close())
+	a.keepRecords(ctx)
+	if a.probe.Mode == string(bpf.ModeFentry) { // the buffers of the tracepoint of system calls are their reader's
+		require.Equal(t, 20, strings.Count(kept.String(), `"statement":"drop table last`))
+	}
 	runtime.KeepAlive(a)
 }
 

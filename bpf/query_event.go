@@ -141,32 +141,41 @@ const (
 type source interface {
 	// read returns the next event, which is valid until the next call.
 	read() ([]byte, error)
+	// flush has read return what waits, and then ErrFlushed.
+	flush() error
 	close() error
 }
 
-// ReadEvents hands the kernel's events to h until ctx ends. It blocks and is to be
-// called once at a time.
+// lastEvents is how long ReadEvents goes on after its end where events come faster than they are handled.
+const lastEvents = time.Second
+
+// ReadEvents hands the kernel's events to h until ctx ends, and then those that still wait.
+// It blocks and is to be called once at a time.
 func (s *Statements) ReadEvents(ctx context.Context, h EventHandler) error {
 	src, err := s.openEvents()
 	if err != nil {
 		return fmt.Errorf("read events: %w", err)
 	}
-	stop := context.AfterFunc(ctx, func() { _ = src.close() }) // wakes the reader
+	stop := context.AfterFunc(ctx, func() { _ = src.flush() }) // else the reader wakes by itself
 	defer stop()
 	d := &dispatcher{s: s, h: h}
-	for {
+	for ended := (time.Time{}); ended.IsZero() || time.Since(ended) < lastEvents; {
+		if ended.IsZero() && ctx.Err() != nil {
+			ended = time.Now()
+		}
 		raw, err := src.read()
-		switch {
-		case ctx.Err() != nil:
-			return nil
-		case errors.Is(err, os.ErrDeadlineExceeded):
-		case err != nil:
-			return errors.Join(fmt.Errorf("read events: %w", err), src.close())
-		default:
+		if err == nil {
 			d.dispatch(raw)
 		}
 		d.drainLogouts()
+		if errors.Is(err, ringbuf.ErrFlushed) { // which is that of package perf, too
+			break
+		}
+		if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
+			return errors.Join(fmt.Errorf("read events: %w", err), src.close())
+		}
 	}
+	return src.close()
 }
 
 // openEvents opens the ring, or the buffers of each CPU of the legacy programs.
@@ -201,6 +210,7 @@ func (s *ringSource) read() ([]byte, error) {
 	return s.rec.RawSample, err
 }
 
+func (s *ringSource) flush() error { return s.r.Flush() }
 func (s *ringSource) close() error { return s.r.Close() }
 
 type perfSource struct {
@@ -214,6 +224,7 @@ func (s *perfSource) read() ([]byte, error) {
 	return s.rec.RawSample, err
 }
 
+func (s *perfSource) flush() error { return s.r.Flush() }
 func (s *perfSource) close() error { return s.r.Close() }
 
 // dispatcher turns raw events into those of the handler.
