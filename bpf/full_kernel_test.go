@@ -24,6 +24,7 @@ func TestFullMaps(t *testing.T) {
 			lab := newHostileLab(t, mode)
 			t.Run("connections", lab.fullConnections)
 			t.Run("operations", lab.fullOperations)
+			t.Run("transactions", lab.fullTransactions)
 			t.Run("digests", lab.fullDigests)
 			t.Run("errors", lab.fullErrors)
 			t.Run("processes", lab.fullProcesses)
@@ -104,6 +105,30 @@ func (l *hostileLab) fullOperations(t *testing.T) {
 	empty()
 	l.ask(t, c, "DELETE FROM t")
 	requireCounts(t, l.timer, id, counts{"select": 2, "delete": 1})
+	require.NoError(t, c.Close())
+}
+
+func (l *hostileLab) fullTransactions(t *testing.T) {
+	id := l.watch(t, ProtocolPostgres)
+	c := l.open(t)
+	commit := func() {
+		require.NoError(t, c.Ask(pgAsk("BEGIN"), append(wire.PG('C', "BEGIN\x00"), wire.PG('Z', "T")...)))
+		require.NoError(t, c.Ask(pgAsk("COMMIT"), pgAnswer("COMMIT")))
+	}
+	empty := crowd(t, l.timer.coll.Maps["transactions"], func(i uint32) queryCoreDigestKey { return queryCoreDigestKey{Slot: nobody, Digest: i} }, queryCoreDistribution{})
+	before := l.lost(t, nil)
+	commit()
+	requireCounts(t, l.timer, id, counts{"txn": 2})
+	require.EqualValues(t, 1, l.lost(t, before)["operations_full"])
+	empty()
+	commit()
+	requireTransactions(t, l.timer, id, counts{"commit": 1})
+	l.sweep(t, ProtocolPostgres)
+	health, err := l.timer.Health()
+	require.NoError(t, err)
+	require.Equal(t, Fill{1, 4096}, health.Maps["transactions"])
+	require.Equal(t, Fill{1, 2048}, health.Maps["operations"])
+	require.Positive(t, health.Maps["pids"].Entries)
 	require.NoError(t, c.Close())
 }
 

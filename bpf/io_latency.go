@@ -6,6 +6,7 @@ import (
 	"os"
 	"runtime"
 	"slices"
+	"time"
 
 	"github.com/cilium/ebpf"
 	"github.com/cilium/ebpf/btf"
@@ -327,6 +328,17 @@ func (t *IOLatency) Close() error {
 		coll.Close()
 	}
 	return errors.Join(errs...)
+}
+
+// RunTime returns the time spent in each program, "io/" before its name: see Health.RunTime.
+func (t *IOLatency) RunTime() (map[string]time.Duration, error) {
+	all := map[string]time.Duration{}
+	for _, coll := range t.collections() {
+		if err := runTimes(all, "io/", coll); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
 }
 
 // collections are what is loaded.

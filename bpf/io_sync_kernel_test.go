@@ -46,6 +46,15 @@ func TestFsyncBySystemCalls(t *testing.T) {
 		require.Positive(t, counts["fsync"].SumNanoseconds)
 		require.LessOrEqual(t, time.Duration(counts["fsync"].SumNanoseconds), took)
 	})
+	t.Run("what it costs is told", func(t *testing.T) {
+		measuring, err := MeasureRunTime()
+		require.NoError(t, err)
+		defer measuring.Close()
+		dd(t, neighbour, "if=/dev/zero", "of="+file, "bs=4k", "count=1", "conv=fsync")
+		times, err := timer.RunTime()
+		require.NoError(t, err)
+		require.NotEmpty(t, times)
+	})
 	t.Run("of a server's processes", func(t *testing.T) { fsyncsOfProcesses(t, timer) })
 	t.Run("msync counts if it waits", func(t *testing.T) {
 		self := IOServer(os.Getpid())

@@ -112,6 +112,8 @@ type Statements struct {
 	slots   uint32            // the last one given
 	// dropped says that texts may still have the number of a digest that was dropped.
 	dropped bool
+	// kept is how many entries the last sweep has left in some maps, by their names.
+	kept map[string]int
 	// events counts what ReadEvents was given, by kind.
 	events [eventSession + 1]atomic.Uint64
 	// logouts are connections that were found ended, for ReadEvents, and aborted those

@@ -14,7 +14,8 @@ import (
 type Health struct {
 	// Events counts what ReadEvents was given, by kind.
 	Events map[string]uint64
-	// Maps is how full the kernel's maps are that can fill up.
+	// Maps is how full the kernel's maps are that can fill up: those of operations, transactions and
+	// processes at the last Set.
 	Maps map[string]Fill
 	// RunTime is the time spent in each program since it was loaded, while the
 	// kernel measures it (sysctl kernel.bpf_stats_enabled, or MeasureRunTime); else it
@@ -49,6 +50,9 @@ func (s *Statements) Health() (Health, error) {
 	for _, server := range s.servers {
 		digests += len(server.digests) + int(DigestUnsampled)
 	}
+	for name, n := range s.kept {
+		h.Maps[name] = Fill{n, int(s.coll.Maps[name].MaxEntries())}
+	}
 	s.mu.RUnlock()
 	h.Maps["digests"] = Fill{digests, int(s.coll.Maps["digests"].MaxEntries())}
 	connections, errorCodes := 0, 0
@@ -60,14 +64,25 @@ func (s *Statements) Health() (Health, error) {
 	}
 	h.Maps["connections"] = Fill{connections, int(s.coll.Maps["connections"].MaxEntries())}
 	h.Maps["errors"] = Fill{errorCodes, int(s.coll.Maps["errors"].MaxEntries())}
-	for name, program := range s.coll.Programs {
-		stats, err := program.Stats()
-		if err != nil {
-			return Health{}, fmt.Errorf("read statistics of %s: %w", name, err)
-		}
-		if stats.Runtime > 0 {
-			h.RunTime[name] = stats.Runtime
-		}
+	if err := errors.Join(runTimes(h.RunTime, "", s.coll), runTimes(h.RunTime, "tls/", s.tls.coll)); err != nil {
+		return Health{}, err
 	}
 	return h, nil
+}
+
+// runTimes notes those of the programs that have one, by their names behind a prefix. There may be none.
+func runTimes(all map[string]time.Duration, prefix string, c *ebpf.Collection) error {
+	if c == nil {
+		return nil
+	}
+	for name, program := range c.Programs {
+		stats, err := program.Stats()
+		if err != nil {
+			return fmt.Errorf("read statistics of %s: %w", name, err)
+		}
+		if stats.Runtime > 0 {
+			all[prefix+name] = stats.Runtime
+		}
+	}
+	return nil
 }

@@ -20,16 +20,26 @@ func (s *Statements) sweep() error {
 		byPID[server.slot] = server.CgroupID == 0
 	}
 	ended := s.endedProcesses()
+	kept := map[string]int{"pids": 0, "operations": 0, "transactions": 0}
+	counted := func(name string, gone bool) bool {
+		if !gone {
+			kept[name]++
+		}
+		return gone
+	}
 	errs := []error{
 		drop(s.coll.Maps["pids"], func(pid uint32, v *queryCoreServer) bool {
-			return !byPID[v.Slot] || ended(pid)
+			return counted("pids", !byPID[v.Slot] || ended(pid))
 		}),
-		sweepKeys(s.coll.Maps["operations"], func(k queryCoreOperationKey) bool { return !live[k.Slot] }),
+		sweepKeys(s.coll.Maps["operations"], func(k queryCoreOperationKey) bool { return counted("operations", !live[k.Slot]) }),
 		sweepKeys(s.coll.Maps["digests"], func(k queryCoreDigestKey) bool { return !live[k.Slot] }),
-		sweepKeys(s.coll.Maps["transactions"], func(k queryCoreDigestKey) bool { return !live[k.Slot] }),
+		sweepKeys(s.coll.Maps["transactions"], func(k queryCoreDigestKey) bool { return counted("transactions", !live[k.Slot]) }),
 		sweepKeys(s.coll.Maps["errors"], func(k queryCoreErrorKey) bool { return !live[k.Slot] }),
 		s.forgetTexts(),
 	}
+	s.mu.Lock()
+	s.kept = kept
+	s.mu.Unlock()
 	if !s.syscalls {
 		errs = append(errs, drop(s.coll.Maps["tls_calls"], func(thread uint64, v *queryCoreTlsCall) bool {
 			return !inside[v.Slot] || ended(uint32(thread))
