@@ -44,17 +44,24 @@ func Dialer(procRoot string) Dial {
 // dialTCP connects to where the server listens.
 func dialTCP(ctx context.Context, procRoot string, t Target) (net.Conn, error) {
 	proc := filepath.Join(procRoot, strconv.Itoa(t.PID))
-	addr, err := listens(proc, t.Ports)
+	addrs, err := listens(proc, t.Ports)
 	if err != nil {
 		return nil, err
 	}
-	var d net.Dialer
+	dial := func() (conn net.Conn, err error) {
+		for _, addr := range addrs {
+			if conn, err = (&net.Dialer{}).DialContext(ctx, "tcp", addr.String()); !errors.Is(err, unix.ECONNREFUSED) {
+				break
+			}
+		}
+		return conn, err
+	}
 	there, err := os.Readlink(filepath.Join(proc, "ns/net"))
 	if err != nil {
 		return nil, fmt.Errorf("read network namespace: %w", err)
 	}
 	if here, err := os.Readlink(filepath.Join(procRoot, "self/ns/net")); err == nil && here == there {
-		return d.DialContext(ctx, "tcp", addr.String())
+		return dial()
 	}
 	ns, err := os.Open(filepath.Join(proc, "ns/net"))
 	if err != nil {
@@ -68,7 +75,7 @@ func dialTCP(ctx context.Context, procRoot string, t Target) (net.Conn, error) {
 			return
 		}
 		// A socket stays in the namespace it was made in.
-		conn, err = d.DialContext(ctx, "tcp", addr.String())
+		conn, err = dial()
 	})
 	return conn, err
 }
@@ -76,24 +83,29 @@ func dialTCP(ctx context.Context, procRoot string, t Target) (net.Conn, error) {
 // Address returns where clients in a server's network namespace reach it, by the
 // process that listens.
 func Address(procRoot string, pid int, ports []uint16) (netip.AddrPort, error) {
-	return listens(filepath.Join(procRoot, strconv.Itoa(pid)), ports)
+	addrs, err := listens(filepath.Join(procRoot, strconv.Itoa(pid)), ports)
+	if err != nil {
+		return netip.AddrPort{}, err
+	}
+	return addrs[len(addrs)-1], nil
 }
 
 // listens returns where to reach the lowest of a server's ports: engines with
 // several have the one for clients there. Loopback is taken where it will do,
 // since MySQL never blocks it. The tables are those of the network namespace, in
 // which others may listen on the same port at another address: only sockets that
-// the process holds count.
-func listens(proc string, ports []uint16) (netip.AddrPort, error) {
+// the process holds count. The addresses are to be tried in order, and the last is sure.
+func listens(proc string, ports []uint16) ([]netip.AddrPort, error) {
 	if len(ports) == 0 {
-		return netip.AddrPort{}, &Failure{Reason: ReasonGone, Detail: "it listens on no TCP port and its unix socket cannot be used"}
+		return nil, &Failure{Reason: ReasonGone, Detail: "it listens on no TCP port and its unix socket cannot be used"}
 	}
 	port := slices.Min(ports)
 	own, err := socketsOf(filepath.Join(proc, "fd"))
 	if err != nil {
-		return netip.AddrPort{}, fmt.Errorf("read descriptors: %w", err)
+		return nil, fmt.Errorf("read descriptors: %w", err)
 	}
 	var found []netip.Addr
+	var any6 bool
 	others := map[netip.Addr]bool{}
 	for _, name := range []string{"net/tcp", "net/tcp6"} {
 		f, err := os.Open(filepath.Join(proc, name))
@@ -101,16 +113,16 @@ func listens(proc string, ports []uint16) (netip.AddrPort, error) {
 			continue // IPv6 is off
 		}
 		if err != nil {
-			return netip.AddrPort{}, fmt.Errorf("read %s: %w", name, err)
+			return nil, fmt.Errorf("read %s: %w", name, err)
 		}
 		all, err := listening(f, port)
 		f.Close()
 		if err != nil {
-			return netip.AddrPort{}, fmt.Errorf("read %s: %w", name, err)
+			return nil, fmt.Errorf("read %s: %w", name, err)
 		}
 		for _, l := range all {
 			if own[l.inode] {
-				found = append(found, l.reached())
+				found, any6 = append(found, l.reached()), any6 || l.addr == netip.IPv6Unspecified()
 			} else {
 				others[l.addr] = true
 			}
@@ -119,12 +131,18 @@ func listens(proc string, ports []uint16) (netip.AddrPort, error) {
 	// The kernel prefers who listens at the very address to who does at any.
 	found = slices.DeleteFunc(found, func(a netip.Addr) bool { return others[a] })
 	if len(found) == 0 {
-		return netip.AddrPort{}, &Failure{Reason: ReasonGone, Detail: fmt.Sprintf("its process does not listen on port %d any more, or behind another one", port)}
+		return nil, &Failure{Reason: ReasonGone, Detail: fmt.Sprintf("its process does not listen on port %d any more, or behind another one", port)}
 	}
 	if i := slices.IndexFunc(found, netip.Addr.IsLoopback); i > 0 {
 		found[0] = found[i]
 	}
-	return netip.AddrPortFrom(found[0], port), nil
+	sure, local := netip.AddrPortFrom(found[0], port), netip.AddrFrom4([4]byte{127, 0, 0, 1})
+	// Who listens at any address of IPv6 may take IPv4, too, which the tables do not tell. That
+	// is what accounts are made for, and all that there is where IPv6 is switched off.
+	if any6 && found[0].Is6() && !others[local] && !others[netip.AddrFrom16(local.As16())] && !others[netip.IPv4Unspecified()] {
+		return []netip.AddrPort{netip.AddrPortFrom(local, port), sure}, nil
+	}
+	return []netip.AddrPort{sure}, nil
 }
 
 // listener is a listening socket.

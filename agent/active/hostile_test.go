@@ -350,7 +350,10 @@ func TestOnlyTheProcessOwnPort(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(proc, "net/tcp"), []byte(head+tcp), 0o600))
 		require.NoError(t, os.WriteFile(filepath.Join(proc, "net/tcp6"), []byte(head+tcp6), 0o600))
 		a, err := listens(proc, []uint16{3306, 33060})
-		return a.String(), err
+		if len(a) == 1 {
+			return a[0].String(), err
+		}
+		return fmt.Sprint(a), err
 	}
 	both := row(loopback, 11) + row(node, 22)
 	got, err := of([]int{22, 7}, both, "")
@@ -362,9 +365,27 @@ func TestOnlyTheProcessOwnPort(t *testing.T) {
 	got, err = of([]int{33}, row(loopback, 11), row(any6, 33))
 	require.NoError(t, err)
 	require.Equal(t, "[::1]:3306", got)
+	got, err = of([]int{33}, row(any4, 44), row(any6, 33))
+	require.NoError(t, err)
+	require.Equal(t, "[::1]:3306", got)
+	got, err = of([]int{33}, row(node, 22), row(any6, 33))
+	require.NoError(t, err)
+	require.Equal(t, "[127.0.0.1:3306 [::1]:3306]", got)
 	for _, own := range [][]int{{99}, {44}} {
 		_, err = of(own, row(loopback, 11)+row(any4, 44), "")
 		require.Equal(t, ReasonGone, asFailure(err).Reason, "what is dialled would be another server's")
+	}
+}
+
+func TestWhoListensOnBothIsReachedByIPv4(t *testing.T) {
+	for network, want := range map[string]string{"tcp": "127.0.0.1", "tcp6": "::1"} {
+		l, err := net.Listen(network, ":0")
+		require.NoError(t, err)
+		defer l.Close()
+		c, err := dialTCP(t.Context(), "/proc", Target{PID: os.Getpid(), Ports: []uint16{uint16(l.Addr().(*net.TCPAddr).Port)}})
+		require.NoError(t, err)
+		require.Equal(t, want, c.LocalAddr().(*net.TCPAddr).IP.String())
+		require.NoError(t, c.Close())
 	}
 }
 

@@ -62,7 +62,7 @@ type mysqlSession struct {
 	old bool
 }
 
-// prepare has the server give up by itself what takes too long. Servers without
+// prepare has the server commit each statement, and give up by itself what takes too long. Servers without
 // these variables have none of their own; the client's timeout holds.
 func (s *mysqlSession) prepare() error {
 	rows, err := s.query("/* mooring */ SELECT VERSION()")
@@ -76,7 +76,7 @@ func (s *mysqlSession) prepare() error {
 	if s.maria = strings.Contains(rows[0]["VERSION()"], "MariaDB"); s.maria {
 		limit = fmt.Sprintf("max_statement_time=%g", serverTimeout.Seconds())
 	}
-	return s.set(limit, "lock_wait_timeout=1", "innodb_lock_wait_timeout=1")
+	return s.set("autocommit=1", limit, "lock_wait_timeout=1", "innodb_lock_wait_timeout=1")
 }
 
 // set sets variables of the session, of which the server may not have all.
@@ -225,8 +225,11 @@ func (s *mysqlSession) group(r *reading) (bool, error) {
 }
 
 // status returns a row for each channel of replication. MySQL says REPLICA from
-// 8.0.22 on and nothing else from 8.4 on; MariaDB from 10.5.1 on says both.
+// 8.0.22 on and nothing else from 8.4 on. MariaDB tells of channels with a name only when asked for all.
 func (s *mysqlSession) status() ([]map[string]string, error) {
+	if s.maria {
+		return s.query("SHOW /* mooring */ ALL SLAVES STATUS")
+	}
 	if !s.old {
 		rows, err := s.query("SHOW /* mooring */ REPLICA STATUS")
 		var f *Failure
@@ -415,10 +418,12 @@ func mysqlFailure(err error, loggedIn bool) error {
 		// MySQL's FAILED_LOGIN_ATTEMPTS and MariaDB's max_password_errors were
 		// reached, by whomever.
 		f.Reason, f.Locked = ReasonAuth, true
-	case 1044, 1142, 1143, 1227, 1370:
+	case 1044, 1130, 1142, 1143, 1227, 1370:
 		f.Reason = ReasonDenied
 	case 1146, 1049, 1054:
 		f.Reason = ReasonSchema
+	case 3159: // require_secure_transport
+		f.Reason = ReasonTLS
 	case 1053, 1077:
 		f.Reason = ReasonStarting
 	case 1040, 1203, 1226, 1129:

@@ -207,7 +207,7 @@ func postgresFailure(err error, answered bool) error {
 	switch pg.Code {
 	case "42501":
 		f.Reason = ReasonDenied
-	case "42P01", "3F000", "42703", "42P10":
+	case "42P01", "3D000", "3F000", "42703", "42P10":
 		f.Reason = ReasonSchema
 	case "57P03", "57P01", "57P02":
 		f.Reason = ReasonStarting

@@ -174,6 +174,14 @@ func TestPostgresPrimaryAndReplica(t *testing.T) {
 		require.True(t, *a.Up, "the server is there although the login is refused")
 		require.Contains(t, a.Probes[1].Err, "28P01")
 	})
+	t.Run("a database that is not there makes no server dead", func(t *testing.T) {
+		secret.set("mooring", "pass word")
+		to := target("n", state.PostgreSQL, primary, replicated())
+		to.Spec.Database = "none"
+		a := becomes(t, begin(t, secret, to), "n", func(a *state.Active) bool { return len(a.Probes) == 2 && a.Up != nil })
+		require.Contains(t, a.Probes[1].Err, "3D000")
+		require.True(t, *a.Up)
+	})
 	t.Run("a server that is gone", func(t *testing.T) {
 		require.NoError(t, primary.Stop())
 		becomes(t, p, "p", func(a *state.Active) bool { return a.Up != nil && !*a.Up })
@@ -243,9 +251,10 @@ func TestMariaDB(t *testing.T) {
 	s, err := dbserver.StartMariaDB(t.Context(), dbserver.Options{Root: tree(), Dir: dir(t, "maria"), Address: "127.0.0.1", Port: int(kerneltest.Port(t))})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Stop()) })
-	query(t, s, "FLUSH PRIVILEGES; CREATE DATABASE mooring; CREATE TABLE mooring.heartbeat (id varchar(255) PRIMARY KEY, ts timestamp(6) NOT NULL, seq bigint unsigned NOT NULL) ENGINE=InnoDB; "+
+	query(t, s, "FLUSH PRIVILEGES; CREATE USER root@127.0.0.1; GRANT ALL ON *.* TO root@127.0.0.1; CREATE DATABASE mooring; CREATE TABLE mooring.heartbeat (id varchar(255) PRIMARY KEY, ts timestamp(6) NOT NULL, seq bigint unsigned NOT NULL) ENGINE=InnoDB; "+
 		"CREATE USER mooring@localhost IDENTIFIED BY 'pass word'; GRANT REPLICA MONITOR ON *.* TO mooring@localhost; GRANT SELECT, INSERT, UPDATE ON mooring.heartbeat TO mooring@localhost; "+
 		"CREATE USER games@localhost IDENTIFIED VIA unix_socket; GRANT REPLICA MONITOR ON *.* TO games@localhost; CREATE USER stranger@localhost IDENTIFIED VIA unix_socket; "+logStreamsOfAReplica)
+	query(t, s, "SET GLOBAL autocommit=0")
 	secret := &own{user: "mooring", password: "pass word"}
 	p := begin(t, secret, target("m", state.MariaDB, s, replicated()))
 	a := becomes(t, p, "m", func(a *state.Active) bool { return is(state.RolePrimary)(a) && len(a.Probes) == 2 })
@@ -253,6 +262,7 @@ func TestMariaDB(t *testing.T) {
 	require.Empty(t, a.Probes[1].Err)
 	require.False(t, *a.ReadOnly)
 	require.Empty(t, a.Note)
+	require.Equal(t, "m", query(t, s, "SELECT id FROM mooring.heartbeat"), "the heartbeat is committed")
 	// What follows is not at hand. This is how it is spoken to.
 	ofShop := begin(t, &own{user: "mooring@shop", password: "pass word"}, target("o", state.OceanBase, s, replicated()))
 	p = begin(t, secret, target("t", state.TiDB, s, replicated()), target("d", state.TDSQL, s, replicated()))
@@ -306,6 +316,8 @@ func TestAReplicaOfMariaDBThatHasLostItsPrimarySaysSo(t *testing.T) {
 	require.Len(t, a.Probes, 1)
 	query(t, s, "RESET SLAVE ALL")
 	becomes(t, p, "m", is(state.RolePrimary))
+	query(t, s, "CHANGE MASTER 'named' TO MASTER_HOST='127.0.0.1', MASTER_PORT=1, MASTER_USER='r'; START SLAVE 'named'")
+	becomes(t, p, "m", is(state.RoleReplica))
 }
 
 // mapped spares PostgreSQL /dev/shm, which a bare tree does not have.

@@ -19,7 +19,7 @@ func greetRedis(conn net.Conn, t Target) error {
 	}
 	_, err := newRESP(conn).do("PING")
 	var f *Failure
-	if errors.As(err, &f) && f.Reason == ReasonAuth {
+	if errors.As(err, &f) && (f.Reason == ReasonAuth || f.Reason == ReasonDenied) {
 		return nil
 	}
 	return err

@@ -62,3 +62,12 @@ func TestRedisPrimaryAndReplica(t *testing.T) {
 	require.Contains(t, b.Probes[1].Err, "WRONGPASS")
 	require.True(t, *b.Up)
 }
+
+func TestARedisWhoseDefaultUserMayNothingIsLoggedInTo(t *testing.T) {
+	pid, port := redisServer(t, "--user", "default", "on", "nopass", "-@all", "--user", "mooring", "on", ">word", "+@all")
+	n, err := strconv.Atoi(port)
+	require.NoError(t, err)
+	spec := state.ProbeSpec{Secret: "s", Read: time.Second, Write: state.WriteOff, TLS: state.TLSDisable}
+	p := begin(t, &own{user: "mooring", password: "word"}, Target{ID: "a", Engine: state.Redis, PID: pid, Ports: []uint16{uint16(n)}, Spec: spec})
+	becomes(t, p, "a", is(state.RolePrimary))
+}

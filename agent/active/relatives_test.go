@@ -324,7 +324,7 @@ func TestAReplicaThatTakesWritesGetsNoHeartbeat(t *testing.T) {
 				"SELECT VERSION()": {rows: [][]string{{"VERSION()"}, {version}}},
 				"SET SESSION":      {},
 				"read_only":        {rows: [][]string{{"ro"}, {"0"}}},
-				"REPLICA STATUS":   c.channel,
+				"SLAVES STATUS":    c.channel,
 			}))
 			require.Equal(t, c.role, r.role)
 			require.Equal(t, c.runs, r.replicating)

@@ -305,6 +305,9 @@ func (w *worker) readFailed(c *call) time.Duration {
 		w.active.Up = &up
 		w.mu.Unlock()
 		return w.backoff()
+	case ReasonSecret:
+		w.unable(nil, w.prober.engines[w.target.Engine].greet != nil)
+		return max(w.backoff(), authPause)
 	case ReasonTLS:
 		w.unasked(w.prober.engines[w.target.Engine].greet != nil)
 		return w.backoff()

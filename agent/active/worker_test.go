@@ -453,6 +453,17 @@ func TestASecretThatIsNotThere(t *testing.T) {
 	})
 }
 
+func TestASecretWithoutACertificateMakesNoServerDead(t *testing.T) {
+	f := newFake()
+	_, err := tlsConfig([]byte("none"))
+	f.denies, f.password = asFailure(err), "that a login fails"
+	probing(t, f, spec(), func(t *testing.T, p *Prober) {
+		after(time.Minute)
+		require.Nil(t, p.Results()["a"].Up)
+		require.Contains(t, of(p, state.ProbeRead).Err, "holds no certificate")
+	})
+}
+
 func TestOurOwnWrongTLSMakesNoServerSilent(t *testing.T) {
 	wrong := &Failure{Reason: ReasonTLS, Detail: "the server's certificate is not signed by the CA of the secret"}
 	f := newFake()
