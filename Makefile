@@ -124,7 +124,7 @@ report-test: ## the pages for people in a real browser, reports wide, on a phone
 
 engines-test: ## MySQL and MongoDB themselves, started as root on this machine
 	@$(SETUP) engines
-	go test -tags kernel,engines -count 1 -p 1 -timeout 10m -run 'MySQL|MongoDB' ./agent/active ./agent/load ./agent/servercache
+	go test -tags kernel,engines -count 1 -p 1 -timeout 10m -run 'MySQL|MongoDB' ./agent/active ./agent/load ./agent/pods ./agent/servercache
 	MOORING_TEST_MODES=tracepoint go test -tags kernel,engines -count 1 -timeout 10m -run '^TestStatementsOf(MySQL|MongoDB)$$' ./bpf
 
 servers-test: ## the statement timer on servers of three Debian releases and on two written in Go, and bad input at full size, as root on this machine

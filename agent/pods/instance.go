@@ -23,7 +23,7 @@ func (v *view) instance(srv server, whole bool) (state.Instance, error) {
 		NetNS: srv.netns, HostNetwork: srv.netns == v.hostNetNS, HostLink: v.link(srv),
 	}
 	var err error
-	if in.DataDir, in.DataDevice, err = v.proc.dataDir(v.ctx, srv.pid, srv.engine.DataLock()); err != nil {
+	if in.DataDir, in.DataDevice, err = v.proc.dataDir(v.ctx, srv.pid, srv.engine); err != nil {
 		return state.Instance{}, err
 	}
 	st, err := v.stat(srv.pid)

@@ -57,10 +57,10 @@ func (p procFS) args(pid int) ([]string, error) {
 // dataDir returns the working directory and the device that holds it. The link
 // is followed by the kernel into the process's mount namespace. The device is
 // asked for without synchronising, so that a network file system whose server
-// is away does not hang the scan. With the name of a lock it is lockedDir.
-func (p procFS) dataDir(ctx context.Context, pid int, lock string) (string, state.Device, error) {
-	if lock != "" {
-		return p.lockedDir(pid, lock)
+// is away does not hang the scan. For an engine with a DataLock it is lockedDir.
+func (p procFS) dataDir(ctx context.Context, pid int, engine state.Engine) (string, state.Device, error) {
+	if lock := engine.DataLock(); lock != "" {
+		return p.lockedDir(pid, lock, engine == state.TiKV)
 	}
 	one := process.Process{Pid: int32(pid)}
 	dir, err := one.CwdWithContext(ctx)
@@ -83,9 +83,9 @@ const (
 )
 
 // lockedDir returns the directory in which a process holds a lock file, and its device; nothing
-// where there is none. The stores of a server have locks of the same name, some of them on other
+// where there is none. With stores, those of the server have locks of the same name, some of them on other
 // volumes: the data directory is the one that has another below it.
-func (p procFS) lockedDir(pid int, lock string) (string, state.Device, error) {
+func (p procFS) lockedDir(pid int, lock string, stores bool) (string, state.Device, error) {
 	held := map[string]string{} // descriptors by directory
 	for fd := 0; fd < lockedWithin && len(held) < maxLocks; fd++ {
 		link := p.path(pid, "fd/"+strconv.Itoa(fd))
@@ -94,23 +94,26 @@ func (p procFS) lockedDir(pid int, lock string) (string, state.Device, error) {
 			continue
 		}
 		found := filepath.Dir(name)
-		for other := range held {
-			dir := min(found, other)
-			if found == other || !isAtOrBelow(max(found, other), dir) {
-				continue
-			}
-			if dir == other {
-				link = held[other]
-			}
-			var st unix.Statx_t
-			if err := unix.Statx(unix.AT_FDCWD, link, unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE, &st); err != nil {
-				return "", state.Device{}, fmt.Errorf("stat the lock of %q: %w", dir, err)
-			}
-			return dir, state.Device{Major: st.Dev_major, Minor: st.Dev_minor}, nil
+		if !stores {
+			return lockIn(found, link)
 		}
 		held[found] = link
+		for other := range held {
+			if dir := min(found, other); found != other && isAtOrBelow(max(found, other), dir) {
+				return lockIn(dir, held[dir])
+			}
+		}
 	}
 	return "", state.Device{}, nil
+}
+
+// lockIn returns a directory with the device of the lock in it that a descriptor leads to.
+func lockIn(dir, link string) (string, state.Device, error) {
+	var st unix.Statx_t
+	if err := unix.Statx(unix.AT_FDCWD, link, unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE, &st); err != nil {
+		return "", state.Device{}, fmt.Errorf("stat the lock of %q: %w", dir, err)
+	}
+	return dir, state.Device{Major: st.Dev_major, Minor: st.Dev_minor}, nil
 }
 
 // procStat is what is needed of /proc/PID/stat.

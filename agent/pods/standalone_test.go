@@ -134,6 +134,15 @@ func TestTheDataOfTiKVIsWhereItHoldsItsLock(t *testing.T) {
 	}
 }
 
+func TestTheDataOfMongoDBIsWhereItHoldsItsLock(t *testing.T) {
+	n, p := newFakeNode(t, "v2"), postgres(100, 1, unit, 27017)
+	n.write("db/mongod.lock", "")
+	p.exe, p.files = "/usr/bin/mongod", []string{n.dir + "/db/mongod.lock"}
+	in := only(t, instances(t, n.add(p)))
+	require.Equal(t, n.dir+"/db", in.DataDir)
+	require.NotZero(t, in.DataDevice)
+}
+
 func TestWhatIsNoServerIsNotListed(t *testing.T) {
 	sentinel := postgres(100, 1, unit, 26379)
 	sentinel.exe = "/usr/bin/redis-server"

@@ -104,8 +104,11 @@ func (e Engine) LogFolders() []string {
 // DataLock names the file that a server keeps open in its data directory, where it does not work
 // in that; "" where it does.
 func (e Engine) DataLock() string {
-	if e == TiKV {
+	switch e {
+	case TiKV:
 		return "LOCK" // init_fs in components/server there
+	case MongoDB:
+		return "mongod.lock"
 	}
 	return ""
 }
