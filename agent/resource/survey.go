@@ -16,7 +16,7 @@ const (
 	// surveyEvery is how old a survey may become before another is begun.
 	surveyEvery = 15 * time.Second
 	// surveysAtOnce spreads the work; one that takes longer than surveyHangs no
-	// longer keeps others from being begun.
+	// longer keeps others waiting.
 	surveysAtOnce = 4
 	surveyHangs   = 10 * time.Second
 )
@@ -30,6 +30,8 @@ type Surveyor struct {
 
 	// turn is held by who looks through a directory.
 	turn chan struct{}
+	// places are held by the surveys under way. Others get them in the order in which they came.
+	places chan struct{}
 
 	mu   sync.Mutex
 	kept map[string]*surveyed // by instance
@@ -61,7 +63,7 @@ func WithClock(now func() time.Time) Option { return func(s *Surveyor) { s.now =
 
 // NewSurveyor returns a surveyor of the procfs mounted there.
 func NewSurveyor(procRoot string, opts ...Option) *Surveyor {
-	s := &Surveyor{root: procRoot, now: time.Now, turn: make(chan struct{}, 1), kept: map[string]*surveyed{}}
+	s := &Surveyor{root: procRoot, now: time.Now, turn: make(chan struct{}, 1), places: make(chan struct{}, surveysAtOnce), kept: map[string]*surveyed{}}
 	s.look = s.survey
 	for _, o := range opts {
 		o(s)
@@ -99,13 +101,15 @@ func (s *Surveyor) Latest(in *state.Instance, dirs Dirs) *state.Survey {
 		s.kept[in.ID] = k
 	}
 	now := s.now()
-	if k.busy || !k.began.IsZero() && now.Sub(k.began) < surveyEvery || s.running(now) >= surveysAtOnce {
+	if k.busy || !k.began.IsZero() && now.Sub(k.began) < surveyEvery {
 		return k.last
 	}
 	k.busy, k.began = true, now
 	target := *in
 	go func() {
+		leave := s.enter()
 		done := s.guarded(&target, k)
+		leave()
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if k.gone {
@@ -129,15 +133,15 @@ func (s *Surveyor) guarded(in *state.Instance, k *surveyed) (done *state.Survey)
 	return s.look(in, k)
 }
 
-// running counts the surveys that are under way and do not hang.
-func (s *Surveyor) running(now time.Time) int {
-	n := 0
-	for _, k := range s.kept {
-		if k.busy && now.Sub(k.began) < surveyHangs {
-			n++
+// enter waits for a place, and returns what gives it back unless that was done for a survey that hangs.
+func (s *Surveyor) enter() (leave func()) {
+	s.places <- struct{}{}
+	hangs := time.AfterFunc(surveyHangs, func() { <-s.places })
+	return func() {
+		if hangs.Stop() {
+			<-s.places
 		}
 	}
-	return n
 }
 
 // survey looks at everything. It may block for as long as a file system does.

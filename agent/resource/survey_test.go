@@ -204,9 +204,7 @@ func TestSurveyThatHangsHoldsUpItselfAlone(t *testing.T) {
 			synctest.Wait()
 		}
 		tick()
-		require.Equal(t, map[string]int{"broken": 1, "a": 1, "b": 1}, surveys, "four at once")
-		tick()
-		require.Equal(t, 1, surveys["d"])
+		require.Equal(t, map[string]int{"broken": 1, "a": 1, "b": 1, "c": 1, "d": 1}, surveys)
 		tick()
 		require.Equal(t, 1, surveys["a"], "not due yet")
 		time.Sleep(surveyEvery)
@@ -221,6 +219,43 @@ func TestSurveyThatHangsHoldsUpItselfAlone(t *testing.T) {
 		synctest.Wait()
 		s.Begin([]state.Instance{{ID: "a"}})
 		require.Len(t, s.kept, 1)
+	})
+}
+
+func TestEachOfManyInstancesIsSurveyedAndFewAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := NewSurveyor("testdata/proc")
+		hang := make(chan struct{})
+		surveys, atOnce, most := map[string]int{}, 0, 0
+		s.look = func(in *state.Instance, _ *surveyed) *state.Survey {
+			if len(in.ID) == 1 {
+				<-hang // ten of them
+				return &state.Survey{}
+			}
+			s.mu.Lock()
+			atOnce++
+			most = max(most, atOnce)
+			s.mu.Unlock()
+			time.Sleep(100 * time.Millisecond)
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			atOnce--
+			surveys[in.ID]++
+			return &state.Survey{}
+		}
+		for range 24 { // two minutes
+			for i := range 60 {
+				s.Latest(&state.Instance{ID: strconv.Itoa(i)}, nil)
+			}
+			time.Sleep(5 * time.Second)
+		}
+		close(hang)
+		synctest.Wait()
+		require.Len(t, surveys, 50)
+		for id, n := range surveys {
+			require.GreaterOrEqual(t, n, 6, id)
+		}
+		require.Equal(t, surveysAtOnce, most)
 	})
 }
 
