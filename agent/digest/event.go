@@ -127,9 +127,7 @@ func (in *instance) describe(e *entry, x Text) {
 	if e.operation == "" {
 		e.operation = operationOf(normalized)
 	}
-	if !in.NoText {
-		e.text = legible(normalized)
-	}
+	in.name(e, legible(normalized))
 }
 
 // legible is a normalised text as it is shown.

@@ -43,9 +43,8 @@ func (k *Kept) sighting() sighting {
 // resume gives a new digest what was kept of it.
 func (in *instance) resume(e *entry, k Kept) {
 	e.operation, e.privileges, e.holds = k.Operation, k.Privileges, k.Holds
-	if !in.NoText {
-		e.text, e.described = k.Text, k.Text != ""
-	}
+	e.described = k.Text != ""
+	in.name(e, k.Text)
 }
 
 // Resume goes on with what another table kept of a server that is watched here. The kernel

@@ -1,6 +1,7 @@
 package digest
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 	"time"
@@ -101,7 +102,7 @@ type Server struct {
 	Off bool
 	// Top is how many digests are shown, 0 to MaxTop; with 0 none is.
 	Top int
-	// NoText keeps no texts.
+	// NoText shows no texts and hands none over.
 	NoText bool
 	// Audit is what of it is recorded: see Table.Audited.
 	Audit state.Audit
@@ -198,6 +199,8 @@ type entry struct {
 	text      string
 	operation string
 	hash      uint64 // of the text that came last
+	// withheld is the text while none is shown. The kernel would not tell it again.
+	withheld string
 	// described says that text and operation are what can be known of them.
 	described bool
 	// privileges says that it changes who may do what; holds is of all its texts.
@@ -254,16 +257,19 @@ func (t *Table) set(s Server) {
 		}
 		return
 	}
-	if in.NoText || in.Off {
+	if in.NoText != s.NoText || in.Off != s.Off {
 		for _, e := range in.byKey {
-			e.described = false
+			s.name(e, cmp.Or(e.text, e.withheld))
 		}
 	}
 	in.Server = s
+}
+
+// name gives a digest its normalised text, which is shown unless that is not wanted.
+func (s *Server) name(e *entry, text string) {
+	e.text, e.withheld = text, ""
 	if s.NoText || s.Off {
-		for _, e := range in.byKey {
-			e.text = ""
-		}
+		e.text, e.withheld = "", text
 	}
 }
 

@@ -108,7 +108,7 @@ func TestAPromotedDigestCountsFromThenOn(t *testing.T) {
 }
 
 func TestPolicies(t *testing.T) {
-	t.Run("no text is kept where policy says so, and what was there goes", func(t *testing.T) {
+	t.Run("no text is shown while policy says so", func(t *testing.T) {
 		b := newBench(t, server("a"))
 		b.run("a", "before 1", time.Second, false)
 		s := server("a")
@@ -119,8 +119,9 @@ func TestPolicies(t *testing.T) {
 			require.Empty(t, d.Text)
 		}
 		b.watch(server("a"))
-		b.run("a", "after 2", time.Second, false)
-		require.Equal(t, "after ?", of(b.tick()["a"])[key("after")].Text)
+		// The kernel has a number for it, as for one with other literals, and tells no text.
+		require.Equal(t, "after ?", b.run("a", "after 1", time.Second, false).Text)
+		require.Equal(t, "before ?", of(b.tick()["a"])[key("before")].Text)
 	})
 	t.Run("a text with a secret has a digest and no text", func(t *testing.T) {
 		b := newBench(t, server("a"))
