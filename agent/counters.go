@@ -94,7 +94,7 @@ func sampleToPB(s trend.Sample, text int) *agentpb.Counters {
 		Total: callsToPB(s.Total, s.Histogram), InFlight: int32(s.InFlight), OpenTransactions: int32(s.OpenTransactions),
 		Connections: int32(s.Connections), OldestInFlight: durationpb.New(s.OldestInFlight), OldestTransaction: durationpb.New(s.OldestTransaction),
 		ErrorCodes: s.Codes, Resources: s.Limits.Known, CpuMillicores: s.Limits.CPUMillicores, MemoryLimitBytes: s.Limits.MemoryBytes,
-		MemoryInUseBytes: s.Limits.MemoryInUse, OomKills: s.OOMKills, Waits: map[string]*durationpb.Duration{},
+		MemoryInUseBytes: s.Limits.MemoryInUse, OomKills: s.OOMKills, Waits: waitsToPB(s.Waits),
 		Fsync: latencyToPB(s.Fsync), Block: latencyToPB(s.Block), SeenBytes: s.SeenBytes, SocketBytes: s.SocketBytes,
 	}
 	if s.Limits.LocalKnown {
@@ -103,10 +103,8 @@ func sampleToPB(s trend.Sample, text int) *agentpb.Counters {
 	if s.CPU.Known {
 		r.CpuUsed = durationpb.New(s.CPU.Total)
 	}
-	for w, m := range s.Waits {
-		if m.Known {
-			r.Waits[trend.Wait(w).String()] = durationpb.New(m.Total)
-		}
+	if l := s.Lately; l != nil {
+		r.Lately = &agentpb.CountedLately{Length: durationpb.New(l.Length), Waits: waitsToPB(l.Waits), Fsyncs: l.Fsyncs}
 	}
 	if s.Replication.Known {
 		r.Replication = &agentpb.CountedReplication{Delay: durationpb.New(s.Replication.Delay), Bytes: s.Replication.Bytes}
@@ -115,6 +113,16 @@ func sampleToPB(s trend.Sample, text int) *agentpb.Counters {
 		r.Digests = append(r.Digests, &agentpb.CountedDigest{Id: d.ID, Operation: d.Operation, Text: cut(d.Text, text), Counts: callsToPB(d.Counts, d.Histogram)})
 	}
 	return r
+}
+
+func waitsToPB(waits [trend.WaitCount]trend.Meter) map[string]*durationpb.Duration {
+	known := map[string]*durationpb.Duration{}
+	for w, m := range waits {
+		if m.Known {
+			known[trend.Wait(w).String()] = durationpb.New(m.Total)
+		}
+	}
+	return known
 }
 
 func callsToPB(c trend.Counts, h trend.Histogram) *agentpb.CountedCalls {

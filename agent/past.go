@@ -71,7 +71,7 @@ func stepToPB(p *trend.Summary) *agentpb.HistoryStep {
 	s := &agentpb.HistoryStep{
 		Start: timeToPB(p.Start), Length: durationpb.New(p.Length), Statements: p.Statements, Calls: p.Total.Calls, Errors: p.Total.Errors,
 		P50: durationpb.New(p.P50), P99: durationpb.New(p.P99), Connections: int32(p.Connections), Restarts: int32(p.Restarts), OomKills: p.OOMKills,
-		ErrorCodes: map[string]uint64{}, Waits: map[string]*durationpb.Duration{},
+		ErrorCodes: map[string]uint64{}, Waits: waitsToPB(p.Waits),
 	}
 	for _, c := range p.Codes {
 		s.ErrorCodes[utf8Only(c.Code)] += c.Count
@@ -81,11 +81,6 @@ func stepToPB(p *trend.Summary) *agentpb.HistoryStep {
 	}
 	if p.Limits.Known {
 		s.MemoryInUseBytes = &p.Limits.MemoryInUse
-	}
-	for w, m := range p.Waits {
-		if m.Known {
-			s.Waits[trend.Wait(w).String()] = durationpb.New(m.Total)
-		}
 	}
 	if p.Replication.Known {
 		s.Replication = &agentpb.CountedReplication{Delay: durationpb.New(p.Replication.Delay), Bytes: p.Replication.Bytes}

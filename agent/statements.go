@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -35,6 +36,7 @@ func (a *Agent) readStatements(next *state.Snapshot) error {
 			Errors:           a.errorCounts(in.ID, codes[in.ID]),
 			OpenTransactions: open[in.ID].Transactions, OldestTransaction: open[in.ID].OldestTransaction,
 			InFlight: open[in.ID].InFlight, OldestInFlight: open[in.ID].OldestInFlight,
+			Blocked: open[in.ID].Blocked, OldestBlocked: open[in.ID].OldestBlocked, OldestAtWork: open[in.ID].OldestAtWork,
 			Connections: open[in.ID].Connections,
 			Digests:     digests[in.ID],
 			Threshold:   a.statementsPolicy(&in.Instance).Slow,
@@ -51,6 +53,11 @@ func (a *Agent) readStatements(next *state.Snapshot) error {
 	health, err := a.statements.Health()
 	errs = append(errs, err)
 	next.Probe.Events, next.Probe.RunTime = health.Events, health.RunTime
+	if io := a.collector.usage.latency; io != nil && err == nil {
+		times, err := io.RunTime()
+		errs = append(errs, err)
+		maps.Copy(next.Probe.RunTime, times)
+	}
 	next.Probe.Maps = make(map[string]state.MapFill, len(health.Maps))
 	for name, fill := range health.Maps {
 		next.Probe.Maps[name] = state.MapFill{Entries: fill.Entries, Capacity: fill.Capacity}

@@ -37,7 +37,8 @@ func (a *Agent) readUsage(next *state.Snapshot) {
 	c := &a.collector
 	before := a.Snapshot()
 	if before != nil && time.Since(c.usage.looked) < a.cfg.Discover {
-		carryUsage(before, next)
+		next.Machine = before.Machine
+		eachAsBefore(before, next, func(old, in *state.InstanceStatus) { in.Usage, in.UsageBefore = old.Usage, old.UsageBefore })
 		c.runs = append(c.runs, c.usage.runs...)
 		return
 	}
@@ -46,13 +47,14 @@ func (a *Agent) readUsage(next *state.Snapshot) {
 	c.timed("machine", func() error { return c.usage.readMachine(&a.cfg, next) })
 	c.timed("usage", func() error { return c.usage.readInstances(&a.cfg, a.cgroups, next) })
 	c.usage.runs = slices.Clone(c.runs[read:])
+	if before != nil {
+		eachAsBefore(before, next, func(old, in *state.InstanceStatus) { in.UsageBefore = old.Usage })
+	}
 }
 
-// carryUsage takes over what was read for the snapshot before. An instance whose
-// server or cgroup is another one since has nothing yet: the figures of the one
-// before would be taken for its own.
-func carryUsage(before, next *state.Snapshot) {
-	next.Machine = before.Machine
+// eachAsBefore calls take with each instance and what it was in the snapshot before. Not so
+// with one whose server or cgroup is another since: the figures of that would be taken for its own.
+func eachAsBefore(before, next *state.Snapshot, take func(old, in *state.InstanceStatus)) {
 	was := make(map[string]*state.InstanceStatus, len(before.Instances))
 	for i := range before.Instances {
 		was[before.Instances[i].ID] = &before.Instances[i]
@@ -60,7 +62,7 @@ func carryUsage(before, next *state.Snapshot) {
 	for i := range next.Instances {
 		in := &next.Instances[i]
 		if old := was[in.ID]; old != nil && old.Cgroup.ID == in.Cgroup.ID && old.MainPID == in.MainPID {
-			in.Usage = old.Usage
+			take(old, in)
 		}
 	}
 }
@@ -182,6 +184,7 @@ func (u *usageSource) readInstances(cfg *Config, groups *cgroup.FS, next *state.
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", in.ID, err))
 		}
+		in.Usage.Time = next.Time
 		if in.Usage.IO, err = u.readLatency(in); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", in.ID, err))
 		}

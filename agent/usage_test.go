@@ -2,6 +2,7 @@ package agent
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -19,7 +20,10 @@ func TestUsageIsNotCarriedToAnotherServer(t *testing.T) {
 	next := &state.Snapshot{Instances: []state.InstanceStatus{
 		in("same", 1, 10, nil), in("restarted", 5, 20, nil), in("made again", 3, 31, nil), in("new", 6, 60, nil),
 	}}
-	carryUsage(before, next)
+	a := &Agent{cfg: Config{Discover: time.Hour}}
+	a.snapshot.Store(before)
+	a.collector.usage.looked = time.Now()
+	a.readUsage(next)
 	require.Same(t, usage, next.Instances[0].Usage)
 	for _, other := range next.Instances[1:] {
 		require.Nil(t, other.Usage, other.ID)

@@ -5154,6 +5154,7 @@ type Counters struct {
 	Replication   *CountedReplication             `protobuf:"bytes,25,opt,name=replication,proto3" json:"replication,omitempty"`
 	SeenBytes     uint64                          `protobuf:"varint,26,opt,name=seen_bytes,json=seenBytes,proto3" json:"seen_bytes,omitempty"`
 	SocketBytes   uint64                          `protobuf:"varint,27,opt,name=socket_bytes,json=socketBytes,proto3" json:"socket_bytes,omitempty"`
+	Lately        *CountedLately                  `protobuf:"bytes,28,opt,name=lately,proto3" json:"lately,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5377,6 +5378,76 @@ func (x *Counters) GetSocketBytes() uint64 {
 	return 0
 }
 
+func (x *Counters) GetLately() *CountedLately {
+	if x != nil {
+		return x.Lately
+	}
+	return nil
+}
+
+// CountedLately is what an instance waited for between the last two readings of
+// what is not read in every tick: "run-queue", "io", "memory" and "fsync". It is
+// empty before the second one.
+type CountedLately struct {
+	state         protoimpl.MessageState          `protogen:"open.v1"`
+	Length        *durationpb.Duration            `protobuf:"bytes,1,opt,name=length,proto3" json:"length,omitempty"`
+	Waits         map[string]*durationpb.Duration `protobuf:"bytes,2,rep,name=waits,proto3" json:"waits,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Fsyncs        uint64                          `protobuf:"varint,3,opt,name=fsyncs,proto3" json:"fsyncs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CountedLately) Reset() {
+	*x = CountedLately{}
+	mi := &file_agent_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CountedLately) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CountedLately) ProtoMessage() {}
+
+func (x *CountedLately) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CountedLately.ProtoReflect.Descriptor instead.
+func (*CountedLately) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *CountedLately) GetLength() *durationpb.Duration {
+	if x != nil {
+		return x.Length
+	}
+	return nil
+}
+
+func (x *CountedLately) GetWaits() map[string]*durationpb.Duration {
+	if x != nil {
+		return x.Waits
+	}
+	return nil
+}
+
+func (x *CountedLately) GetFsyncs() uint64 {
+	if x != nil {
+		return x.Fsyncs
+	}
+	return 0
+}
+
 type CountedCalls struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Calls  uint64                 `protobuf:"varint,1,opt,name=calls,proto3" json:"calls,omitempty"`
@@ -5391,7 +5462,7 @@ type CountedCalls struct {
 
 func (x *CountedCalls) Reset() {
 	*x = CountedCalls{}
-	mi := &file_agent_proto_msgTypes[54]
+	mi := &file_agent_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5403,7 +5474,7 @@ func (x *CountedCalls) String() string {
 func (*CountedCalls) ProtoMessage() {}
 
 func (x *CountedCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[54]
+	mi := &file_agent_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5416,7 +5487,7 @@ func (x *CountedCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedCalls.ProtoReflect.Descriptor instead.
 func (*CountedCalls) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{54}
+	return file_agent_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *CountedCalls) GetCalls() uint64 {
@@ -5465,7 +5536,7 @@ type CountedHistogram struct {
 
 func (x *CountedHistogram) Reset() {
 	*x = CountedHistogram{}
-	mi := &file_agent_proto_msgTypes[55]
+	mi := &file_agent_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5477,7 +5548,7 @@ func (x *CountedHistogram) String() string {
 func (*CountedHistogram) ProtoMessage() {}
 
 func (x *CountedHistogram) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[55]
+	mi := &file_agent_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5490,7 +5561,7 @@ func (x *CountedHistogram) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedHistogram.ProtoReflect.Descriptor instead.
 func (*CountedHistogram) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{55}
+	return file_agent_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *CountedHistogram) GetSchema() int32 {
@@ -5519,7 +5590,7 @@ type CountedDigest struct {
 
 func (x *CountedDigest) Reset() {
 	*x = CountedDigest{}
-	mi := &file_agent_proto_msgTypes[56]
+	mi := &file_agent_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5531,7 +5602,7 @@ func (x *CountedDigest) String() string {
 func (*CountedDigest) ProtoMessage() {}
 
 func (x *CountedDigest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[56]
+	mi := &file_agent_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5544,7 +5615,7 @@ func (x *CountedDigest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedDigest.ProtoReflect.Descriptor instead.
 func (*CountedDigest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{56}
+	return file_agent_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *CountedDigest) GetId() string {
@@ -5586,7 +5657,7 @@ type CountedLatency struct {
 
 func (x *CountedLatency) Reset() {
 	*x = CountedLatency{}
-	mi := &file_agent_proto_msgTypes[57]
+	mi := &file_agent_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5598,7 +5669,7 @@ func (x *CountedLatency) String() string {
 func (*CountedLatency) ProtoMessage() {}
 
 func (x *CountedLatency) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[57]
+	mi := &file_agent_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5611,7 +5682,7 @@ func (x *CountedLatency) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedLatency.ProtoReflect.Descriptor instead.
 func (*CountedLatency) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{57}
+	return file_agent_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *CountedLatency) GetCount() uint64 {
@@ -5645,7 +5716,7 @@ type CountedReplication struct {
 
 func (x *CountedReplication) Reset() {
 	*x = CountedReplication{}
-	mi := &file_agent_proto_msgTypes[58]
+	mi := &file_agent_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5657,7 +5728,7 @@ func (x *CountedReplication) String() string {
 func (*CountedReplication) ProtoMessage() {}
 
 func (x *CountedReplication) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[58]
+	mi := &file_agent_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5670,7 +5741,7 @@ func (x *CountedReplication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedReplication.ProtoReflect.Descriptor instead.
 func (*CountedReplication) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{58}
+	return file_agent_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *CountedReplication) GetDelay() *durationpb.Duration {
@@ -5699,7 +5770,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_agent_proto_msgTypes[59]
+	mi := &file_agent_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5711,7 +5782,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[59]
+	mi := &file_agent_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5724,7 +5795,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{59}
+	return file_agent_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ExplainRequest) GetInstance() string {
@@ -5762,7 +5833,7 @@ type ExplainReply struct {
 
 func (x *ExplainReply) Reset() {
 	*x = ExplainReply{}
-	mi := &file_agent_proto_msgTypes[60]
+	mi := &file_agent_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5774,7 +5845,7 @@ func (x *ExplainReply) String() string {
 func (*ExplainReply) ProtoMessage() {}
 
 func (x *ExplainReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[60]
+	mi := &file_agent_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5787,7 +5858,7 @@ func (x *ExplainReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReply.ProtoReflect.Descriptor instead.
 func (*ExplainReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{60}
+	return file_agent_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ExplainReply) GetInstance() string {
@@ -5872,7 +5943,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_agent_proto_msgTypes[61]
+	mi := &file_agent_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5884,7 +5955,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[61]
+	mi := &file_agent_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5897,7 +5968,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{61}
+	return file_agent_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Finding) GetKind() string {
@@ -5966,7 +6037,7 @@ type ProfileRequest struct {
 
 func (x *ProfileRequest) Reset() {
 	*x = ProfileRequest{}
-	mi := &file_agent_proto_msgTypes[62]
+	mi := &file_agent_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5978,7 +6049,7 @@ func (x *ProfileRequest) String() string {
 func (*ProfileRequest) ProtoMessage() {}
 
 func (x *ProfileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[62]
+	mi := &file_agent_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5991,7 +6062,7 @@ func (x *ProfileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileRequest.ProtoReflect.Descriptor instead.
 func (*ProfileRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{62}
+	return file_agent_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ProfileRequest) GetInstance() string {
@@ -6017,7 +6088,7 @@ type ProfileReply struct {
 
 func (x *ProfileReply) Reset() {
 	*x = ProfileReply{}
-	mi := &file_agent_proto_msgTypes[63]
+	mi := &file_agent_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6029,7 +6100,7 @@ func (x *ProfileReply) String() string {
 func (*ProfileReply) ProtoMessage() {}
 
 func (x *ProfileReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[63]
+	mi := &file_agent_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6042,7 +6113,7 @@ func (x *ProfileReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileReply.ProtoReflect.Descriptor instead.
 func (*ProfileReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{63}
+	return file_agent_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ProfileReply) GetInstance() string {
@@ -6109,7 +6180,7 @@ type ProfiledResource struct {
 
 func (x *ProfiledResource) Reset() {
 	*x = ProfiledResource{}
-	mi := &file_agent_proto_msgTypes[64]
+	mi := &file_agent_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6121,7 +6192,7 @@ func (x *ProfiledResource) String() string {
 func (*ProfiledResource) ProtoMessage() {}
 
 func (x *ProfiledResource) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[64]
+	mi := &file_agent_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6134,7 +6205,7 @@ func (x *ProfiledResource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfiledResource.ProtoReflect.Descriptor instead.
 func (*ProfiledResource) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{64}
+	return file_agent_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ProfiledResource) GetName() string {
@@ -6174,7 +6245,7 @@ type ProfiledHour struct {
 
 func (x *ProfiledHour) Reset() {
 	*x = ProfiledHour{}
-	mi := &file_agent_proto_msgTypes[65]
+	mi := &file_agent_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6186,7 +6257,7 @@ func (x *ProfiledHour) String() string {
 func (*ProfiledHour) ProtoMessage() {}
 
 func (x *ProfiledHour) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[65]
+	mi := &file_agent_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6199,7 +6270,7 @@ func (x *ProfiledHour) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfiledHour.ProtoReflect.Descriptor instead.
 func (*ProfiledHour) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{65}
+	return file_agent_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ProfiledHour) GetKnown() bool {
@@ -6245,7 +6316,7 @@ type PlanRequest struct {
 
 func (x *PlanRequest) Reset() {
 	*x = PlanRequest{}
-	mi := &file_agent_proto_msgTypes[66]
+	mi := &file_agent_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6257,7 +6328,7 @@ func (x *PlanRequest) String() string {
 func (*PlanRequest) ProtoMessage() {}
 
 func (x *PlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[66]
+	mi := &file_agent_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6270,7 +6341,7 @@ func (x *PlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRequest.ProtoReflect.Descriptor instead.
 func (*PlanRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{66}
+	return file_agent_proto_rawDescGZIP(), []int{67}
 }
 
 // PlanReply has moves that are to be made in their order, one at a time; whoever has made
@@ -6284,7 +6355,7 @@ type PlanReply struct {
 
 func (x *PlanReply) Reset() {
 	*x = PlanReply{}
-	mi := &file_agent_proto_msgTypes[67]
+	mi := &file_agent_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6296,7 +6367,7 @@ func (x *PlanReply) String() string {
 func (*PlanReply) ProtoMessage() {}
 
 func (x *PlanReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[67]
+	mi := &file_agent_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6309,7 +6380,7 @@ func (x *PlanReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReply.ProtoReflect.Descriptor instead.
 func (*PlanReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{67}
+	return file_agent_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *PlanReply) GetMoves() []*PlannedMove {
@@ -6348,7 +6419,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_agent_proto_msgTypes[68]
+	mi := &file_agent_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6360,7 +6431,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[68]
+	mi := &file_agent_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6373,7 +6444,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{68}
+	return file_agent_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *PlannedMove) GetInstance() string {
@@ -6458,7 +6529,7 @@ type AdviseRequest struct {
 
 func (x *AdviseRequest) Reset() {
 	*x = AdviseRequest{}
-	mi := &file_agent_proto_msgTypes[69]
+	mi := &file_agent_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6470,7 +6541,7 @@ func (x *AdviseRequest) String() string {
 func (*AdviseRequest) ProtoMessage() {}
 
 func (x *AdviseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[69]
+	mi := &file_agent_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6483,7 +6554,7 @@ func (x *AdviseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdviseRequest.ProtoReflect.Descriptor instead.
 func (*AdviseRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{69}
+	return file_agent_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *AdviseRequest) GetInstance() string {
@@ -6515,7 +6586,7 @@ type AdviseReply struct {
 
 func (x *AdviseReply) Reset() {
 	*x = AdviseReply{}
-	mi := &file_agent_proto_msgTypes[70]
+	mi := &file_agent_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6527,7 +6598,7 @@ func (x *AdviseReply) String() string {
 func (*AdviseReply) ProtoMessage() {}
 
 func (x *AdviseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[70]
+	mi := &file_agent_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6540,7 +6611,7 @@ func (x *AdviseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdviseReply.ProtoReflect.Descriptor instead.
 func (*AdviseReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{70}
+	return file_agent_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *AdviseReply) GetNodeName() string {
@@ -6593,7 +6664,7 @@ type NeedTogether struct {
 
 func (x *NeedTogether) Reset() {
 	*x = NeedTogether{}
-	mi := &file_agent_proto_msgTypes[71]
+	mi := &file_agent_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6605,7 +6676,7 @@ func (x *NeedTogether) String() string {
 func (*NeedTogether) ProtoMessage() {}
 
 func (x *NeedTogether) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[71]
+	mi := &file_agent_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6618,7 +6689,7 @@ func (x *NeedTogether) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NeedTogether.ProtoReflect.Descriptor instead.
 func (*NeedTogether) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{71}
+	return file_agent_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *NeedTogether) GetInstances() int32 {
@@ -6659,7 +6730,7 @@ type YoungProfile struct {
 
 func (x *YoungProfile) Reset() {
 	*x = YoungProfile{}
-	mi := &file_agent_proto_msgTypes[72]
+	mi := &file_agent_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6671,7 +6742,7 @@ func (x *YoungProfile) String() string {
 func (*YoungProfile) ProtoMessage() {}
 
 func (x *YoungProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[72]
+	mi := &file_agent_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6684,7 +6755,7 @@ func (x *YoungProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use YoungProfile.ProtoReflect.Descriptor instead.
 func (*YoungProfile) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{72}
+	return file_agent_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *YoungProfile) GetInstance() string {
@@ -6721,7 +6792,7 @@ type Advice struct {
 
 func (x *Advice) Reset() {
 	*x = Advice{}
-	mi := &file_agent_proto_msgTypes[73]
+	mi := &file_agent_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6733,7 +6804,7 @@ func (x *Advice) String() string {
 func (*Advice) ProtoMessage() {}
 
 func (x *Advice) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[73]
+	mi := &file_agent_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6746,7 +6817,7 @@ func (x *Advice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Advice.ProtoReflect.Descriptor instead.
 func (*Advice) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{73}
+	return file_agent_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Advice) GetInstance() string {
@@ -6815,7 +6886,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_agent_proto_msgTypes[74]
+	mi := &file_agent_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6827,7 +6898,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[74]
+	mi := &file_agent_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6840,7 +6911,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{74}
+	return file_agent_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ReachRequest) GetAddress() string {
@@ -6861,7 +6932,7 @@ type ReachReply struct {
 
 func (x *ReachReply) Reset() {
 	*x = ReachReply{}
-	mi := &file_agent_proto_msgTypes[75]
+	mi := &file_agent_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6873,7 +6944,7 @@ func (x *ReachReply) String() string {
 func (*ReachReply) ProtoMessage() {}
 
 func (x *ReachReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[75]
+	mi := &file_agent_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6886,7 +6957,7 @@ func (x *ReachReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachReply.ProtoReflect.Descriptor instead.
 func (*ReachReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{75}
+	return file_agent_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ReachReply) GetReached() bool {
@@ -6917,7 +6988,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_agent_proto_msgTypes[76]
+	mi := &file_agent_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6929,7 +7000,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[76]
+	mi := &file_agent_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6942,7 +7013,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{76}
+	return file_agent_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *HistoryRequest) GetInstance() string {
@@ -6986,7 +7057,7 @@ type HistoryReply struct {
 
 func (x *HistoryReply) Reset() {
 	*x = HistoryReply{}
-	mi := &file_agent_proto_msgTypes[77]
+	mi := &file_agent_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6998,7 +7069,7 @@ func (x *HistoryReply) String() string {
 func (*HistoryReply) ProtoMessage() {}
 
 func (x *HistoryReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[77]
+	mi := &file_agent_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7011,7 +7082,7 @@ func (x *HistoryReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryReply.ProtoReflect.Descriptor instead.
 func (*HistoryReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{77}
+	return file_agent_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *HistoryReply) GetInstance() string {
@@ -7073,7 +7144,7 @@ type RoleStep struct {
 
 func (x *RoleStep) Reset() {
 	*x = RoleStep{}
-	mi := &file_agent_proto_msgTypes[78]
+	mi := &file_agent_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7085,7 +7156,7 @@ func (x *RoleStep) String() string {
 func (*RoleStep) ProtoMessage() {}
 
 func (x *RoleStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[78]
+	mi := &file_agent_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7098,7 +7169,7 @@ func (x *RoleStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleStep.ProtoReflect.Descriptor instead.
 func (*RoleStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{78}
+	return file_agent_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *RoleStep) GetSince() *timestamppb.Timestamp {
@@ -7159,7 +7230,7 @@ type HistoryStep struct {
 
 func (x *HistoryStep) Reset() {
 	*x = HistoryStep{}
-	mi := &file_agent_proto_msgTypes[79]
+	mi := &file_agent_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7171,7 +7242,7 @@ func (x *HistoryStep) String() string {
 func (*HistoryStep) ProtoMessage() {}
 
 func (x *HistoryStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[79]
+	mi := &file_agent_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7184,7 +7255,7 @@ func (x *HistoryStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryStep.ProtoReflect.Descriptor instead.
 func (*HistoryStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{79}
+	return file_agent_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *HistoryStep) GetStart() *timestamppb.Timestamp {
@@ -7302,7 +7373,7 @@ type WhereRequest struct {
 
 func (x *WhereRequest) Reset() {
 	*x = WhereRequest{}
-	mi := &file_agent_proto_msgTypes[80]
+	mi := &file_agent_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7314,7 +7385,7 @@ func (x *WhereRequest) String() string {
 func (*WhereRequest) ProtoMessage() {}
 
 func (x *WhereRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[80]
+	mi := &file_agent_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7327,7 +7398,7 @@ func (x *WhereRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhereRequest.ProtoReflect.Descriptor instead.
 func (*WhereRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{80}
+	return file_agent_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *WhereRequest) GetInstance() string {
@@ -7354,7 +7425,7 @@ type WhereReply struct {
 
 func (x *WhereReply) Reset() {
 	*x = WhereReply{}
-	mi := &file_agent_proto_msgTypes[81]
+	mi := &file_agent_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7366,7 +7437,7 @@ func (x *WhereReply) String() string {
 func (*WhereReply) ProtoMessage() {}
 
 func (x *WhereReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[81]
+	mi := &file_agent_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7379,7 +7450,7 @@ func (x *WhereReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhereReply.ProtoReflect.Descriptor instead.
 func (*WhereReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{81}
+	return file_agent_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *WhereReply) GetInstance() string {
@@ -7914,8 +7985,7 @@ const file_agent_proto_rawDesc = "" +
 	"\tnode_name\x18\x02 \x01(\tR\bnodeName\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\tR\aversion\x12-\n" +
 	"\x05probe\x18\x04 \x01(\v2\x17.mooring.agent.v1.ProbeR\x05probe\x128\n" +
-	"\tinstances\x18\x05 \x03(\v2\x1a.mooring.agent.v1.CountersR\tinstances\"\xcd\n" +
-	"\n" +
+	"\tinstances\x18\x05 \x03(\v2\x1a.mooring.agent.v1.CountersR\tinstances\"\x86\v\n" +
 	"\bCounters\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -7949,7 +8019,8 @@ const file_agent_proto_rawDesc = "" +
 	"\vreplication\x18\x19 \x01(\v2$.mooring.agent.v1.CountedReplicationR\vreplication\x12\x1d\n" +
 	"\n" +
 	"seen_bytes\x18\x1a \x01(\x04R\tseenBytes\x12!\n" +
-	"\fsocket_bytes\x18\x1b \x01(\x04R\vsocketBytes\x1a=\n" +
+	"\fsocket_bytes\x18\x1b \x01(\x04R\vsocketBytes\x127\n" +
+	"\x06lately\x18\x1c \x01(\v2\x1f.mooring.agent.v1.CountedLatelyR\x06lately\x1a=\n" +
 	"\x0fErrorCodesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1aS\n" +
@@ -7957,7 +8028,15 @@ const file_agent_proto_rawDesc = "" +
 	"WaitsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
 	"\x05value\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x05value:\x028\x01B\x0e\n" +
-	"\f_local_share\"\xc1\x01\n" +
+	"\f_local_share\"\xf1\x01\n" +
+	"\rCountedLately\x121\n" +
+	"\x06length\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x06length\x12@\n" +
+	"\x05waits\x18\x02 \x03(\v2*.mooring.agent.v1.CountedLately.WaitsEntryR\x05waits\x12\x16\n" +
+	"\x06fsyncs\x18\x03 \x01(\x04R\x06fsyncs\x1aS\n" +
+	"\n" +
+	"WaitsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
+	"\x05value\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x05value:\x028\x01\"\xc1\x01\n" +
 	"\fCountedCalls\x12\x14\n" +
 	"\x05calls\x18\x01 \x01(\x04R\x05calls\x12\x16\n" +
 	"\x06errors\x18\x02 \x01(\x04R\x06errors\x12\x12\n" +
@@ -8163,7 +8242,7 @@ func file_agent_proto_rawDescGZIP() []byte {
 	return file_agent_proto_rawDescData
 }
 
-var file_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 94)
+var file_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
 var file_agent_proto_goTypes = []any{
 	(*ApplyRequest)(nil),          // 0: mooring.agent.v1.ApplyRequest
 	(*Policy)(nil),                // 1: mooring.agent.v1.Policy
@@ -8219,48 +8298,50 @@ var file_agent_proto_goTypes = []any{
 	(*CountersRequest)(nil),       // 51: mooring.agent.v1.CountersRequest
 	(*CountersReply)(nil),         // 52: mooring.agent.v1.CountersReply
 	(*Counters)(nil),              // 53: mooring.agent.v1.Counters
-	(*CountedCalls)(nil),          // 54: mooring.agent.v1.CountedCalls
-	(*CountedHistogram)(nil),      // 55: mooring.agent.v1.CountedHistogram
-	(*CountedDigest)(nil),         // 56: mooring.agent.v1.CountedDigest
-	(*CountedLatency)(nil),        // 57: mooring.agent.v1.CountedLatency
-	(*CountedReplication)(nil),    // 58: mooring.agent.v1.CountedReplication
-	(*ExplainRequest)(nil),        // 59: mooring.agent.v1.ExplainRequest
-	(*ExplainReply)(nil),          // 60: mooring.agent.v1.ExplainReply
-	(*Finding)(nil),               // 61: mooring.agent.v1.Finding
-	(*ProfileRequest)(nil),        // 62: mooring.agent.v1.ProfileRequest
-	(*ProfileReply)(nil),          // 63: mooring.agent.v1.ProfileReply
-	(*ProfiledResource)(nil),      // 64: mooring.agent.v1.ProfiledResource
-	(*ProfiledHour)(nil),          // 65: mooring.agent.v1.ProfiledHour
-	(*PlanRequest)(nil),           // 66: mooring.agent.v1.PlanRequest
-	(*PlanReply)(nil),             // 67: mooring.agent.v1.PlanReply
-	(*PlannedMove)(nil),           // 68: mooring.agent.v1.PlannedMove
-	(*AdviseRequest)(nil),         // 69: mooring.agent.v1.AdviseRequest
-	(*AdviseReply)(nil),           // 70: mooring.agent.v1.AdviseReply
-	(*NeedTogether)(nil),          // 71: mooring.agent.v1.NeedTogether
-	(*YoungProfile)(nil),          // 72: mooring.agent.v1.YoungProfile
-	(*Advice)(nil),                // 73: mooring.agent.v1.Advice
-	(*ReachRequest)(nil),          // 74: mooring.agent.v1.ReachRequest
-	(*ReachReply)(nil),            // 75: mooring.agent.v1.ReachReply
-	(*HistoryRequest)(nil),        // 76: mooring.agent.v1.HistoryRequest
-	(*HistoryReply)(nil),          // 77: mooring.agent.v1.HistoryReply
-	(*RoleStep)(nil),              // 78: mooring.agent.v1.RoleStep
-	(*HistoryStep)(nil),           // 79: mooring.agent.v1.HistoryStep
-	(*WhereRequest)(nil),          // 80: mooring.agent.v1.WhereRequest
-	(*WhereReply)(nil),            // 81: mooring.agent.v1.WhereReply
-	nil,                           // 82: mooring.agent.v1.FaultSpec.ParamsEntry
-	nil,                           // 83: mooring.agent.v1.ActiveProbe.FailuresEntry
-	nil,                           // 84: mooring.agent.v1.Distribution.NativeEntry
-	nil,                           // 85: mooring.agent.v1.Resources.NodeBytesEntry
-	nil,                           // 86: mooring.agent.v1.Fault.ParamsEntry
-	nil,                           // 87: mooring.agent.v1.Probe.LostEntry
-	nil,                           // 88: mooring.agent.v1.Counters.ErrorCodesEntry
-	nil,                           // 89: mooring.agent.v1.Counters.WaitsEntry
-	nil,                           // 90: mooring.agent.v1.CountedHistogram.BucketsEntry
-	nil,                           // 91: mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	nil,                           // 92: mooring.agent.v1.HistoryStep.WaitsEntry
-	nil,                           // 93: mooring.agent.v1.WhereReply.SharesEntry
-	(*durationpb.Duration)(nil),   // 94: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 95: google.protobuf.Timestamp
+	(*CountedLately)(nil),         // 54: mooring.agent.v1.CountedLately
+	(*CountedCalls)(nil),          // 55: mooring.agent.v1.CountedCalls
+	(*CountedHistogram)(nil),      // 56: mooring.agent.v1.CountedHistogram
+	(*CountedDigest)(nil),         // 57: mooring.agent.v1.CountedDigest
+	(*CountedLatency)(nil),        // 58: mooring.agent.v1.CountedLatency
+	(*CountedReplication)(nil),    // 59: mooring.agent.v1.CountedReplication
+	(*ExplainRequest)(nil),        // 60: mooring.agent.v1.ExplainRequest
+	(*ExplainReply)(nil),          // 61: mooring.agent.v1.ExplainReply
+	(*Finding)(nil),               // 62: mooring.agent.v1.Finding
+	(*ProfileRequest)(nil),        // 63: mooring.agent.v1.ProfileRequest
+	(*ProfileReply)(nil),          // 64: mooring.agent.v1.ProfileReply
+	(*ProfiledResource)(nil),      // 65: mooring.agent.v1.ProfiledResource
+	(*ProfiledHour)(nil),          // 66: mooring.agent.v1.ProfiledHour
+	(*PlanRequest)(nil),           // 67: mooring.agent.v1.PlanRequest
+	(*PlanReply)(nil),             // 68: mooring.agent.v1.PlanReply
+	(*PlannedMove)(nil),           // 69: mooring.agent.v1.PlannedMove
+	(*AdviseRequest)(nil),         // 70: mooring.agent.v1.AdviseRequest
+	(*AdviseReply)(nil),           // 71: mooring.agent.v1.AdviseReply
+	(*NeedTogether)(nil),          // 72: mooring.agent.v1.NeedTogether
+	(*YoungProfile)(nil),          // 73: mooring.agent.v1.YoungProfile
+	(*Advice)(nil),                // 74: mooring.agent.v1.Advice
+	(*ReachRequest)(nil),          // 75: mooring.agent.v1.ReachRequest
+	(*ReachReply)(nil),            // 76: mooring.agent.v1.ReachReply
+	(*HistoryRequest)(nil),        // 77: mooring.agent.v1.HistoryRequest
+	(*HistoryReply)(nil),          // 78: mooring.agent.v1.HistoryReply
+	(*RoleStep)(nil),              // 79: mooring.agent.v1.RoleStep
+	(*HistoryStep)(nil),           // 80: mooring.agent.v1.HistoryStep
+	(*WhereRequest)(nil),          // 81: mooring.agent.v1.WhereRequest
+	(*WhereReply)(nil),            // 82: mooring.agent.v1.WhereReply
+	nil,                           // 83: mooring.agent.v1.FaultSpec.ParamsEntry
+	nil,                           // 84: mooring.agent.v1.ActiveProbe.FailuresEntry
+	nil,                           // 85: mooring.agent.v1.Distribution.NativeEntry
+	nil,                           // 86: mooring.agent.v1.Resources.NodeBytesEntry
+	nil,                           // 87: mooring.agent.v1.Fault.ParamsEntry
+	nil,                           // 88: mooring.agent.v1.Probe.LostEntry
+	nil,                           // 89: mooring.agent.v1.Counters.ErrorCodesEntry
+	nil,                           // 90: mooring.agent.v1.Counters.WaitsEntry
+	nil,                           // 91: mooring.agent.v1.CountedLately.WaitsEntry
+	nil,                           // 92: mooring.agent.v1.CountedHistogram.BucketsEntry
+	nil,                           // 93: mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	nil,                           // 94: mooring.agent.v1.HistoryStep.WaitsEntry
+	nil,                           // 95: mooring.agent.v1.WhereReply.SharesEntry
+	(*durationpb.Duration)(nil),   // 96: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 97: google.protobuf.Timestamp
 }
 var file_agent_proto_depIdxs = []int32{
 	16,  // 0: mooring.agent.v1.ApplyRequest.placement:type_name -> mooring.agent.v1.Placement
@@ -8277,31 +8358,31 @@ var file_agent_proto_depIdxs = []int32{
 	6,   // 11: mooring.agent.v1.Declared.statements:type_name -> mooring.agent.v1.StatementsPolicy
 	5,   // 12: mooring.agent.v1.Declared.probe:type_name -> mooring.agent.v1.ActiveProbeSpec
 	4,   // 13: mooring.agent.v1.Declared.directories:type_name -> mooring.agent.v1.Directory
-	94,  // 14: mooring.agent.v1.ActiveProbeSpec.read:type_name -> google.protobuf.Duration
-	94,  // 15: mooring.agent.v1.ActiveProbeSpec.write_period:type_name -> google.protobuf.Duration
-	94,  // 16: mooring.agent.v1.StatementsPolicy.slow:type_name -> google.protobuf.Duration
+	96,  // 14: mooring.agent.v1.ActiveProbeSpec.read:type_name -> google.protobuf.Duration
+	96,  // 15: mooring.agent.v1.ActiveProbeSpec.write_period:type_name -> google.protobuf.Duration
+	96,  // 16: mooring.agent.v1.StatementsPolicy.slow:type_name -> google.protobuf.Duration
 	45,  // 17: mooring.agent.v1.ApplyReply.fault:type_name -> mooring.agent.v1.Fault
 	43,  // 18: mooring.agent.v1.ApplyReply.resources:type_name -> mooring.agent.v1.Resources
 	15,  // 19: mooring.agent.v1.ApplyReply.fitting:type_name -> mooring.agent.v1.Fitting
 	28,  // 20: mooring.agent.v1.ApplyReply.last_move:type_name -> mooring.agent.v1.LastMove
 	10,  // 21: mooring.agent.v1.ApplyReply.resizing:type_name -> mooring.agent.v1.Resizing
 	17,  // 22: mooring.agent.v1.Resize.size:type_name -> mooring.agent.v1.Size
-	94,  // 23: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
+	96,  // 23: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
 	9,   // 24: mooring.agent.v1.Resize.limits:type_name -> mooring.agent.v1.GuardLimit
-	94,  // 25: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
+	96,  // 25: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
 	17,  // 26: mooring.agent.v1.Resizing.from:type_name -> mooring.agent.v1.Size
 	17,  // 27: mooring.agent.v1.Resizing.to:type_name -> mooring.agent.v1.Size
-	95,  // 28: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
-	95,  // 29: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
+	97,  // 28: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
+	97,  // 29: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
 	17,  // 30: mooring.agent.v1.Reserve.size:type_name -> mooring.agent.v1.Size
-	94,  // 31: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
-	82,  // 32: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
-	94,  // 33: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
-	95,  // 34: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
-	94,  // 35: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
-	94,  // 36: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
+	96,  // 31: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
+	83,  // 32: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
+	96,  // 33: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
+	97,  // 34: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
+	96,  // 35: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
+	96,  // 36: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
 	46,  // 37: mooring.agent.v1.CapabilitiesReply.capabilities:type_name -> mooring.agent.v1.Capability
-	95,  // 38: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
+	97,  // 38: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
 	30,  // 39: mooring.agent.v1.StatusReply.instances:type_name -> mooring.agent.v1.Instance
 	45,  // 40: mooring.agent.v1.StatusReply.faults:type_name -> mooring.agent.v1.Fault
 	46,  // 41: mooring.agent.v1.StatusReply.capabilities:type_name -> mooring.agent.v1.Capability
@@ -8312,16 +8393,16 @@ var file_agent_proto_depIdxs = []int32{
 	25,  // 46: mooring.agent.v1.Pool.places:type_name -> mooring.agent.v1.PoolPlace
 	26,  // 47: mooring.agent.v1.Pool.moves:type_name -> mooring.agent.v1.PoolMove
 	27,  // 48: mooring.agent.v1.Pool.last:type_name -> mooring.agent.v1.PoolMoved
-	95,  // 49: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
-	95,  // 50: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
+	97,  // 49: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
+	97,  // 50: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
 	28,  // 51: mooring.agent.v1.PoolMoved.clients:type_name -> mooring.agent.v1.LastMove
-	95,  // 52: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
-	95,  // 53: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
+	97,  // 52: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
+	97,  // 53: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
 	29,  // 54: mooring.agent.v1.LastMove.before:type_name -> mooring.agent.v1.StatementTimes
 	29,  // 55: mooring.agent.v1.LastMove.during:type_name -> mooring.agent.v1.StatementTimes
 	29,  // 56: mooring.agent.v1.LastMove.after:type_name -> mooring.agent.v1.StatementTimes
-	94,  // 57: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
-	94,  // 58: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
+	96,  // 57: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
+	96,  // 58: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
 	43,  // 59: mooring.agent.v1.Instance.resources:type_name -> mooring.agent.v1.Resources
 	44,  // 60: mooring.agent.v1.Instance.operations:type_name -> mooring.agent.v1.Operation
 	35,  // 61: mooring.agent.v1.Instance.traffic:type_name -> mooring.agent.v1.Traffic
@@ -8334,126 +8415,130 @@ var file_agent_proto_depIdxs = []int32{
 	31,  // 68: mooring.agent.v1.Instance.load:type_name -> mooring.agent.v1.Load
 	28,  // 69: mooring.agent.v1.Instance.last_move:type_name -> mooring.agent.v1.LastMove
 	10,  // 70: mooring.agent.v1.Instance.resizing:type_name -> mooring.agent.v1.Resizing
-	94,  // 71: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
-	94,  // 72: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
-	94,  // 73: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
-	94,  // 74: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
+	96,  // 71: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
+	96,  // 72: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
+	96,  // 73: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
+	96,  // 74: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
 	34,  // 75: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
-	95,  // 76: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
-	94,  // 77: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
-	83,  // 78: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
-	94,  // 79: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
-	94,  // 80: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
-	94,  // 81: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
-	84,  // 82: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
+	97,  // 76: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
+	96,  // 77: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
+	84,  // 78: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
+	96,  // 79: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
+	96,  // 80: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
+	96,  // 81: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
+	85,  // 82: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
 	36,  // 83: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
-	94,  // 84: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
-	94,  // 85: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
-	95,  // 86: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
+	96,  // 84: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
+	96,  // 85: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
+	97,  // 86: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
 	36,  // 87: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
-	95,  // 88: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
-	94,  // 89: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
-	94,  // 90: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
-	94,  // 91: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
-	94,  // 92: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
-	94,  // 93: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
-	85,  // 94: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
-	94,  // 95: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
-	86,  // 96: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
-	95,  // 97: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
-	95,  // 98: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
-	95,  // 99: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
-	95,  // 100: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
-	94,  // 101: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
+	97,  // 88: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
+	96,  // 89: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
+	96,  // 90: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
+	96,  // 91: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
+	96,  // 92: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
+	96,  // 93: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
+	86,  // 94: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
+	96,  // 95: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
+	87,  // 96: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
+	97,  // 97: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
+	97,  // 98: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
+	97,  // 99: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
+	97,  // 100: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
+	96,  // 101: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
 	49,  // 102: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
-	87,  // 103: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
-	95,  // 104: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
+	88,  // 103: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
+	97,  // 104: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
 	50,  // 105: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
 	53,  // 106: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
-	54,  // 107: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
-	94,  // 108: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
-	94,  // 109: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
-	56,  // 110: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
-	88,  // 111: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
-	94,  // 112: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
-	89,  // 113: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
-	57,  // 114: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
-	57,  // 115: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
-	58,  // 116: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
-	94,  // 117: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
-	55,  // 118: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	90,  // 119: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
-	54,  // 120: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
-	94,  // 121: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
-	55,  // 122: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	94,  // 123: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
-	94,  // 124: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
-	95,  // 125: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
-	95,  // 126: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
-	94,  // 127: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
-	61,  // 128: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
-	95,  // 129: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
-	95,  // 130: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
-	95,  // 131: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
-	64,  // 132: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
-	65,  // 133: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
-	68,  // 134: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
-	94,  // 135: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
-	95,  // 136: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
-	95,  // 137: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
-	73,  // 138: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
-	72,  // 139: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
-	71,  // 140: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
-	95,  // 141: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	95,  // 142: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	95,  // 143: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
-	79,  // 144: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	61,  // 145: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
-	78,  // 146: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
-	95,  // 147: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
-	95,  // 148: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
-	95,  // 149: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
-	94,  // 150: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
-	94,  // 151: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
-	94,  // 152: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
-	91,  // 153: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	94,  // 154: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
-	92,  // 155: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
-	58,  // 156: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
-	93,  // 157: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
-	94,  // 158: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
-	94,  // 159: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
-	0,   // 160: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
-	19,  // 161: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
-	20,  // 162: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
-	21,  // 163: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
-	51,  // 164: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
-	59,  // 165: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
-	62,  // 166: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
-	66,  // 167: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
-	69,  // 168: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
-	76,  // 169: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
-	41,  // 170: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
-	74,  // 171: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
-	80,  // 172: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
-	7,   // 173: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
-	23,  // 174: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
-	23,  // 175: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
-	22,  // 176: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
-	52,  // 177: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
-	60,  // 178: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
-	63,  // 179: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
-	67,  // 180: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
-	70,  // 181: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
-	77,  // 182: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
-	42,  // 183: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
-	75,  // 184: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
-	81,  // 185: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
-	173, // [173:186] is the sub-list for method output_type
-	160, // [160:173] is the sub-list for method input_type
-	160, // [160:160] is the sub-list for extension type_name
-	160, // [160:160] is the sub-list for extension extendee
-	0,   // [0:160] is the sub-list for field type_name
+	55,  // 107: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
+	96,  // 108: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
+	96,  // 109: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
+	57,  // 110: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
+	89,  // 111: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
+	96,  // 112: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
+	90,  // 113: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
+	58,  // 114: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
+	58,  // 115: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
+	59,  // 116: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
+	54,  // 117: mooring.agent.v1.Counters.lately:type_name -> mooring.agent.v1.CountedLately
+	96,  // 118: mooring.agent.v1.CountedLately.length:type_name -> google.protobuf.Duration
+	91,  // 119: mooring.agent.v1.CountedLately.waits:type_name -> mooring.agent.v1.CountedLately.WaitsEntry
+	96,  // 120: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
+	56,  // 121: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	92,  // 122: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
+	55,  // 123: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
+	96,  // 124: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
+	56,  // 125: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	96,  // 126: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
+	96,  // 127: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
+	97,  // 128: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
+	97,  // 129: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
+	96,  // 130: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
+	62,  // 131: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
+	97,  // 132: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
+	97,  // 133: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
+	97,  // 134: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
+	65,  // 135: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
+	66,  // 136: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
+	69,  // 137: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
+	96,  // 138: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
+	97,  // 139: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
+	97,  // 140: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
+	74,  // 141: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
+	73,  // 142: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
+	72,  // 143: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
+	97,  // 144: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	97,  // 145: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	97,  // 146: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
+	80,  // 147: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	62,  // 148: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
+	79,  // 149: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
+	97,  // 150: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
+	97,  // 151: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
+	97,  // 152: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
+	96,  // 153: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
+	96,  // 154: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
+	96,  // 155: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
+	93,  // 156: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	96,  // 157: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
+	94,  // 158: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
+	59,  // 159: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
+	95,  // 160: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
+	96,  // 161: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
+	96,  // 162: mooring.agent.v1.CountedLately.WaitsEntry.value:type_name -> google.protobuf.Duration
+	96,  // 163: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
+	0,   // 164: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
+	19,  // 165: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
+	20,  // 166: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
+	21,  // 167: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
+	51,  // 168: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
+	60,  // 169: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
+	63,  // 170: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
+	67,  // 171: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
+	70,  // 172: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
+	77,  // 173: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
+	41,  // 174: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
+	75,  // 175: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
+	81,  // 176: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
+	7,   // 177: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
+	23,  // 178: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
+	23,  // 179: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
+	22,  // 180: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
+	52,  // 181: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
+	61,  // 182: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
+	64,  // 183: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
+	68,  // 184: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
+	71,  // 185: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
+	78,  // 186: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
+	42,  // 187: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
+	76,  // 188: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
+	82,  // 189: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
+	177, // [177:190] is the sub-list for method output_type
+	164, // [164:177] is the sub-list for method input_type
+	164, // [164:164] is the sub-list for extension type_name
+	164, // [164:164] is the sub-list for extension extendee
+	0,   // [0:164] is the sub-list for field type_name
 }
 
 func init() { file_agent_proto_init() }
@@ -8480,16 +8565,16 @@ func file_agent_proto_init() {
 	file_agent_proto_msgTypes[31].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[33].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[53].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[78].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[79].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[81].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[80].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[82].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_proto_rawDesc), len(file_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   94,
+			NumMessages:   96,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

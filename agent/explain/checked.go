@@ -41,6 +41,8 @@ func (v *view) checked() []string {
 	add(s.Block.Known, "block I/O: %s, mean %s, p99 up to %s", rate(s.Rate(s.Block.Count)), duration(s.Block.Mean()), duration(s.Block.P99))
 	add(s.Limits.LocalKnown, "NUMA: %s of its memory is local", percent(s.Limits.LocalShare))
 	add(s.Replication.Known, "replication: %s behind", duration(s.Replication.Delay))
+	add(!s.Replication.Known && s.Replication.Bytes > 0, "replication: %s behind", bytes(int64(min(s.Replication.Bytes, math.MaxInt64))))
+	add(s.Replication.Role == state.RolePrimary, "replication: it is a primary")
 	add(s.Replication.Stopped, "replication: stopped")
 	add(s.Statements && s.SocketBytes > 0, "coverage: %s of the bytes of its connections were seen", percent(min(1, ratio(float64(s.SeenBytes), float64(s.SocketBytes)))))
 	return out
@@ -69,7 +71,10 @@ func (v *view) notMeasured() []string {
 	add(!s.Waits[trend.Memory].Known, "memory stalls: no memory.pressure here (PSI: CONFIG_PSI and cgroup version 2)")
 	add(!s.Fsync.Known && !s.Block.Known, "fsync and block I/O latency: not measured here")
 	add(!s.Limits.LocalKnown, "remote NUMA memory: the instance is not placed on one node")
-	add(!s.Replication.Known && !s.Replication.Stopped, "replication: no probe asks this instance")
+	add(s.Limits.LocalWithCache, "whether remote NUMA memory is a trouble: cgroup version 1 counts the page cache, which no pin moves")
+	untold := !s.Replication.Known && !s.Replication.Stopped
+	add(untold && s.Replication.Role == "", "replication: no probe asks this instance, or it tells no role")
+	add(untold && s.Replication.Role == state.RoleReplica, "the delay of replication in seconds: the server does not tell it")
 	add(s.Statements && s.SocketBytes == 0, "coverage: the sockets' own byte counters are not read here")
 	if !v.meanNormal.known {
 		add(true, fmt.Sprintf("what is normal: the history holds %d of %s points needed", len(v.points), digits(math.Ceil(normalPoints.value()))))

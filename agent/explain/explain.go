@@ -123,6 +123,7 @@ func (v *view) findings() []Finding {
 	} {
 		all = append(all, judge()...)
 	}
+	all = append(all, v.hungClients(all)...)
 	all = append(all, v.transactions(all)...)
 	all = append(all, v.slowDigests(all)...)
 	slices.SortStableFunc(all, func(a, b Finding) int {

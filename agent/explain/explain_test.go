@@ -111,6 +111,12 @@ var causes = []cause{
 		slower(p, 5)
 		p.Waits[trend.Client].Total = 7 * time.Second
 	}, KindClient, []string{KindSlowDigest}, Warning},
+	{"clients have stopped reading", func(p *trend.Summary) {
+		p.InFlight, p.Blocked, p.OldestInFlight, p.OldestBlocked, p.OldestAtWork = 8, 6, time.Minute, time.Minute, 5*time.Millisecond
+	}, KindClient, nil, Warning},
+	{"a lock, which one that has stopped may hold", func(p *trend.Summary) {
+		p.InFlight, p.Blocked, p.OldestInFlight, p.OldestBlocked, p.OldestAtWork = 20, 1, time.Minute, time.Minute, 50*time.Second
+	}, KindLock, []string{KindClient}, Critical},
 	{"throttled", func(p *trend.Summary) {
 		slower(p, 4)
 		p.Waits[trend.Throttled].Total = 12 * time.Second
@@ -147,6 +153,7 @@ var causes = []cause{
 	{"replica far behind", func(p *trend.Summary) {
 		p.Replication = trend.Replication{Known: true, Delay: time.Hour, Bytes: 5 << 30}
 	}, KindReplication, nil, Critical},
+	{"replica without heartbeats", func(p *trend.Summary) { p.Replication.Silence = time.Minute }, KindReplication, nil, Warning},
 	{"replication stopped", func(p *trend.Summary) { p.Replication = trend.Replication{Stopped: true} }, KindReplication, nil, Critical},
 	{"errors", func(p *trend.Summary) {
 		p.Total.Errors = 100
@@ -157,6 +164,11 @@ var causes = []cause{
 	}, KindCoverage, nil, Notice},
 	{"statements lost", func(p *trend.Summary) { p.Lost.Uncounted = 3 }, KindCoverage, nil, Notice},
 	{"bytes not seen", func(p *trend.Summary) { p.SeenBytes = 9e5 }, KindCoverage, nil, Notice},
+}
+
+// spoilt is what the cause of that name does.
+func spoilt(name string) func(*trend.Summary) {
+	return causes[slices.IndexFunc(causes, func(c cause) bool { return c.name == name })].spoil
 }
 
 func TestEachCauseComesFirstAndNothingFalseFollows(t *testing.T) {
@@ -200,6 +212,36 @@ func TestMoreLoadIsNoTrouble(t *testing.T) {
 		}
 	}))
 	require.Empty(t, p.Findings)
+}
+
+func TestMoreWorkIsNoLockHoweverLongItLasts(t *testing.T) {
+	p := page(history(70, func(p *trend.Summary) {
+		spoilt("one digest slow")(p)
+		p.InFlight = 4
+	}))
+	require.Equal(t, []string{KindSlowDigest}, kinds(p))
+	require.Equal(t, Warning, p.Findings[0].Severity)
+}
+
+func TestRefusedLoginsAreNotTakenForTheErrorsOfStatements(t *testing.T) {
+	title := func(codes ...trend.Code) string {
+		return page(history(6, func(p *trend.Summary) { p.Total.Errors, p.Codes = 100, codes })).Findings[0].Title
+	}
+	require.Contains(t, title(trend.Code{Code: "40001", Count: 100}), "most of them 40001")
+	require.NotContains(t, title(trend.Code{Code: "28P01", Count: 500}, trend.Code{Code: "40001", Count: 100}), "most of them")
+}
+
+func TestWhatIsNotToldIsSaidToBe(t *testing.T) {
+	p := page(history(120, func(p *trend.Summary) {
+		p.Limits.LocalShare, p.Limits.LocalWithCache = 0.4, true
+		p.Replication = trend.Replication{Role: state.RoleReplica, Bytes: 1 << 20}
+	}))
+	require.Empty(t, p.Findings)
+	require.Contains(t, p.Checked, "replication: "+bytes(1<<20)+" behind")
+	require.Len(t, p.NotMeasured, 2)
+	require.Contains(t, p.NotMeasured[0], "page cache")
+	require.Contains(t, p.NotMeasured[1], "in seconds")
+	require.Empty(t, page(history(120, func(p *trend.Summary) { p.Replication = trend.Replication{Role: state.RolePrimary} })).NotMeasured)
 }
 
 func TestOneBadStepIsNoTrouble(t *testing.T) {
@@ -268,7 +310,7 @@ func TestAGeneralSlownessIsTheCausesAndASingleOneItsOwn(t *testing.T) {
 }
 
 func TestWithoutIOFiguresALockIsSaidToBeLessSure(t *testing.T) {
-	h := history(12, causes[13].spoil)
+	h := history(12, spoilt("lock with slow statements"))
 	for i := range h.Points {
 		h.Points[i].Fsync, h.Points[i].Block = trend.Quick{}, trend.Quick{}
 		h.Points[i].Waits[trend.IO], h.Points[i].Waits[trend.Fsync] = trend.Meter{}, trend.Meter{}

@@ -20,6 +20,7 @@ const (
 	newLoad
 	clientShare
 	clientLoad
+	clientHung
 	throttledShare
 	throttledCritical
 	queueShare
@@ -74,6 +75,7 @@ var limits = [limitCount]Limit{
 
 	clientShare: {"clients block from a share of statement time of", 0.3, "%", "large results block for a moment on every network"},
 	clientLoad:  {"and from sessions blocked of", 0.05, "", "a twentieth of one session is noise of the network"},
+	clientHung:  {"a client hangs when it takes nothing for", 5, "s", "several retransmissions of TCP take less"},
 
 	throttledShare:    {"cpu.max throttles from a share of wanted CPU time of", 0.1, "%", "a tenth more latency for what computes; a cgroup near its quota shows some always"},
 	throttledCritical: {"throttling is critical from", 0.5, "%", "half of what it wants: latency at least doubles"},
@@ -94,7 +96,7 @@ var limits = [limitCount]Limit{
 	memoryCritical:      {"memory is critically short from", 0.97, "%", "a few more connections end the server"},
 
 	lockFactor:   {"a wait looks like a lock from, times the normal mean", 3, "x", "as for a slow digest, and over all statements"},
-	lockCPU:      {"with CPU use at most, times its median", 1.3, "x", "who waits for a lock uses none; more use means more work"},
+	lockCPU:      {"with CPU use at most, times the normal one", 1.3, "x", "who waits for a lock uses none; more use means more work"},
 	lockAge:      {"and a transaction or statement open for", 5, "s", "a lock that is held shorter does not gather a queue"},
 	lockInFlight: {"and statements in flight at least", 2, "", "one holds and one waits"},
 

@@ -226,7 +226,7 @@ func (v *view) restarts() []Finding {
 
 func (v *view) remote() []Finding {
 	r, ok := v.episode(lasting.time(), func(p *trend.Summary) bool {
-		return p.Limits.LocalKnown && p.Limits.LocalShare < localShare.value()
+		return p.Limits.LocalKnown && !p.Limits.LocalWithCache && p.Limits.LocalShare < localShare.value()
 	})
 	if !ok {
 		return nil
@@ -242,7 +242,7 @@ func (v *view) remote() []Finding {
 
 func (v *view) replication() []Finding {
 	r, ok := v.episode(lasting.time(), func(p *trend.Summary) bool {
-		return p.Replication.Stopped || p.Replication.Known && p.Replication.Delay >= replicaLate.time()
+		return p.Replication.Stopped || max(p.Replication.Delay, p.Replication.Silence) >= replicaLate.time()
 	})
 	if !ok {
 		return nil
@@ -254,6 +254,15 @@ func (v *view) replication() []Finding {
 			Title:    "replication has stopped",
 			Evidence: []string{"the server says that it does not receive or does not apply what its primary writes, or is not in its group, seen within " + duration(v.sum(r).Length)},
 			Next:     "mooringctl instances --long says which, and the error's number; SHOW REPLICA STATUS (before MySQL 8.0.22, SHOW SLAVE STATUS) has its text",
+		})}
+	}
+	// A server that hears nothing has applied all that it has heard.
+	if last.Delay < replicaLate.time() {
+		return []Finding{v.finding(r, Finding{
+			Kind: KindReplication, Severity: Warning, impact: last.Silence.Seconds(),
+			Title:    fmt.Sprintf("replication may be %s behind: no heartbeat has come", duration(last.Silence)),
+			Evidence: []string{fmt.Sprintf("its newest heartbeat is %s overdue; the server itself tells of no such delay", duration(last.Silence))},
+			Next:     "mooringctl instances --long on its primary's node: if the probe writes there, this replica receives nothing, or the clocks differ",
 		})}
 	}
 	f := Finding{

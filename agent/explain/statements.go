@@ -39,23 +39,46 @@ func (v *view) client() []Finding {
 	})}
 }
 
+// hungClients tells of clients that have stopped reading. Their time is in no sum before they go on.
+func (v *view) hungClients(told []Finding) []Finding {
+	r, ok := v.episode(lasting.time(), func(p *trend.Summary) bool { return p.OldestBlocked >= clientHung.time() })
+	if !ok || slices.ContainsFunc(told, func(f Finding) bool { return f.Kind == KindClient && f.run.overlaps(r) }) {
+		return nil
+	}
+	s := v.sum(r)
+	return []Finding{v.finding(r, Finding{
+		Kind: KindClient, Severity: Warning, impact: float64(s.Blocked),
+		Title:    "blocked on clients or the network: a reply has not been taken for " + duration(s.OldestBlocked),
+		Evidence: []string{fmt.Sprintf("up to %d of %d requests in flight wait for their client, over %s", s.Blocked, s.InFlight, duration(s.Length))},
+		Next:     "a client hangs or is cut off, and its statement keeps its locks and its snapshot: ss -tn in the instance's network has its address beside a full Send-Q",
+	})}
+}
+
 func rowsPerCall(c trend.Counts) float64 { return ratio(float64(c.Rows), float64(c.Calls)) }
+
+// slower tells whether statements take as long as they do behind a lock.
+func (v *view) slower(p *trend.Summary) bool {
+	return v.meanNormal.known && p.Total.Mean().Seconds() >= max(lockFactor.value()*v.meanNormal.value, v.meanNormal.value+slowExcess.value())
+}
 
 // lockShaped is a wait that no resource explains: statements take far longer or
 // stand still, and neither CPU, I/O, memory nor clients are the reason.
 func (v *view) lockShaped(p *trend.Summary) bool {
-	if isThrottled(p) || isQueued(p) || isMemoryStalled(p) || isBlocked(p) || v.isIOSlow(p) || float64(p.InFlight) < lockInFlight.value() {
+	atWork, oldest := float64(p.InFlight-p.Blocked), p.OldestInFlight
+	if p.Blocked > 0 {
+		oldest = p.OldestAtWork
+	}
+	if isThrottled(p) || isQueued(p) || isMemoryStalled(p) || isBlocked(p) || v.isIOSlow(p) || atWork < lockInFlight.value() {
 		return false
 	}
 	// Without the CPU's figure more work cannot be told from a wait.
 	if !p.CPU.Known || !v.cpuMedian.known || p.Load(p.CPU.Total) > lockCPU.value()*v.cpuMedian.value+queueLoad.value() {
 		return false
 	}
-	aged := max(p.OldestInFlight, p.OldestTransaction) >= lockAge.time()
-	more := v.inFlightNormal.known && float64(p.InFlight) >= 2*max(1, v.inFlightNormal.value)
-	slower := v.meanNormal.known && p.Total.Mean().Seconds() >= max(lockFactor.value()*v.meanNormal.value, v.meanNormal.value+slowExcess.value())
-	stuck := more && p.OldestInFlight >= lockAge.time()
-	return stuck || slower && (aged || more)
+	aged := max(oldest, p.OldestTransaction) >= lockAge.time()
+	more := v.inFlightNormal.known && atWork >= 2*max(1, v.inFlightNormal.value)
+	stuck := more && oldest >= lockAge.time()
+	return stuck || v.slower(p) && (aged || more)
 }
 
 func (v *view) locks() []Finding {
@@ -70,7 +93,7 @@ func (v *view) locks() []Finding {
 		Evidence: []string{
 			fmt.Sprintf("mean %s, %s over %s", duration(s.Total.Mean()), rate(s.Rate(s.Total.Calls)), duration(s.Length)),
 			fmt.Sprintf("up to %d in flight, the oldest for %s", s.InFlight, duration(s.OldestInFlight)),
-			fmt.Sprintf("CPU %s, at its median of %s or below; no throttling, slow I/O or blocked client", cores(s.Load(s.CPU.Total)), cores(v.cpuMedian.value)),
+			fmt.Sprintf("CPU %s, normally %s; neither throttling nor slow I/O nor blocked clients account for it", cores(s.Load(s.CPU.Total)), cores(v.cpuMedian.value)),
 		},
 		Next: "ask the database who blocks whom (" + lockQuery(v.h.Engine) + ") and end or commit the holder",
 	}
@@ -78,7 +101,7 @@ func (v *view) locks() []Finding {
 		f.Evidence[0] += ", normally " + duration(span(v.meanNormal.value))
 	}
 	if !s.Waits[trend.IO].Known && !s.Fsync.Known {
-		f.Evidence[2] = fmt.Sprintf("CPU %s, at its median of %s or below; I/O waits are not measured here, so slow I/O may look the same", cores(s.Load(s.CPU.Total)), cores(v.cpuMedian.value))
+		f.Evidence[2] = fmt.Sprintf("CPU %s, normally %s; I/O waits are not measured here, so slow I/O may look the same", cores(s.Load(s.CPU.Total)), cores(v.cpuMedian.value))
 		f.Severity = Warning
 	}
 	if s.OldestTransaction >= lockAge.time() {
@@ -160,12 +183,19 @@ func (v *view) errors() []Finding {
 		f.Severity = Critical
 	}
 	var codes []string
+	var coded uint64
 	for _, c := range s.Codes {
 		codes = append(codes, fmt.Sprintf("%s %d times", c.Code, c.Count))
+		coded += c.Count
 	}
-	if len(codes) > 0 {
+	// A refused login has a code and is no statement.
+	if coded > s.Total.Errors {
+		f.Evidence = append(f.Evidence, "by code, refused logins among them: "+strings.Join(codes, ", "))
+	} else if len(codes) > 0 {
 		f.Evidence = append(f.Evidence, "by code: "+strings.Join(codes, ", "))
-		f.Title += ", most of them " + s.Codes[0].Code
+		if 2*s.Codes[0].Count > s.Total.Errors {
+			f.Title += ", most of them " + s.Codes[0].Code
+		}
 	}
 	return []Finding{v.finding(r, f)}
 }

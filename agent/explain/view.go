@@ -51,7 +51,8 @@ func newView(h trend.History, o Options) *view {
 	v.errorNormal = v.usual(0.25, func(p *trend.Summary) (float64, bool) {
 		return ratio(float64(p.Total.Errors), float64(p.Total.Calls)), p.Total.Calls > 0
 	})
-	v.cpuMedian = v.usual(0.5, func(p *trend.Summary) (float64, bool) { return p.Load(p.CPU.Total), p.CPU.Known })
+	// Of the times without the trouble, which may be the greater part.
+	v.cpuMedian = v.usual(0.5, func(p *trend.Summary) (float64, bool) { return p.Load(p.CPU.Total), p.CPU.Known && !v.slower(p) })
 	v.inFlightNormal = v.usual(0.25, func(p *trend.Summary) (float64, bool) { return float64(p.InFlight), p.Statements })
 	return v
 }

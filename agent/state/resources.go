@@ -5,6 +5,8 @@ import "time"
 // Usage is what an instance uses of its node, beyond Resources. What the kernel
 // does not tell is nil, or missing from a map.
 type Usage struct {
+	// Time is when it was read.
+	Time time.Time `json:"time"`
 	// Group is read from the cgroup; nil where that is shared with others.
 	Group *GroupUsage `json:"group,omitempty"`
 	// Tasks are the instance's processes and threads.

@@ -218,6 +218,8 @@ type InstanceStatus struct {
 	Active *Active `json:"active,omitempty"`
 	// Usage is nil where nothing of it could be read.
 	Usage *Usage `json:"usage,omitempty"`
+	// UsageBefore is what Usage was when it was read before; nil at first.
+	UsageBefore *Usage `json:"-"`
 	// Advice is nil where a week of it says nothing, or is not over.
 	Advice *Advice `json:"advice,omitempty"`
 	// PlacementErr says why it is not where its policy wants it; empty when it

@@ -122,6 +122,11 @@ type Statements struct {
 	// of the oldest of them.
 	InFlight       int           `json:"inFlight"`
 	OldestInFlight time.Duration `json:"oldestInFlight"`
+	// Blocked are those of them whose client takes no more of the reply just now, and OldestBlocked
+	// for how long one has not. OldestAtWork is the age of the oldest of the others.
+	Blocked       int           `json:"blocked"`
+	OldestBlocked time.Duration `json:"oldestBlocked"`
+	OldestAtWork  time.Duration `json:"oldestAtWork"`
 	// Connections are the client connections followed now.
 	Connections int          `json:"connections"`
 	Errors      []ErrorCount `json:"errors,omitempty"`

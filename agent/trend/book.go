@@ -37,9 +37,10 @@ type ring struct {
 	seen  time.Time
 	high  Gauges
 	owner Owner
-	// replaced counts servers that took another's place while nobody looked: the next
-	// step tells of them.
+	// replaced counts servers that took another's place while nobody looked, and killed what
+	// their pod lost for lack of memory meanwhile: the next step tells of them.
 	replaced int
+	killed   int64
 	roles    roles
 	// fine and coarse are in order; merging are fine steps on their way to
 	// becoming one coarse step.
@@ -152,10 +153,12 @@ func (b *Book) add(s *state.Snapshot, in *state.InstanceStatus) {
 		step := Between(&r.last, &now, Digests)
 		step.Gauges = step.Gauges.highest(r.high)
 		step.Restarts += r.replaced
-		r.replaced = 0
+		step.OOMKills += r.killed
+		r.replaced, r.killed = 0, 0
 		r.push(step)
 	} else if now.MainPID != r.last.MainPID {
 		r.replaced++
+		r.killed += podKills(&r.last, &now)
 	}
 	r.last, r.high = now, Gauges{}
 }

@@ -97,6 +97,9 @@ type Digest struct {
 type Gauges struct {
 	InFlight, OpenTransactions, Connections int
 	OldestInFlight, OldestTransaction       time.Duration
+	// Blocked are those in flight that wait for their client: see state.Statements.
+	Blocked                     int
+	OldestBlocked, OldestAtWork time.Duration
 }
 
 // highest is the higher of both, figure by figure.
@@ -105,6 +108,7 @@ func (g Gauges) highest(o Gauges) Gauges {
 		InFlight: max(g.InFlight, o.InFlight), OpenTransactions: max(g.OpenTransactions, o.OpenTransactions),
 		Connections: max(g.Connections, o.Connections), OldestInFlight: max(g.OldestInFlight, o.OldestInFlight),
 		OldestTransaction: max(g.OldestTransaction, o.OldestTransaction),
+		Blocked:           max(g.Blocked, o.Blocked), OldestBlocked: max(g.OldestBlocked, o.OldestBlocked), OldestAtWork: max(g.OldestAtWork, o.OldestAtWork),
 	}
 }
 
@@ -120,6 +124,9 @@ type Limits struct {
 	// LocalKnown is false where it is confined to none.
 	LocalKnown bool
 	LocalShare float64
+	// LocalWithCache says that the share is of the page cache, too, which a pin leaves
+	// where it is: so on cgroup version 1.
+	LocalWithCache bool
 }
 
 // Latency is a distribution of how long something took, where it is measured.
@@ -132,11 +139,15 @@ type Latency struct {
 
 // Replication is how far an instance is behind the one it follows.
 type Replication struct {
-	// Known is false where no probe asks, and on a primary.
+	// Role is what a probe was told; empty where none asks.
+	Role string
+	// Known says that the server tells a Delay, which no primary does.
 	Known bool
 	Delay time.Duration
-	// Bytes are those not yet applied; 0 where only the delay is known.
+	// Bytes are those not yet applied; 0 where that is not known.
 	Bytes uint64
+	// Silence is by how much its newest heartbeat is older than one period; 0 without heartbeats.
+	Silence time.Duration
 	// Stopped says that the server does not replicate although it should; then there is no Delay.
 	Stopped bool
 }
@@ -161,15 +172,43 @@ type Sample struct {
 	CPU    Meter
 	// OOMKills counts killed processes, where Limits are known.
 	OOMKills int64
-	Waits    [WaitCount]Meter
+	// PodOOMKills counts those of its whole pod; nil where that is not known.
+	PodOOMKills *int64
+	Waits       [WaitCount]Meter
 	// Fsync and Block are the latency of fsync and of block I/O.
 	Fsync, Block Latency
-	Replication  Replication
+	// UsageTime is when these two and the waits of Sampled were read, which is less often than
+	// all else; zero where that is not known. Lately is what they were before; nil where nobody told.
+	UsageTime   time.Time
+	Lately      *Lately
+	Replication Replication
 	// SeenBytes and SocketBytes are how much of the traffic was seen; 0 where
 	// the kernel does not tell.
 	SeenBytes, SocketBytes uint64
 	// Lost is of the whole node.
 	Lost Losses
+}
+
+// Sampled tells the waits that are not read in every tick.
+func (w Wait) Sampled() bool { return w == RunQueue || w == IO || w == Memory || w == Fsync }
+
+// Lately is what an instance waited for between the last two readings of the waits that are Sampled.
+type Lately struct {
+	Length time.Duration
+	Waits  [WaitCount]Meter
+	Fsyncs uint64
+}
+
+func latelyOf(in *state.InstanceStatus) *Lately {
+	var old, now Sample
+	old.usage(in.UsageBefore)
+	now.usage(in.Usage)
+	old.Time, now.Time = old.UsageTime, now.UsageTime
+	if old.Time.IsZero() {
+		return &Lately{}
+	}
+	s := Between(&old, &now, 0)
+	return &Lately{s.Length, s.Waits, s.Fsync.Count}
 }
 
 // Losses are what the statement timer did not count as it should.
@@ -226,6 +265,7 @@ func gaugesOf(in *state.InstanceStatus) Gauges {
 	return Gauges{
 		InFlight: st.InFlight, OldestInFlight: st.OldestInFlight, Connections: st.Connections,
 		OpenTransactions: st.OpenTransactions, OldestTransaction: st.OldestTransaction,
+		Blocked: st.Blocked, OldestBlocked: st.OldestBlocked, OldestAtWork: st.OldestAtWork,
 	}
 }
 
@@ -241,6 +281,7 @@ func SampleOf(s *state.Snapshot, in *state.InstanceStatus) Sample {
 		out.statements(in.Statements)
 	}
 	out.usage(in.Usage)
+	out.Lately = latelyOf(in)
 	if in.Active != nil {
 		out.Replication = replicationOf(in.Active)
 	}
@@ -251,11 +292,16 @@ func SampleOf(s *state.Snapshot, in *state.InstanceStatus) Sample {
 }
 
 func replicationOf(a *state.Active) Replication {
-	r := Replication{Stopped: a.Replicating != nil && !*a.Replicating}
-	if a.Lag == nil || r.Stopped {
+	r := Replication{Role: a.Role, Stopped: a.Replicating != nil && !*a.Replicating}
+	if r.Stopped {
 		return r
 	}
-	r.Known, r.Delay = true, *a.Lag
+	if a.Lag != nil {
+		r.Known, r.Delay = true, *a.Lag
+	}
+	if a.HeartbeatAge != nil {
+		r.Silence = max(0, *a.HeartbeatAge-a.HeartbeatPeriod)
+	}
 	if a.LagBytes != nil {
 		r.Bytes = uint64(max(0, *a.LagBytes))
 	}
@@ -298,8 +344,9 @@ func (s *Sample) resources(in *state.InstanceStatus) {
 	r := in.Resources
 	s.Limits = Limits{Known: true, CPUMillicores: r.CPUMillicores, MemoryBytes: r.MemoryLimitBytes, MemoryInUse: r.MemoryInUseBytes}
 	s.Limits.LocalShare, s.Limits.LocalKnown = in.LocalShare()
+	s.Limits.LocalWithCache = s.Limits.LocalKnown && in.Cgroup.Version == 1
 	s.CPU = Meter{true, r.CPUUsage}
-	s.OOMKills = r.OOMKills
+	s.OOMKills, s.PodOOMKills = r.OOMKills, r.PodOOMKills
 	s.Waits[Throttled] = Meter{true, r.CPUThrottled}
 }
 
@@ -308,6 +355,7 @@ func (s *Sample) usage(u *state.Usage) {
 	if u == nil {
 		return
 	}
+	s.UsageTime = u.Time
 	s.Waits[RunQueue] = Meter{u.Tasks.Threads > 0, u.Tasks.RunDelay}
 	if g := u.Group; g != nil && g.Pressure != nil {
 		s.Waits[IO] = Meter{true, g.Pressure.IO.Some}

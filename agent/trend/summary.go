@@ -3,6 +3,7 @@ package trend
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"time"
 )
@@ -103,6 +104,7 @@ func Between(old, now *Sample, digests int) Summary {
 	}
 	if now.MainPID != old.MainPID {
 		out.Restarts = 1
+		out.OOMKills = podKills(old, now)
 	}
 	// A cgroup made again counts from zero, however far its counters have come.
 	before := *old
@@ -114,13 +116,45 @@ func Between(old, now *Sample, digests int) Summary {
 	}
 	out.CPU = meter(before.CPU, now.CPU)
 	if old.Limits.Known && now.Limits.Known {
-		out.OOMKills = grown(now.OOMKills, before.OOMKills)
+		out.OOMKills = max(out.OOMKills, grown(now.OOMKills, before.OOMKills))
 	}
 	for w := range out.Waits {
 		out.Waits[w] = meter(before.Waits[w], now.Waits[w])
 	}
+	if !old.UsageTime.IsZero() && !now.UsageTime.IsZero() {
+		out.spread(now.UsageTime.Sub(old.UsageTime))
+	}
 	out.Waits[Fsync] = Meter{out.Fsync.Known, out.Fsync.Sum}
 	return out
+}
+
+// podKills are the kills in the pod of a server that has been replaced. A kill that ends a
+// container is counted there alone: the container's own count goes with it.
+func podKills(old, now *Sample) int64 {
+	if old.PodOOMKills == nil || now.PodOOMKills == nil {
+		return 0
+	}
+	return grown(*now.PodOOMKills, *old.PodOOMKills)
+}
+
+// spread makes what was Sampled over another time than the summary's as much a second in this.
+func (s *Summary) spread(over time.Duration) {
+	by := s.Length.Seconds() / over.Seconds()
+	for w := range WaitCount {
+		if m := &s.Waits[w]; w.Sampled() && over > 0 {
+			m.Total = time.Duration(float64(m.Total) * by)
+		} else if w.Sampled() {
+			*m = Meter{}
+		}
+	}
+	for _, q := range []*Quick{&s.Fsync, &s.Block} {
+		if over <= 0 {
+			*q = Quick{}
+		} else if q.Count > 0 {
+			count := max(1, uint64(math.Round(float64(q.Count)*by)))
+			q.Count, q.Sum = count, time.Duration(float64(q.Sum)*float64(count)/float64(q.Count))
+		}
+	}
 }
 
 func (s *Summary) statements(old, now *Sample, digests int) {

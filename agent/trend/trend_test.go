@@ -202,6 +202,54 @@ func TestAnInstanceThatWasAwayLeavesAGap(t *testing.T) {
 	require.Equal(t, []int{0, 1, 0}, []int{h.Points[0].Restarts, h.Points[1].Restarts, h.Points[2].Restarts}, "another server came in the gap")
 }
 
+func TestAKillThatEndsTheContainerIsCountedByItsPod(t *testing.T) {
+	for _, away := range []time.Duration{Step, 2 * MaxGap} {
+		b := NewBook()
+		for i, at := range []time.Duration{0, Step, Step + away, 2*Step + away} {
+			s := snapshot(at, 1, 1)
+			in := &s.Instances[0]
+			// The first kill is of another container.
+			in.MainPID, in.Cgroup.ID, in.Resources.PodOOMKills = 7+i/2, uint64(7+i/2), new(int64(min(i, 2)))
+			b.Add(s)
+		}
+		h, err := b.History("i0")
+		require.NoError(t, err)
+		require.Zero(t, h.Points[0].OOMKills)
+		require.EqualValues(t, 1, Merge(h.Points, 0).OOMKills, "away for %v", away)
+	}
+}
+
+func TestWhatIsReadNowAndThenIsAsMuchASecondInEachStep(t *testing.T) {
+	// Two threads wait all the time, and ten fsyncs a second take a millisecond each.
+	usage := func(at time.Duration) *state.Usage {
+		n := uint64(at / (100 * time.Millisecond))
+		return &state.Usage{
+			Time: begin.Add(at), Tasks: state.TaskUsage{Threads: 3, RunDelay: 2 * at},
+			IO: []state.Operation{{Name: "fsync", Count: n, Sum: time.Duration(n) * time.Millisecond}},
+		}
+	}
+	look := func(at, read time.Duration) *Sample {
+		s := snapshot(at, 1, 1)
+		s.Instances[0].Usage, s.Instances[0].UsageBefore = usage(read), usage(read-6*time.Second)
+		return new(SampleOf(s, &s.Instances[0]))
+	}
+	s := Between(look(20*time.Second, 18*time.Second), look(29*time.Second, 24*time.Second), 0)
+	require.InDelta(t, 2, s.Load(s.Waits[RunQueue].Total), 1e-6)
+	require.EqualValues(t, 90, s.Fsync.Count)
+	require.Equal(t, time.Millisecond, s.Fsync.Mean())
+	now := look(21*time.Second, 18*time.Second)
+	s = Between(look(20*time.Second, 18*time.Second), now, 0)
+	require.False(t, s.Waits[RunQueue].Known || s.Fsync.Known, "it was not read meanwhile")
+	require.Equal(t, 6*time.Second, now.Lately.Length)
+	require.Equal(t, Meter{true, 12 * time.Second}, now.Lately.Waits[RunQueue])
+}
+
+func TestAReplicaTellsWhatItKnows(t *testing.T) {
+	require.Equal(t, Replication{Role: state.RoleReplica, Bytes: 9}, replicationOf(&state.Active{Role: state.RoleReplica, LagBytes: new(int64(9))}))
+	require.Equal(t, Replication{Known: true, Silence: 50 * time.Second},
+		replicationOf(&state.Active{Lag: new(time.Duration(0)), HeartbeatAge: new(time.Minute), HeartbeatPeriod: 10 * time.Second}))
+}
+
 func TestWhoWritesThePodsLimits(t *testing.T) {
 	owner := func(writer, source, path string) Owner {
 		s := snapshot(0, 1, 1)

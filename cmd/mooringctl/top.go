@@ -43,7 +43,8 @@ func (c *client) topCommand() *cobra.Command {
 		Long: "top shows what happened between two looks at the agent's counters: instances, then the digests with the\n" +
 			"most load, then how many on average waited, and for what. LOAD is the average number of statements at work.\n" +
 			"CPU% and MEM% are of the limit (cores, as 1.5c, where there is none); THR% is the CPU time withheld by cpu.max of\n" +
-			"what was wanted; BLK% the statement time in which the server waited for clients to take replies. \"-\" is not measured.\n\n" +
+			"what was wanted; BLK% the statement time in which the server waited for clients to take replies. \"-\" is not measured.\n" +
+			"The waits for a CPU, I/O, memory and fsync are of the agent's last two readings, 5 s apart (its --discover).\n\n" +
 			"Keys: s sorts by the next figure, q quits. Without a terminal frames are printed one below the other.",
 		Example: "  mooringctl top\n  mooringctl top orders-db --interval 5s --sort mean\n  mooringctl top --once -o json",
 		Args:    cobra.MaximumNArgs(1),

@@ -35,10 +35,9 @@ func sampleOf(c *agentpb.Counters) trend.Sample {
 		CPU: meterOf(c.GetCpuUsed()), OOMKills: c.GetOomKills(), Fsync: latencyOf(c.GetFsync()), Block: latencyOf(c.GetBlock()),
 		SeenBytes: c.GetSeenBytes(), SocketBytes: c.GetSocketBytes(),
 	}
-	for name, d := range c.GetWaits() {
-		if w, ok := trend.WaitOf(name); ok {
-			s.Waits[w] = meterOf(d)
-		}
+	s.Waits = waitsOf(c.GetWaits())
+	if l := c.GetLately(); l != nil {
+		s.Lately = &trend.Lately{Length: l.GetLength().AsDuration(), Waits: waitsOf(l.GetWaits()), Fsyncs: l.GetFsyncs()}
 	}
 	if r := c.GetReplication(); r != nil {
 		s.Replication = trend.Replication{Known: true, Delay: r.GetDelay().AsDuration(), Bytes: r.GetBytes()}
@@ -50,6 +49,15 @@ func sampleOf(c *agentpb.Counters) trend.Sample {
 		})
 	}
 	return s
+}
+
+func waitsOf(known map[string]*durationpb.Duration) (waits [trend.WaitCount]trend.Meter) {
+	for name, d := range known {
+		if w, ok := trend.WaitOf(name); ok {
+			waits[w] = meterOf(d)
+		}
+	}
+	return waits
 }
 
 func meterOf(d *durationpb.Duration) trend.Meter {

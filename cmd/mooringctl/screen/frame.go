@@ -50,7 +50,7 @@ type Instance struct {
 	Blocked           *float64 `json:"blockedShare"`
 	OpenTransactions  int      `json:"openTransactions"`
 	OldestTransaction float64  `json:"oldestTransactionSeconds"`
-	// Waits are average numbers of waiters, by wait.
+	// Waits are average numbers of waiters, by wait: see trend.Lately for over which time.
 	Waits     map[string]float64 `json:"waits"`
 	FsyncMean *float64           `json:"fsyncMeanSeconds"`
 }
@@ -110,9 +110,19 @@ func instanceOf(n *trend.Sample, s *trend.Summary) Instance {
 		InFlight: n.InFlight, Connections: n.Connections, Load: s.Load(s.Total.Busy),
 		OpenTransactions: n.OpenTransactions, OldestTransaction: n.OldestTransaction.Seconds(), Waits: map[string]float64{},
 	}
-	for w, m := range s.Waits {
-		if m.Known {
-			in.Waits[trend.Wait(w).String()] = s.Load(m.Total)
+	// Some are read less often than frames are drawn, and would be nothing in most.
+	lately := s
+	if l := n.Lately; l != nil {
+		fsync := l.Waits[trend.Fsync]
+		lately = &trend.Summary{Length: l.Length, Waits: l.Waits, Fsync: trend.Quick{Known: fsync.Known, Count: l.Fsyncs, Sum: fsync.Total}}
+	}
+	for w := range trend.WaitCount {
+		of := s
+		if w.Sampled() {
+			of = lately
+		}
+		if m := of.Waits[w]; m.Known {
+			in.Waits[w.String()] = of.Load(m.Total)
 		}
 	}
 	if s.CPU.Known {
@@ -131,8 +141,8 @@ func instanceOf(n *trend.Sample, s *trend.Summary) Instance {
 		}
 		in.Blocked = &blocked
 	}
-	if s.Fsync.Known {
-		mean := s.Fsync.Mean().Seconds()
+	if lately.Fsync.Known {
+		mean := lately.Fsync.Mean().Seconds()
 		in.FsyncMean = &mean
 	}
 	return in

@@ -94,6 +94,20 @@ func TestFiguresAreRatesBetweenTwoLooks(t *testing.T) {
 	require.Equal(t, "1111111111111111", frame("calls").Digests[0].ID)
 }
 
+func TestWaitsThatAreReadLessOftenAreThoseOfTheLastReading(t *testing.T) {
+	look := func(at time.Duration) []trend.Sample {
+		return Samples(&agentpb.CountersReply{Time: timestamppb.New(time.Unix(0, 0).Add(at)), Instances: []*agentpb.Counters{{
+			Id: "a", Waits: map[string]*durationpb.Duration{"io": durationpb.New(time.Hour), "throttled": durationpb.New(at / 2)},
+			Lately: &agentpb.CountedLately{Length: durationpb.New(5 * time.Second), Fsyncs: 100, Waits: map[string]*durationpb.Duration{
+				"io": durationpb.New(2 * time.Second), "fsync": durationpb.New(time.Second),
+			}},
+		}}})
+	}
+	in := Build(look(time.Second), look(2*time.Second), 0, "load").Instances[0]
+	require.Equal(t, map[string]float64{"throttled": 0.5, "io": 0.4, "fsync": 0.2}, in.Waits)
+	require.InDelta(t, 0.01, *in.FsyncMean, 1e-9)
+}
+
 func TestThePageIsDrawnAsItWas(t *testing.T) {
 	stamp := func(d time.Duration) *timestamppb.Timestamp { return timestamppb.New(at.Add(d)) }
 	r := &agentpb.ExplainReply{
