@@ -73,7 +73,7 @@ var arrows = map[string][]string{
 	"controller/page":         {"controller/report", "controller/v1alpha1"},
 	"controller/report":       {"agent/agentpb", "controller/v1alpha1"},
 	"controller/v1alpha1":     {},
-	"exporter":                {"agent/state"},
+	"exporter":                {"agent/state", "numa"},
 	"numa":                    {},
 	"numa/simulate":           {"numa"},
 	"cmd":                     {},

@@ -325,7 +325,8 @@ func TestALimitThatIsNotSetIsAbsent(t *testing.T) {
 	snap.Instances[0].Resources.CPUMillicores = 0
 	snap.Instances[0].Resources.MemoryLimitBytes = 0
 	got := text(t, gather(t, New(hold(snap), bounds(), WithClock(clock))))
-	require.NotContains(t, got, "_limit_")
+	require.NotRegexp(t, `mooring_\w+_limit_`, got)
+	require.Regexp(t, `container_spec_memory_limit_bytes\{.*\} 0\n`, got, "as cAdvisor has it")
 	require.Contains(t, got, "mooring_instance_memory_usage_bytes{")
 }
 

@@ -60,6 +60,8 @@ func memoryResources() []resource {
 			"Memory limit of the instance's cgroup (memory.max or memory.limit_in_bytes); absent without a limit.",
 			instanceLabels()...),
 			func(r *state.Resources) (float64, bool) { return float64(r.MemoryLimitBytes), r.MemoryLimitBytes > 0 }},
+		{gauge("container_spec_memory_limit_bytes", "Memory limit of the instance's cgroup as cAdvisor tells it: 0 without a limit.", instanceLabels()...),
+			func(r *state.Resources) (float64, bool) { return float64(r.MemoryLimitBytes), true }},
 		{gauge("mooring_instance_memory_usage_bytes",
 			"Memory charged to the cgroup, page cache included (memory.current or memory.usage_in_bytes).",
 			instanceLabels()...),

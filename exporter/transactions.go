@@ -13,6 +13,8 @@ func transactions() family {
 			"Age of the oldest transaction that is open; 0 when none is.", labels...)
 		inFlight = gauge("db_server_requests_in_flight",
 			"Requests begun and not yet answered.", labels...)
+		blocked = gauge("db_server_requests_blocked",
+			"Requests in flight whose client takes no more of the reply just now.", labels...)
 		flightAge = gauge("db_server_request_open_age_seconds",
 			"Age of the oldest request that is not answered; 0 when none is.", labels...)
 		connections = gauge("db_server_connections",
@@ -20,7 +22,7 @@ func transactions() family {
 	)
 	return family{
 		name:    "transactions",
-		metrics: []*metric{duration, open, openAge, inFlight, flightAge, connections},
+		metrics: []*metric{duration, open, openAge, inFlight, blocked, flightAge, connections},
 		collect: func(s *scrape) {
 			for i := range s.snap.Instances {
 				in := &s.snap.Instances[i]
@@ -37,6 +39,7 @@ func transactions() family {
 				s.set(open, float64(st.OpenTransactions), l...)
 				s.set(openAge, st.OldestTransaction.Seconds(), l...)
 				s.set(inFlight, float64(st.InFlight), l...)
+				s.set(blocked, float64(st.Blocked), l...)
 				s.set(flightAge, st.OldestInFlight.Seconds(), l...)
 				s.set(connections, float64(st.Connections), l...)
 			}

@@ -28,8 +28,8 @@ const (
 // Package exporter holds them to it.
 const (
 	maxSamples        = 30_000
-	samplesOfNode     = 400
-	samplesOfInstance = 448
+	samplesOfNode     = 440
+	samplesOfInstance = 456
 	samplesOfDigest   = 5
 )
 

@@ -31,16 +31,16 @@ func statementAlerts() []Rule {
 			"A dump or a backup? Let it end. Otherwise ask its owner to end it. mooringctl explain {{ $labels.instance }} says what else waits; who it is, the database knows: pg_stat_activity by xact_start, or information_schema.innodb_trx."),
 		alert("DBNoTraffic", warning, 5*time.Minute,
 			// With nothing in flight the clients have stopped asking, as they do every evening; one
-			// alone may be the night's report.
-			fmt.Sprintf("%[1]s == 0 and on (%[2]s) db_server_requests_in_flight > 1 and max_over_time(%[1]s[1h]) > 1", rate1m, byInstance),
-			who+" has requests and answers nothing",
-			"More than one request is in flight, statements came within the last hour, and for five minutes none has been finished.",
-			"The server hangs, or all of it waits for a lock: mooringctl explain {{ $labels.instance }}, then its locks, its disk and its log."),
+			// alone may be the night's report. Health checks and probes need no lock, and go on.
+			fmt.Sprintf("%[1]s < 2 and %[1]s < 0.05 * max_over_time(%[1]s[1h]) and on (%[2]s) db_server_requests_in_flight > 1 and max_over_time(%[1]s[1h]) > 1", rate1m, byInstance),
+			who+" has requests and answers next to nothing",
+			"More than one request is in flight, and for five minutes fewer than two statements a second have been finished, and fewer than a twentieth of the most in the last hour.",
+			"The server hangs, or all of it waits for a lock or for clients: mooringctl explain {{ $labels.instance }}, then its locks, its disk and its log."),
 		alert("DBLoginFailures", warning, 0,
 			fmt.Sprintf(`sum by (%s) (increase(db_server_logins_total{result="failed"}[5m])) > 20`, bySystem),
 			"{{ $value | humanize }} failed logins to "+who+" in five minutes",
-			"More than 20 logins were refused within five minutes: a changed password somewhere, or somebody who guesses.",
-			"With audit: [session] in its policy, mooringctl records --kind refused --follow on its node names client address and user. Fix that client's secret, or block the address."),
+			"More than 20 logins were refused within five minutes: a changed password somewhere, somebody who guesses, or a server that has all the connections it may.",
+			"Panel Errors by code of dashboard Mooring / Instance tells a full server (53300, 1040). With audit: [session] in its policy, mooringctl records --kind refused --follow on its node names client address and user. Fix that client's secret, or block the address."),
 		alert("DBSlowQueryBurst", warning, 10*time.Minute,
 			// The rate of a day is too low by as much as the series is younger: by less than five after five hours.
 			fmt.Sprintf("%[1]s > 0.2 and %[1]s > 5 * %[2]s and sum by (%[3]s) (db_slow_queries_total offset 5h) >= 0",

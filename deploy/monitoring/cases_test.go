@@ -77,6 +77,9 @@ func statementCases() []alertCase {
 		// Nothing more is answered while clients wait; the same, and they have stopped asking.
 		{"DBNoTraffic", 50, join(statements(30, 600, 0, 0, 0), of("db_server_requests_in_flight", sys, steady(5))),
 			join(statements(30, 600, 0, 0, 0), of("db_server_requests_in_flight", sys, steady(0)), of("db_server_connections", sys, steady(5)))},
+		// Probes are still answered; so they are where little else was asked before.
+		{"DBNoTraffic", 50, join(statements(30, 6000, 0, 30, 0), of("db_server_requests_in_flight", sys, steady(5))),
+			join(statements(30, 120, 0, 30, 0), of("db_server_requests_in_flight", sys, steady(5)))},
 		// One report, alone at night.
 		{"DBNoTraffic", 50, join(statements(30, 600, 0, 0, 0), of("db_server_requests_in_flight", sys, steady(2))),
 			join(statements(30, 600, 0, 0, 0), of("db_server_requests_in_flight", sys, steady(1)))},

@@ -105,7 +105,7 @@ func transactionRow() Row {
 func clientRow() Row {
 	return Row{"Clients", []Panel{
 		lines("Connections", "short", 6, q(one("db_server_connections"), "connections")),
-		lines("In flight", "short", 6, q(one("db_server_requests_in_flight"), "requests")),
+		lines("In flight", "short", 6, q(one("db_server_requests_in_flight"), "requests"), q(one("db_server_requests_blocked"), "blocked on their client")),
 		lines("Oldest request in flight", "s", 6, q(one("db_server_request_open_age_seconds"), "age")).limits(bad(10, 60)),
 		lines("Logins", "ops", 6, q(rate("db_server_logins_total", chosen, byInstance+", result", window), "{{result}}")),
 		lines("Statements inside requests", "ops", 12,

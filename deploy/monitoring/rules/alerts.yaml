@@ -83,14 +83,16 @@ groups:
       severity: warning
   - alert: DBNoTraffic
     annotations:
-      description: More than one request is in flight, statements came within the
-        last hour, and for five minutes none has been finished.
-      runbook: 'The server hangs, or all of it waits for a lock: mooringctl explain
-        {{ $labels.instance }}, then its locks, its disk and its log.'
+      description: More than one request is in flight, and for five minutes fewer
+        than two statements a second have been finished, and fewer than a twentieth
+        of the most in the last hour.
+      runbook: 'The server hangs, or all of it waits for a lock or for clients: mooringctl
+        explain {{ $labels.instance }}, then its locks, its disk and its log.'
       summary: '{{ $labels.db_system_name }} {{ $labels.instance }} has requests and
-        answers nothing'
-    expr: instance:db_server_operations:rate1m == 0 and on (node, namespace, pod,
-      container, instance) db_server_requests_in_flight > 1 and max_over_time(instance:db_server_operations:rate1m[1h])
+        answers next to nothing'
+    expr: instance:db_server_operations:rate1m < 2 and instance:db_server_operations:rate1m
+      < 0.05 * max_over_time(instance:db_server_operations:rate1m[1h]) and on (node,
+      namespace, pod, container, instance) db_server_requests_in_flight > 1 and max_over_time(instance:db_server_operations:rate1m[1h])
       > 1
     for: 5m
     labels:
@@ -98,10 +100,12 @@ groups:
   - alert: DBLoginFailures
     annotations:
       description: 'More than 20 logins were refused within five minutes: a changed
-        password somewhere, or somebody who guesses.'
-      runbook: 'With audit: [session] in its policy, mooringctl records --kind refused
-        --follow on its node names client address and user. Fix that client''s secret,
-        or block the address.'
+        password somewhere, somebody who guesses, or a server that has all the connections
+        it may.'
+      runbook: 'Panel Errors by code of dashboard Mooring / Instance tells a full
+        server (53300, 1040). With audit: [session] in its policy, mooringctl records
+        --kind refused --follow on its node names client address and user. Fix that
+        client''s secret, or block the address.'
       summary: '{{ $value | humanize }} failed logins to {{ $labels.db_system_name
         }} {{ $labels.instance }} in five minutes'
     expr: sum by (node, namespace, pod, container, instance, db_system_name) (increase(db_server_logins_total{result="failed"}[5m]))
@@ -428,11 +432,12 @@ groups:
       severity: warning
   - alert: DBProbeCoverageLow
     annotations:
-      description: Less than 99 % of the bytes that the sockets of this instance carried
-        were seen by the probe, for ten minutes.
-      runbook: 'mooringctl doctor on the node: a server that uses io_uring, or connections
-        that are older than the agent, are named there. While it is low read this
-        instance''s rates as a lower bound.'
+      description: Less than 99 % of the bytes that the followed connections of this
+        instance carried were seen by the probe, for ten minutes.
+      runbook: 'Its server moves bytes in a way that is not seen, such as io_uring,
+        splice or sendfile. While it is low read this instance''s rates as a lower
+        bound. A connection that is not followed at all is in neither figure: compare
+        db_server_connections with mooring_instance_tcp_connections.'
       summary: The probe sees {{ $value | humanizePercentage }} of the traffic of
         {{ $labels.instance }}
     expr: instance:db_probe_coverage:ratio5m < 0.99

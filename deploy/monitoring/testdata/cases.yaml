@@ -543,6 +543,49 @@ tests:
     expr: count(ALERTS{alertname="DBNoTraffic",alertstate="firing"})
 - input_series:
   - series: db_server_operation_duration_seconds_bucket{container="pg",instance="db/pg-0/pg",namespace="db",node="n1",pod="pg-0",db_system_name="postgresql",db_operation_name="select",error_type="",le="+Inf"}
+    values: 0+6000x30 180030+30x600
+  - series: db_server_operation_duration_seconds_bucket{container="pg",instance="db/pg-0/pg",namespace="db",node="n1",pod="pg-0",db_system_name="postgresql",db_operation_name="select",error_type="",le="0.005"}
+    values: 0+6000x30 180030+30x600
+  - series: db_server_operation_duration_seconds_bucket{container="pg",instance="db/pg-0/pg",namespace="db",node="n1",pod="pg-0",db_system_name="postgresql",db_operation_name="select",error_type="",le="0.1"}
+    values: 0+6000x30 180030+30x600
+  - series: db_server_operation_duration_seconds_bucket{container="pg",instance="db/pg-0/pg",namespace="db",node="n1",pod="pg-0",db_system_name="postgresql",db_operation_name="select",error_type="",le="0.25"}
+    values: 0+6000x30 180030+30x600
+  - series: db_server_operation_duration_seconds_count{container="pg",instance="db/pg-0/pg",namespace="db",node="n1",pod="pg-0",db_system_name="postgresql",db_operation_name="select",error_type=""}
+    values: 0+6000x30 180030+30x600
+  - series: db_server_operation_duration_seconds_sum{container="pg",instance="db/pg-0/pg",namespace="db",node="n1",pod="pg-0",db_system_name="postgresql",db_operation_name="select",error_type=""}
+    values: 0+18x30 540.09+0.09x600
+  - series: db_server_requests_in_flight{container="pg",instance="db/pg-0/pg",namespace="db",node="n1",pod="pg-0",db_system_name="postgresql"}
+    values: 5+0x600
+  interval: 1m
+  name: DBNoTraffic fires
+  promql_expr_test:
+  - eval_time: 50m
+    exp_samples:
+    - labels: '{}'
+      value: 1
+    expr: count(ALERTS{alertname="DBNoTraffic",alertstate="firing"})
+- input_series:
+  - series: db_server_operation_duration_seconds_bucket{container="pg",instance="db/pg-0/pg",namespace="db",node="n1",pod="pg-0",db_system_name="postgresql",db_operation_name="select",error_type="",le="+Inf"}
+    values: 0+120x30 3630+30x600
+  - series: db_server_operation_duration_seconds_bucket{container="pg",instance="db/pg-0/pg",namespace="db",node="n1",pod="pg-0",db_system_name="postgresql",db_operation_name="select",error_type="",le="0.005"}
+    values: 0+120x30 3630+30x600
+  - series: db_server_operation_duration_seconds_bucket{container="pg",instance="db/pg-0/pg",namespace="db",node="n1",pod="pg-0",db_system_name="postgresql",db_operation_name="select",error_type="",le="0.1"}
+    values: 0+120x30 3630+30x600
+  - series: db_server_operation_duration_seconds_bucket{container="pg",instance="db/pg-0/pg",namespace="db",node="n1",pod="pg-0",db_system_name="postgresql",db_operation_name="select",error_type="",le="0.25"}
+    values: 0+120x30 3630+30x600
+  - series: db_server_operation_duration_seconds_count{container="pg",instance="db/pg-0/pg",namespace="db",node="n1",pod="pg-0",db_system_name="postgresql",db_operation_name="select",error_type=""}
+    values: 0+120x30 3630+30x600
+  - series: db_server_operation_duration_seconds_sum{container="pg",instance="db/pg-0/pg",namespace="db",node="n1",pod="pg-0",db_system_name="postgresql",db_operation_name="select",error_type=""}
+    values: 0+0.36x30 10.889999999999999+0.09x600
+  - series: db_server_requests_in_flight{container="pg",instance="db/pg-0/pg",namespace="db",node="n1",pod="pg-0",db_system_name="postgresql"}
+    values: 5+0x600
+  interval: 1m
+  name: DBNoTraffic keeps quiet
+  promql_expr_test:
+  - eval_time: 50m
+    expr: count(ALERTS{alertname="DBNoTraffic",alertstate="firing"})
+- input_series:
+  - series: db_server_operation_duration_seconds_bucket{container="pg",instance="db/pg-0/pg",namespace="db",node="n1",pod="pg-0",db_system_name="postgresql",db_operation_name="select",error_type="",le="+Inf"}
     values: 0+600x30 18000+0x600
   - series: db_server_operation_duration_seconds_bucket{container="pg",instance="db/pg-0/pg",namespace="db",node="n1",pod="pg-0",db_system_name="postgresql",db_operation_name="select",error_type="",le="0.005"}
     values: 0+600x30 18000+0x600
