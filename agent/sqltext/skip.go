@@ -1,7 +1,7 @@
 package sqltext
 
-// skipRow steps over the row that begins with the parenthesis at i: only what
-// may hide its end is looked at.
+// skipRow steps over the row that begins with the parenthesis at i, and those right behind
+// it: only what may hide their ends is looked at.
 func (l *lexer) skipRow(i int) int {
 	l.prev, l.rowClosed = closing, true
 	text, depth := l.text, 0
@@ -12,9 +12,14 @@ func (l *lexer) skipRow(i int) int {
 			j++
 		case cClose:
 			j++
-			if depth--; depth == 0 {
+			if depth--; depth > 0 {
+				continue
+			}
+			next := nextRow(text, j)
+			if next == 0 || l.stop {
 				return j
 			}
+			j = next
 		case cQuote:
 			if l.eEnd < 0 && !l.code {
 				if e := l.plainString(j); e > 0 {
@@ -30,6 +35,19 @@ func (l *lexer) skipRow(i int) int {
 		}
 	}
 	return len(text)
+}
+
+// nextRow is where a row begins right behind the comma at i, as drivers write them; else 0.
+func nextRow(text []byte, i int) int {
+	switch {
+	case len(text)-i < 3 || text[i] != ',':
+		return 0
+	case text[i+1] == '(':
+		return i + 1
+	case text[i+1] == ' ' && text[i+2] == '(':
+		return i + 2
+	}
+	return 0
 }
 
 // skipOne steps over a string, a quoted identifier, a comment, or one byte.
