@@ -140,9 +140,18 @@ func (port diagRequest) Serialize() []byte {
 	return b
 }
 
+// mostDumps is for how many ports of a server the kernel is asked one by one.
+const mostDumps = 4
+
 // dumpPorts asks in the network namespace of the calling thread.
 func dumpPorts(ports []uint16) ([]socket, error) {
-	out := []socket{}
+	out, wanted := []socket{}, make(map[uint16]bool, len(ports))
+	for _, port := range ports {
+		wanted[port] = true
+	}
+	if len(ports) > mostDumps {
+		ports = []uint16{0} // any
+	}
 	for _, port := range ports {
 		req := nl.NewNetlinkRequest(diagRequestType, unix.NLM_F_DUMP)
 		req.AddData(diagRequest(port))
@@ -153,7 +162,7 @@ func dumpPorts(ports []uint16) ([]socket, error) {
 				bad = err
 				return false
 			}
-			if s.port == port {
+			if s.port == port || port == 0 && wanted[s.port] {
 				out = append(out, s)
 			}
 			return true

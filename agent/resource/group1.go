@@ -131,6 +131,7 @@ func (r *Reader) blkio1(dir string, g *state.GroupUsage) error {
 			return err
 		}
 		if err := parseBlkio(data, disks, &g.Disks, file.fields); err != nil {
+			g.Disks = nil // they have no figures yet
 			return fmt.Errorf("read %s: %w", file.name, err)
 		}
 	}
@@ -153,6 +154,9 @@ func parseBlkio(data []byte, disks map[string]*state.DiskUsage, order *[]state.D
 				return nil
 			}
 			return errors.New("not a device, an operation and a number")
+		}
+		if string(f[0]) == unknownDevice {
+			return nil
 		}
 		if !bytes.Contains(f[0], []byte(":")) {
 			return errors.New("no device number")

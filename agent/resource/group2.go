@@ -98,14 +98,21 @@ func memory2(dir string, g *state.GroupUsage) error {
 	return err
 }
 
+// unknownDevice stands for a device that is hidden, as a path to an NVMe disk is: what was done there
+// is in the disk's line, too (bdi_dev_name in mm/backing-dev.c).
+const unknownDevice = "(unknown)"
+
 // parseIOStat reads "8:0 rbytes=1 wbytes=2 rios=3 wios=4 dbytes=0 dios=0". A
-// device on which nothing was done may stand there with no figures
-// (block/blk-cgroup.c), and further items may follow.
+// device on which nothing was done may stand there with no figures, with some kernels in the line
+// of the next one (block/blk-cgroup.c), and further items may follow.
 func parseIOStat(data []byte, device func(number string) string) ([]state.DiskUsage, error) {
 	var disks []state.DiskUsage
 	err := lines(data, func(f [][]byte) error {
+		for len(f) > 1 && (bytes.Contains(f[1], []byte(":")) || string(f[1]) == unknownDevice) {
+			f = f[1:]
+		}
 		d := state.DiskUsage{Device: string(f[0])}
-		if len(f) == 1 {
+		if len(f) == 1 || d.Device == unknownDevice {
 			return nil
 		}
 		if !bytes.Contains(f[0], []byte(":")) {

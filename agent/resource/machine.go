@@ -52,10 +52,22 @@ func (r *Reader) cpus(m *state.Machine) error {
 	m.Running, m.Blocked = int(s.ProcessesRunning), int(s.ProcessesBlocked)
 	m.BootTime = time.Unix(int64(s.BootTime), 0)
 	for cpu, c := range s.CPU {
-		m.CPUs = append(m.CPUs, state.CPUModes{CPU: int(cpu), Modes: modes(c)})
+		m.CPUs = append(m.CPUs, state.CPUModes{CPU: int(cpu), Modes: r.steady(int(cpu), modes(c))})
 	}
 	slices.SortFunc(m.CPUs, func(a, b state.CPUModes) int { return a.CPU - b.CPU })
 	return nil
+}
+
+// steady keeps the times of a CPU from falling, as the kernel lets idle and iowait do by a
+// little (proc(5)), which would be taken for a new begin. Where idle falls by seconds it is one.
+func (r *Reader) steady(cpu int, now map[string]time.Duration) map[string]time.Duration {
+	if before := r.times[cpu]; before["idle"]-now["idle"] < 3*time.Second {
+		for mode, d := range before {
+			now[mode] = max(now[mode], d)
+		}
+	}
+	r.times[cpu] = now
+	return now
 }
 
 // modes names a CPU's times as node_exporter does. The guest's are part of user

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"time"
 
 	"github.com/prometheus/procfs"
 	"github.com/prometheus/procfs/blockdevice"
@@ -24,6 +25,8 @@ type Reader struct {
 	devices map[string]string // names by "major:minor"
 	tasks   map[string]*tasks // by instance
 	share   int               // looks at threads that each instance has in a read
+	// times are those of the CPUs as they were told last.
+	times map[int]map[string]time.Duration
 }
 
 // New returns a reader of the procfs and sysfs mounted there.
@@ -38,7 +41,7 @@ func New(procRoot, sysRoot string) (*Reader, error) {
 	}
 	return &Reader{
 		root: procRoot, proc: proc, disks: disks,
-		devices: map[string]string{}, tasks: map[string]*tasks{}, share: looksPerRead,
+		devices: map[string]string{}, tasks: map[string]*tasks{}, share: looksPerRead, times: map[int]map[string]time.Duration{},
 	}, nil
 }
 

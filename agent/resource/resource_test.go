@@ -286,3 +286,24 @@ func cpuTime(b *testing.B) time.Duration {
 	require.NoError(b, unix.Getrusage(unix.RUSAGE_SELF, &u))
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
+
+func TestDevicesWithoutANumberOrALineOfTheirOwn(t *testing.T) {
+	disks, err := parseIOStat([]byte("(unknown) rbytes=9 wbytes=9\n7:7 7:6 8:0 rbytes=1 wbytes=2\n7:5 (unknown) rbytes=9\n"), func(number string) string { return number })
+	require.NoError(t, err)
+	require.Equal(t, []state.DiskUsage{{Device: "8:0", ReadBytes: 1, WriteBytes: 2}}, disks)
+	var order []state.DiskUsage
+	require.NoError(t, parseBlkio([]byte("(unknown) Read 9\n8:0 Read 1\nTotal 10\n"), map[string]*state.DiskUsage{}, &order,
+		func(d *state.DiskUsage) (read, write *int64) { return &d.ReadBytes, &d.WriteBytes }))
+	require.Equal(t, []state.DiskUsage{{Device: "8:0"}}, order)
+}
+
+func TestTimesOfACPUFallOnlyWhereItBeginsAnew(t *testing.T) {
+	r, err := New("/proc", "/sys")
+	require.NoError(t, err)
+	iowait := func(idle, iowait time.Duration) time.Duration {
+		return r.steady(0, map[string]time.Duration{"idle": idle, "iowait": iowait})["iowait"]
+	}
+	require.Equal(t, time.Minute, iowait(time.Hour, time.Minute))
+	require.Equal(t, time.Minute, iowait(time.Hour+time.Second, time.Minute-10*time.Millisecond))
+	require.Equal(t, time.Second, iowait(time.Second, time.Second))
+}

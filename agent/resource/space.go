@@ -45,7 +45,8 @@ func directories(e state.Engine) []wanted {
 // readDirectories asks the file systems that hold an instance's directories, as far as its
 // engine tells which they are. One of a name that is declared is left to readDeclared.
 func readDirectories(procRoot string, in *state.Instance) ([]state.Directory, error) {
-	if in.DataDir == "" {
+	// TiDB keeps its data in TiKV: where it works is mostly the root.
+	if in.DataDir == "" || in.Engine == state.TiDB {
 		return nil, nil
 	}
 	wants := slices.DeleteFunc(directories(in.Engine), func(w wanted) bool {

@@ -293,14 +293,14 @@ func TestAnInstanceThatComesBackHasNoSecondSurvey(t *testing.T) {
 }
 
 func TestEnginesKeepTheirLogsWhereTheirRelativesDo(t *testing.T) {
-	same := map[state.Engine]state.Engine{state.OpenGauss: state.PostgreSQL, state.MariaDB: state.MySQL, state.Percona: state.MySQL, state.Valkey: state.Redis}
+	same := map[state.Engine]state.Engine{state.OpenGauss: state.PostgreSQL, state.TDSQLPG: state.PostgreSQL, state.MariaDB: state.MySQL, state.Percona: state.MySQL, state.Valkey: state.Redis}
 	for _, f := range state.Engines() {
 		found := directories(f.Engine)
 		require.Equal(t, "data", found[0].name, f.Engine)
 		if as, ok := same[f.Engine]; ok {
 			require.Equal(t, directories(as), found, f.Engine)
 			require.Len(t, found, 2, f.Engine)
-		} else if state.Engine(f.Wire) != f.Engine {
+		} else if state.Engine(f.Wire) != f.Engine && f.Engine != state.KingbaseES {
 			require.Len(t, found, 1, "%s has a storage of its own", f.Engine)
 		}
 	}
@@ -313,6 +313,38 @@ func TestDescriptorsThatCannotBeListedAreNotAllThereAre(t *testing.T) {
 	found, err := readDescriptors(proc, []int{7})
 	require.Error(t, err)
 	require.False(t, found.complete)
+}
+
+func TestDirectoriesOfMongoDBAndTiDB(t *testing.T) {
+	in := &state.Instance{Engine: state.MongoDB, MainPID: os.Getpid(), DataDir: t.TempDir()}
+	require.NoError(t, os.Mkdir(in.DataDir+"/journal", 0o700))
+	found, err := readDirectories("/proc", in)
+	require.NoError(t, err)
+	require.Len(t, found, 2)
+	require.Equal(t, in.DataDir+"/journal", found[1].Path)
+	in.Engine = state.TiDB
+	found, err = readDirectories("/proc", in)
+	require.NoError(t, err)
+	require.Empty(t, found)
+}
+
+func TestAServerWithAllPortsCostsOneDump(t *testing.T) {
+	l, err := net.Listen("tcp4", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer l.Close()
+	c, err := net.Dial("tcp4", l.Addr().String())
+	require.NoError(t, err)
+	defer c.Close()
+	ports := []uint16{uint16(l.Addr().(*net.TCPAddr).Port)}
+	for range 60_000 {
+		ports = append(ports, 1)
+	}
+	began := time.Now()
+	found, err := dumpPorts(ports)
+	require.NoError(t, err)
+	require.Len(t, found, 1)
+	require.Equal(t, c.LocalAddr().String(), found[0].client.String())
+	require.Less(t, time.Since(began), 2*time.Second)
 }
 
 func TestSurveyOfThisProcess(t *testing.T) {

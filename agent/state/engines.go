@@ -88,7 +88,7 @@ func Engines() []EngineFacts { return append([]EngineFacts(nil), engineTable...)
 // one there.
 func (e Engine) LogFolders() []string {
 	switch e {
-	case PostgreSQL, OpenGauss:
+	case PostgreSQL, OpenGauss, TDSQLPG:
 		// pg_wal was pg_xlog until version 10, and is so in openGauss; initdb --waldir makes
 		// it a link.
 		return []string{"pg_wal", "pg_xlog"}
@@ -97,6 +97,10 @@ func (e Engine) LogFolders() []string {
 		return []string{"#innodb_redo"}
 	case Redis, Valkey:
 		return []string{"appendonlydir"}
+	case KingbaseES:
+		return []string{"sys_wal", "sys_xlog"}
+	case MongoDB:
+		return []string{"journal"}
 	}
 	return nil
 }
