@@ -27,6 +27,7 @@ func TestFullMaps(t *testing.T) {
 			t.Run("transactions", lab.fullTransactions)
 			t.Run("digests", lab.fullDigests)
 			t.Run("errors", lab.fullErrors)
+			t.Run("errors of one server", lab.manyErrors)
 			t.Run("processes", lab.fullProcesses)
 		})
 	}
@@ -167,6 +168,22 @@ func (l *hostileLab) fullErrors(t *testing.T) {
 	requireCounts(t, l.timer, id, counts{"select!": 4})
 	requireErrors(t, l.timer, id, map[string]uint64{"42703": 2, "42P01": 1})
 	require.NoError(t, c.Close())
+}
+
+func (l *hostileLab) manyErrors(t *testing.T) {
+	id := l.watch(t, ProtocolPostgres)
+	c := l.open(t)
+	want := map[string]uint64{"": 36}
+	for i := range 100 {
+		code := fmt.Sprintf("U%04d", i)
+		require.NoError(t, c.Ask(pgAsk("SELECT x"), append(wire.PG('E', "SERROR\x00VERROR\x00C"+code+"\x00Mno\x00\x00"), wire.PG('Z', "I")...)))
+		if i < 64 {
+			want[code] = 1
+		}
+	}
+	require.NoError(t, c.Close())
+	requireCounts(t, l.timer, id, counts{"select!": 100})
+	requireErrors(t, l.timer, id, want)
 }
 
 func (l *hostileLab) fullProcesses(t *testing.T) {

@@ -120,8 +120,8 @@ type Statements struct {
 	// of them that were answering. The legacy programs cannot see to them.
 	logouts chan Session
 	aborted atomic.Uint64
-	// unaudited are those of aborted that an audit was to have.
-	unaudited atomic.Uint64
+	// untold are those that found no room in logouts, unaudited those of either that an audit was to have.
+	untold, unaudited atomic.Uint64
 }
 
 // served is a server that has a slot in the kernel's maps.

@@ -203,6 +203,7 @@ type queryCoreServerTraffic struct {
 	Window    uint64
 	Spent     uint32
 	Slot      uint32
+	Codes     uint64
 }
 
 type queryCoreSessionEvent struct {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/cilium/ebpf"
+	"golang.org/x/sys/unix"
 )
 
 // Digests that the kernel gives by itself. What MapText names is numbered from
@@ -118,9 +119,9 @@ func (s *Statements) DropDigest(id string, digest uint32) (DigestCounts, error) 
 	key := queryCoreDigestKey{Slot: server.slot, Digest: digest}
 	var v queryCoreDigestValue
 	// Taken out and read in one step where the kernel can (5.14), so that nothing
-	// counted between the two is lost.
+	// counted between the two is lost. Before 4.20 it does not know the command at all.
 	err := s.coll.Maps["digests"].LookupAndDelete(&key, &v)
-	if errors.Is(err, ebpf.ErrNotSupported) {
+	if errors.Is(err, ebpf.ErrNotSupported) || errors.Is(err, unix.EINVAL) {
 		if err = s.coll.Maps["digests"].Lookup(&key, &v); err == nil {
 			err = s.coll.Maps["digests"].Delete(&key)
 		}

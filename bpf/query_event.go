@@ -135,6 +135,7 @@ const (
 	sessionLogout
 	sessionUnclear
 	sessionMoved
+	sessionTurnedAway
 )
 
 // source is a reader of the kernel's events.
@@ -300,7 +301,7 @@ func (d *dispatcher) dispatchRecord(id string, raw []byte) {
 		Uncounted: why&recordUncounted != 0, Slow: why&recordSlow != 0,
 		Failed: why&recordFailed != 0, Audited: why&recordAudited != 0, Unclear: why&recordUnclear != 0,
 		Aborted:   why&recordAborted != 0,
-		Operation: operationName(e.Head.Operation), Statements: e.Statements, Error: e.Head.Error != 0, Code: errorCode(e.Code),
+		Operation: operationName(e.Head.Operation), Statements: e.Statements, Error: e.Head.Error != 0, Code: errorCode(Protocol(e.Head.Protocol), e.Code),
 		Ended: wallTime(e.Head.At), Duration: time.Duration(e.Duration),
 		FirstByte: time.Duration(e.First), Blocked: time.Duration(e.Blocked),
 		RequestBytes: e.In, ResponseBytes: e.Out, Rows: e.Rows,
@@ -312,7 +313,7 @@ func (d *dispatcher) dispatchSession(id string, raw []byte) {
 	e := &d.hello
 	fill(e, raw)
 	key := e.Head.Connection
-	session := Session{ID: id, Connection: key, Client: client(&e.Head), Code: errorCode(e.Code), At: wallTime(e.Head.At)}
+	session := Session{ID: id, Connection: key, Client: client(&e.Head), Code: errorCode(Protocol(e.Head.Protocol), e.Code), At: wallTime(e.Head.At)}
 	switch e.Head.Detail {
 	case sessionHello:
 		d.hellos.add(key, hello{session.Client, names(Protocol(e.Head.Protocol), e.Names[:], e.Code)}, time.Duration(e.Head.At))
@@ -327,6 +328,9 @@ func (d *dispatcher) dispatchSession(id string, raw []byte) {
 	case sessionUnclear:
 		d.hellos.take(key, session.Client)
 		session.Event, session.Unclear = SessionLogin, true
+	case sessionTurnedAway:
+		d.hellos.take(key, session.Client) // of one that had the descriptor before
+		session.Event = SessionRefused
 	case sessionMoved:
 		session.Event = SessionMoved
 	case sessionLogout:

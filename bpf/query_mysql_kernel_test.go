@@ -249,6 +249,40 @@ func (l *mariadbLab) compressed(t *testing.T, heard *listener) {
 	require.NotContains(t, strings.Join(heard.words(id), " "), "compressed:")
 }
 
+// TestACloseInsideTLSIsNotWaitedFor has a client that closes a prepared statement, which has no answer, and rests.
+func TestACloseInsideTLSIsNotWaitedFor(t *testing.T) {
+	db := kerneltest.MariaDB(t, kerneltest.Dir(t), kerneltest.Port(t), kerneltest.Cgroup(t))
+	require.NoError(t, mysql.RegisterTLSConfig("any", &tls.Config{InsecureSkipVerify: true})) // the test's own server
+	eachTimer(t, func(t *testing.T, timer *Statements) {
+		const rest = 2 * time.Second
+		id := (&mariadbLab{db: db, timer: timer}).watch(t)
+		pool, err := sql.Open("mysql", fmt.Sprintf("%s:%[1]s@tcp(%s)/sbtest?tls=any", kerneltest.MariaDBUser, db.Address()))
+		require.NoError(t, err)
+		defer pool.Close()
+		_, err = pool.ExecContext(t.Context(), "DO ?", 1)
+		require.NoError(t, err)
+		took := func() (count uint64, sum time.Duration) {
+			ops, err := timer.Read(id)
+			require.NoError(t, err)
+			for _, op := range ops {
+				if op.Name == "tls" {
+					return op.Count, time.Duration(op.SumNanoseconds)
+				}
+			}
+			return 0, 0
+		}
+		time.Sleep(rest)
+		open, err := timer.Open()
+		require.NoError(t, err)
+		require.Equal(t, Open{Connections: 1}, open[id])
+		count, before := took()
+		require.NoError(t, pool.PingContext(t.Context()))
+		require.Eventually(t, func() bool { n, _ := took(); return n > count }, 10*time.Second, 20*time.Millisecond)
+		_, after := took()
+		require.Less(t, after-before, rest/2)
+	})
+}
+
 // TestMySQLInsideTLSIsTimed is about timing alone: no probe reads what is inside.
 func TestMySQLInsideTLSIsTimed(t *testing.T) {
 	db := kerneltest.MariaDB(t, kerneltest.Dir(t), kerneltest.Port(t), kerneltest.Cgroup(t))

@@ -218,6 +218,7 @@ func (s *Statements) Lost() (map[string]uint64, error) {
 		lost[name] = total(perCPU)
 	}
 	lost["aborted"] += s.aborted.Load()
+	lost["sessions"] += s.untold.Load()
 	lost["audit"] += s.unaudited.Load()
 	return lost, nil
 }

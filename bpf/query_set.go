@@ -37,6 +37,12 @@ const (
 // is found for each new server while those it replaces still count.
 const maxServers = 1024
 
+// maxPorts is the size of the map ports, and serverPorts how many of them one server may have.
+const (
+	maxPorts    = 4096
+	serverPorts = 64
+)
+
 // Set makes the given servers the watched ones. It is meant to be called every
 // few seconds with the full list: a server that stays keeps its counters, one
 // that is new begins with none, one that is gone is forgotten with its
@@ -96,10 +102,12 @@ type taken struct {
 	ids     map[string]bool
 	cgroups map[uint64]string
 	pids    map[int]string
+	ports   int
 }
 
 func (t *taken) take(server *Watched) {
 	t.ids[server.ID] = true
+	t.ports += len(server.Ports)
 	if server.CgroupID != 0 {
 		t.cgroups[server.CgroupID] = server.ID
 		return
@@ -118,6 +126,9 @@ func (t *taken) refuses(server *Watched) error {
 	}
 	if len(t.ids) == maxServers/2 {
 		return fmt.Errorf("server %q: %d at most can be watched", server.ID, maxServers/2)
+	}
+	if n := len(server.Ports); n > serverPorts || t.ports+n > maxPorts {
+		return fmt.Errorf("server %q listens on %d ports: %d of one can be watched, and %d of all", server.ID, n, serverPorts, maxPorts)
 	}
 	if server.CgroupID != 0 {
 		if other, ok := t.cgroups[server.CgroupID]; ok {

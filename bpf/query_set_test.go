@@ -2,6 +2,7 @@ package bpf
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
 	"testing"
 
@@ -93,4 +94,28 @@ func TestPlan(t *testing.T) {
 		require.True(t, set(a, b)["b"])
 		require.Greater(t, s.servers["b"].slot, old)
 	})
+}
+
+func TestNobodyTakesThePortsOfOthers(t *testing.T) {
+	spec, err := loadQueryCore()
+	require.NoError(t, err)
+	require.EqualValues(t, maxPorts, spec.Maps["ports"].MaxEntries)
+	all := []Watched{{ID: "greedy", Protocol: ProtocolRedis, Ports: make([]uint16, serverPorts+1)}}
+	for i := range maxPorts/serverPorts + 1 {
+		all = append(all, Watched{ID: fmt.Sprint(i), Protocol: ProtocolRedis, Ports: make([]uint16, serverPorts)})
+	}
+	together, refused := Together(all)
+	require.Equal(t, all[1:len(all)-1], together)
+	require.Len(t, refused, 2)
+	require.ErrorContains(t, refused[0], "listens on 65 ports")
+}
+
+func TestALogoutThatFindsNoRoomIsALoss(t *testing.T) {
+	s := newStatements(ModeTracepoint)
+	s.ids, s.servers = map[uint32]string{1: "a"}, map[string]*served{"a": {Watched: Watched{Audit: AuditSession}}}
+	for key := range uint64(maxLogouts + 3) {
+		s.logout(key, &queryCoreConnection{Slot: 1})
+	}
+	require.EqualValues(t, 3, s.untold.Load())
+	require.EqualValues(t, 3, s.unaudited.Load())
 }

@@ -88,7 +88,7 @@ func (s *Statements) gone(key, socket uint64) error {
 }
 
 // logout tells ReadEvents of a connection that is gone, which the legacy programs
-// cannot. While nobody reads, logouts beyond maxLogouts are dropped. A reply that
+// cannot. While nobody reads, logouts beyond maxLogouts are lost. A reply that
 // was not known to be complete is lost.
 func (s *Statements) logout(key uint64, c *queryCoreConnection) {
 	id, ok := s.ids[c.Slot]
@@ -104,6 +104,10 @@ func (s *Statements) logout(key uint64, c *queryCoreConnection) {
 	select {
 	case s.logouts <- Session{ID: id, Connection: key, Event: SessionLogout, At: time.Now()}:
 	default:
+		s.untold.Add(1)
+		if s.servers[id].Audit&AuditSession != 0 {
+			s.unaudited.Add(1)
+		}
 	}
 }
 

@@ -42,7 +42,8 @@ type Transaction struct {
 // ErrorCount is how often a server answered with one error.
 type ErrorCount struct {
 	// Code is a SQLSTATE, a number, or the first eight letters of an error of
-	// Redis; empty where the reply did not tell.
+	// Redis; empty where the reply did not tell, for what Redis does not have, and beyond
+	// 64 codes of a server. Several counts may be without one.
 	Code  string
 	Count uint64
 }
@@ -120,7 +121,7 @@ func (s *Statements) Errors() (map[string][]ErrorCount, error) {
 	counts := map[string][]ErrorCount{}
 	for key, n := range all {
 		if id, ok := s.ids[key.Slot]; ok && n > 0 {
-			counts[id] = append(counts[id], ErrorCount{Code: errorCode(key.Code), Count: n})
+			counts[id] = append(counts[id], ErrorCount{Code: errorCode(s.servers[id].Protocol, key.Code), Count: n})
 		}
 	}
 	return counts, nil
@@ -128,10 +129,15 @@ func (s *Statements) Errors() (map[string][]ErrorCount, error) {
 
 const codeNumber = 1 << 63 // CODE_NUMBER
 
+// redisCodes are the first eight letters of the errors that Redis and Valkey have. Any other word is
+// a script's, or part of a value that looks like an error.
+const redisCodes = " ASK BUSY BUSYGROU BUSYKEY CLUSTERD CROSSSLO DENIED ERR EXECABOR INPROG INVALIDO IOERR LOADING MASTERDO MISCONF MOVED NOAUTH " +
+	"NOGOODSL NOGROUP NOMASTER NOPERM NOPROTO NOREPLIC NOSCRIPT NOTBUSY OOM READONLY REDIRECT TRYAGAIN UNBLOCKE UNKILLAB WRONGPAS WRONGTYP "
+
 // errorCode turns a code of the kernel into text: a number, or up to eight
 // characters of which all that are not letters or digits are dropped, as they come
 // from outside.
-func errorCode(code uint64) string {
+func errorCode(p Protocol, code uint64) string {
 	if code&codeNumber != 0 {
 		return strconv.FormatUint(code&^codeNumber, 10)
 	}
@@ -141,6 +147,9 @@ func errorCode(code uint64) string {
 		if c >= '0' && c <= '9' || c >= 'A' && c <= 'Z' {
 			b.WriteByte(c)
 		}
+	}
+	if p == ProtocolRedis && !strings.Contains(redisCodes, " "+b.String()+" ") {
+		return ""
 	}
 	return b.String()
 }
@@ -166,8 +175,10 @@ func (s *Statements) Open() (map[string]Open, error) {
 
 func (o *Open) add(c *queryCoreConnection, now time.Duration) {
 	o.Connections++
+	// Inside TLS, what MySQL has got before it asked for more may have needed no answer.
+	done := c.Waits != 0 && Protocol(c.Protocol) == ProtocolMySQL
 	// What was sent may be all of a reply, but not while the client takes no more.
-	if c.Phase == phaseRequest || c.Phase != phaseIdle && (c.Flags&connOpen != 0 || c.Stalled != 0) {
+	if c.Phase == phaseRequest && !done || c.Phase > phaseRequest && (c.Flags&connOpen != 0 || c.Stalled != 0) {
 		o.InFlight++
 		o.OldestInFlight = max(o.OldestInFlight, now-time.Duration(c.Started))
 		if c.Stalled == 0 {

@@ -140,7 +140,7 @@ struct connection {
 	__u64 sent;    /* return of the last send, ns */
 	__u64 stalled; /* since when the client has taken no more of the reply; or 0 */
 	__u64 blocked; /* ns for which that was so */
-	__u64 waits;   /* PostgreSQL: since when the server waits for more of a pipeline; or 0 */
+	__u64 waits;   /* since when the server waits for more of a request: see pg_waits; or 0 */
 	__u64 text;    /* hash of the request's text; 0 where there is none */
 	__u64 known_text; /* the last one that the agent was found to know, and what it told */
 	__u64 transaction; /* start of the request that opened one, ns; or 0 */
@@ -331,8 +331,9 @@ struct server_traffic {
 	__u64 window; /* begin of the second that spent is of, ns */
 	__u32 spent;
 	__u32 slot;
+	__u64 codes; /* of errors, how many have a counter */
 };
-_Static_assert(sizeof(struct server_traffic) == 72, "traffic crosses to Go");
+_Static_assert(sizeof(struct server_traffic) == 80, "traffic crosses to Go");
 
 #define SERVERS 1024
 

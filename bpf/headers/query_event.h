@@ -38,6 +38,7 @@ enum session_kind {
 	SESSION_LOGOUT,
 	SESSION_UNCLEAR, /* a login, accepted or not: it may be another user's from now on */
 	SESSION_MOVED,	 /* it is in another database than the login named */
+	SESSION_TURNED_AWAY, /* refused before it had said who it is */
 };
 
 struct event_head {

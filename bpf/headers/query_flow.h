@@ -46,11 +46,22 @@ static __always_inline void follow_transaction(struct connection *c)
 	c->transaction = 0;
 }
 
+/* Clients can make up codes of errors, and all servers have one map. More count as code 0. */
+#define SERVER_CODES 64
+
 static __always_inline void count_error(const struct connection *c)
 {
 	struct error_key key = {.code = c->code, .slot = c->slot};
-	__u64 *n = entry(&errors, &key, LOSS_ERRORS_FULL);
+	__u64 *n = bpf_map_lookup_elem(&errors, &key);
+	struct server_traffic *t = n ? NULL : traffic_of(c->slot);
 
+	if (t) {
+		if (t->codes >= SERVER_CODES)
+			key.code = 0;
+		n = entry(&errors, &key, LOSS_ERRORS_FULL);
+		if (n)
+			t->codes++;
+	}
 	if (n)
 		__sync_fetch_and_add(n, 1);
 }
@@ -180,6 +191,8 @@ static __always_inline __u8 became(struct connection *c, __u8 operation)
 		if (t)
 			__sync_fetch_and_add(unclear ? &t->unclear : &t->accepted, 1);
 		c->flags &= ~CONN_MOVED;
+		if (!c->in)
+			return SESSION_TURNED_AWAY;
 		return unclear ? SESSION_UNCLEAR : SESSION_LOGIN;
 	}
 	/* Once is enough, and some clients do it before each statement. */
@@ -265,7 +278,7 @@ static __always_inline int ends_before(struct connection *c, __u64 at, __u64 n)
 		c->flags |= CONN_TLS | CONN_NO_VERDICT;
 		c->phase = c->sent > c->started ? PHASE_REPLY : PHASE_IDLE;
 	}
-	if (!n && !c->waits && pg_waits(c))
+	if (!n && !c->waits && (pg_waits(c) || mysql_waits(c)))
 		c->waits = bpf_ktime_get_ns();
 	/* Redis learns by a receive that its client is gone. */
 	if (!n && redis_owes(c))

@@ -42,11 +42,14 @@ enum mongo_opcode {
 
 /* How many elements of a document are looked at. */
 #define MONGO_ASKED 4
-#ifdef QUERY_LEGACY
+#ifdef QUERY_SHAPES
+#define MONGO_ANSWERED 6 /* as far as the writeConcernError of an upsert */
+#else
 #define MONGO_ANSWERED 4
+#endif
+#ifdef QUERY_LEGACY
 #define MONGO_HELLO 8
 #else
-#define MONGO_ANSWERED 5
 #define MONGO_HELLO 12 /* of a hello, before the login that it begins */
 #endif
 
@@ -422,20 +425,20 @@ static __always_inline void mongo_write_error(struct connection *c, const struct
 }
 
 /*
- * mongo_unfound tells whether a cursor, the answer to a getMore, has nothing new and is open: then
- * the server has waited for that, for a second if nobody says how long. b is {nextBatch, id, ...};
- * only change streams have a document between the two.
+ * mongo_unfound tells whether a cursor, the answer to a getMore, is of a change stream, or has nothing
+ * new and is open: then the server has waited for something new, for a second at most if nobody says how long.
+ * b is {nextBatch, id, ...}; only change streams have a document between the two.
  */
 static __always_inline int mongo_unfound(const struct bson *b)
 {
-	__u64 at = b->value + 4, next = text_word(at + 16, b->end);
+	__u64 at = b->value + 4, size = (__u32)text_word(at + 11, b->end);
+	__u64 next = text_word(at + 11 + size, b->end);
 
-	/* An array of that name that has five bytes is empty. */
-	if (text_word(at, b->end) != EIGHT(BSON_ARRAY, 'n', 'e', 'x', 't', 'B', 'a', 't') ||
-	    (__u32)text_word(at + 11, b->end) != 5)
+	if (text_word(at, b->end) != EIGHT(BSON_ARRAY, 'n', 'e', 'x', 't', 'B', 'a', 't'))
 		return 0;
+	/* An array of five bytes is empty. */
 	return (__u8)next == BSON_DOCUMENT ||
-	       ((__u32)next == W4(BSON_INT64, 'i', 'd', 0) && text_word(at + 20, b->end));
+	       (size == 5 && (__u32)next == W4(BSON_INT64, 'i', 'd', 0) && text_word(at + 20, b->end));
 }
 
 /* mongo_answer notes what an element of an answer says. */

@@ -71,6 +71,15 @@ static __always_inline int mysql_unanswered(__u8 command)
 	       command == COM_STMT_SEND_LONG_DATA;
 }
 
+/*
+ * mysql_waits tells whether a server that asks for more may have got a command without an answer,
+ * which nobody can see inside TLS. Then the next one comes whenever the client likes.
+ */
+static __always_inline int mysql_waits(const struct connection *c)
+{
+	return c->protocol == QUERY_MYSQL && c->operation == QUERY_TLS && c->phase == PHASE_REQUEST;
+}
+
 /* mysql_executed finds what a prepared statement is by its number. */
 static __always_inline void mysql_executed(struct connection *c, __u64 key, __u32 number)
 {
@@ -723,11 +732,18 @@ static __always_inline int mysql_last(struct connection *c, __u64 at, __u64 n)
 	return n < 11 || mysql_end(c, at + n) || full_buffer(n) ? 0 : SENT_DOUBT;
 }
 
+#define ER_LOCK_DEADLOCK 1213
+
 /* mysql_refused takes the number of an ERR packet. */
 static __always_inline void mysql_refused(struct connection *c, const __u8 *payload)
 {
 	c->error = 1;
 	c->code = CODE_NUMBER | payload[1] | (__u64)payload[2] << 8;
+	/* An error tells no status. This one has ended the transaction. */
+	if (c->code == (CODE_NUMBER | ER_LOCK_DEADLOCK)) {
+		c->status = STATUS_IDLE;
+		c->flags = (c->flags & ~CONN_COMMIT) | CONN_ROLLBACK;
+	}
 }
 
 /*

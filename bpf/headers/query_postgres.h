@@ -840,6 +840,8 @@ static __always_inline int pg_replied(struct connection *c, __u64 at, __u64 n)
 	}
 	c->flags &= ~(CONN_COMMIT | CONN_ROLLBACK);
 	pg_tag(c, last);
+	if (c->error && c->operation == QUERY_TXN) /* a COMMIT that fails has no tag */
+		c->flags |= CONN_ROLLBACK;
 	if (c->operation == QUERY_AUTH)
 		return SENT_ALL | doubt;
 	c->flags &= ~CONN_OPEN;

@@ -417,13 +417,16 @@ __noinline int tell_unclear(connection_arg of)
 }
 #endif
 
+/* Jedis sends what its 8 KiB hold before an argument that does not fit: that may be far less. */
+#define REDIS_FULL 1024
+
 /*
- * redis_fills tells whether the request before has filled the server's buffer: then it is a long
- * pipeline, which the next receive may go on with in the middle of a command.
+ * redis_fills tells whether the request before may have filled a buffer, the server's or the client's:
+ * then it is a long pipeline, which the next receive may go on with in the middle of a command.
  */
 static __always_inline int redis_fills(const struct connection *c)
 {
-	return c->protocol == QUERY_REDIS && c->in >= REDIS_BUFFER && c->operation != QUERY_AUTH;
+	return c->protocol == QUERY_REDIS && c->in >= REDIS_FULL && c->operation != QUERY_AUTH;
 }
 
 /*

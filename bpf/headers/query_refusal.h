@@ -127,7 +127,7 @@ static __always_inline void redis_refused(struct connection *c, __u64 at)
 
 	if (!query_read(&before, 8, at - 7) || !query_read(&word, 8, at + 3))
 		return;
-	if ((__u8)word < 'A' || (__u8)word > 'Z')
+	if (before >> 56 != '\r' || (__u8)word < 'A' || (__u8)word > 'Z')
 		return;
 #pragma unroll
 	for (int i = 6; i >= 0; i--) {

@@ -181,6 +181,10 @@ func MySQL() []Scenario {
 		{Name: "an error of a later statement", Steps: []Step{
 			asked(comQuery + "UPDATE t SET a=1; BURN t"), Server(join(mysqlOK(1, 2, autocommit|moreResults), mysqlError(2, 1064, "42000")))},
 			Want: map[string]uint64{"update!": 1}, Detail: Detail{Rows: 2, Codes: []string{"1064"}}},
+		{Name: "a deadlock, and the transaction once more", Steps: []Step{asked(comQuery + "BEGIN"), Server(mysqlOK(1, 0, inTransaction)),
+			asked(comQuery + "DELETE FROM t"), Server(mysqlError(1, 1213, "40001")), asked(comQuery + "BEGIN"), Server(mysqlOK(1, 0, inTransaction)),
+			asked(comQuery + "COMMIT"), Server(mysqlOK(1, 0, autocommit))},
+			Want: map[string]uint64{"txn": 3, "delete!": 1}, Detail: Detail{Transactions: []string{"rollback", "commit"}}},
 		{Name: "a transaction", Steps: []Step{asked(comQuery + "BEGIN"), Server(mysqlOK(1, 0, inTransaction)),
 			asked(comQuery + "DELETE FROM t"), Server(mysqlOK(1, 4, inTransaction)), asked(comQuery + "COMMIT"), Server(mysqlOK(1, 0, autocommit))},
 			Want: map[string]uint64{"txn": 2, "delete": 1}, Detail: Detail{Rows: 4, Transactions: []string{"commit"}}},

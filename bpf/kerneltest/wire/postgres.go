@@ -154,6 +154,8 @@ func Postgres() []Scenario {
 			ask("BEGIN"), Server(join(pgDone("BEGIN"), pgReady("T"))), ask("INSERT INTO t VALUES (1)"), Server(join(pgDone("INSERT 0 1"), pgReady("T"))),
 			ask("COMMIT"), Server(join(pgDone("COMMIT"), pgReady("I")))},
 			Want: map[string]uint64{"txn": 2, "insert": 1}, Detail: Detail{Rows: 1, Transactions: []string{"commit"}}},
+		{Name: "a COMMIT that fails", Steps: []Step{ask("BEGIN"), Server(join(pgDone("BEGIN"), pgReady("T"))), ask("COMMIT"), Server(pgError("40001"), pgReady("I"))},
+			Want: map[string]uint64{"txn": 1, "txn!": 1}, Detail: Detail{Transactions: []string{"rollback"}}},
 		{Name: "a transaction that fails", Steps: []Step{
 			ask("BEGIN"), Server(join(pgDone("BEGIN"), pgReady("T"))), ask("SELECT x"), Server(join(pgError("42703"), pgReady("E"))),
 			ask("ROLLBACK"), Server(join(pgDone("ROLLBACK"), pgReady("I")))},

@@ -24,6 +24,9 @@ func Redis() []Scenario {
 	list := []Scenario{
 		{Name: "a pipeline longer than the server's buffer", Steps: []Step{Client(cut[:16384]), ok, Client(cut[16384:]), say("+OK\r\n+OK\r\n"), Client(RESP("GET", "k")), say("$-1\r\n")},
 			Want: map[string]uint64{"write": 2, "read": 1}, Detail: Detail{Statements: 3}},
+		{Name: "one longer than the client's, cut before a key", Steps: []Step{
+			Client(append(RESP("SET", "k", strings.Repeat("v", 8000)), "*3\r\n$3\r\nSET\r\n$12\r\n"...)), ok, Client([]byte("auth:token:7\r\n$1\r\nv\r\n")), ok},
+			Want: map[string]uint64{"write": 2}},
 		{Name: "a reader of a stream, which waits", Steps: []Step{Client(RESP("XREADGROUP", "GROUP", "g", "c", "BLOCK", "0", "STREAMS", "s", ">")), say("*0\r\n"), Client(RESP("WAIT", "1", "0")), say(":1\r\n")},
 			Want: map[string]uint64{}},
 		{Name: "commands that their beginning does not tell", Steps: []Step{Client(RESP("HGETALL", "h")), say("*0\r\n"), Client(RESP("HGETDEL", "h", "FIELDS", "1", "f")), say("*0\r\n"),
@@ -34,6 +37,10 @@ func Redis() []Scenario {
 			Want: map[string]uint64{"read": 1}, Detail: Detail{Statements: 3}},
 		{Name: "an error in the middle of a pipeline", Steps: []Step{Client(join(RESP("GET", "a"), RESP("GET", "b"), RESP("GET", "c"))), say("$-1\r\n-WRONGTYPE Operation\r\n$1\r\nx\r\n")},
 			Want: map[string]uint64{"read!": 1}, Detail: Detail{Statements: 3, Codes: []string{"WRONGTYPE"}}},
+		{Name: "a value with a list", Steps: []Step{Client(join(RESP("GET", "a"), RESP("GET", "b"))), say("$-1\r\n$18\r\npayees:\n-SMITH 100\r\n")},
+			Want: map[string]uint64{"read": 1}, Detail: Detail{Statements: 2}},
+		{Name: "a word that Redis does not have", Steps: []Step{Client(RESP("EVAL", "x", "0")), say("-SMITH has no money\r\n")},
+			Want: map[string]uint64{"call!": 1}, Detail: Detail{Codes: []string{""}}},
 		{Name: "a value like an error", Steps: []Step{Client(join(RESP("GET", "a"), RESP("GET", "*"))), say("$-1\r\n$11\r\n-ERR no one\r\n"), Client(RESP("KEYS", "*")), say("*0\r\n")},
 			Want: map[string]uint64{"read": 2}, Detail: Detail{Statements: 3}},
 		{Name: "a client that wants no replies", Steps: []Step{Client(RESP("CLIENT", "REPLY", "OFF")), Client(RESP("SET", "k", "v")), Client(RESP("SET", "k", "v"))},
