@@ -165,12 +165,13 @@ func (a *Agent) watch(instances []state.Instance) error {
 		p.TLSText = a.wantsTLSText(in, p)
 		w = append(w, watched(in, p))
 	}
+	w = a.collector.together(w)
 	// The digests before the kernel, so that no event comes of a server that they
 	// do not know.
 	if err := a.watchDigests(instances); err != nil {
 		return fmt.Errorf("set digests: %w", err)
 	}
-	if err := a.statements.Set(a.collector.together(w)); err != nil {
+	if err := a.statements.Set(w); err != nil {
 		return fmt.Errorf("set watched servers: %w", err)
 	}
 	return nil

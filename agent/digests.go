@@ -113,7 +113,7 @@ type events struct {
 // Text implements bpf.EventHandler.
 func (e events) Text(t *bpf.Text) {
 	defer e.heard.caught()
-	e.digests.Text(digest.Text{ID: t.ID, Hash: t.Hash, Text: t.Text, Operation: t.Operation})
+	e.digests.Text(digest.Text{ID: t.ID, Hash: t.Hash, Text: t.Text, Operation: t.Operation, Prepared: t.Prepared})
 }
 
 // Record implements bpf.EventHandler.
@@ -192,7 +192,7 @@ func (a *Agent) watchDigests(instances []state.Instance) error {
 	origins := map[string]record.Origin{}
 	for i := range instances {
 		in := &instances[i]
-		if protocolOf(in.Engine) == 0 {
+		if protocolOf(in.Engine) == 0 || a.collector.untimed[in.ID] {
 			continue
 		}
 		p := a.statementsPolicy(in)

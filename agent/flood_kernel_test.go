@@ -101,19 +101,19 @@ func TestAFloodOfDistinctTexts(t *testing.T) {
 	require.Zero(t, lost["audit"])
 	require.Empty(t, log.String())
 
-	// What the kernel has told when the agent is stopped is still written.
-	cancel()
-	ended.Wait()
+	// Those that are on their way when the agent is stopped are still written.
 	c, err = wire.Open(patient, l, wire.RecvSend)
 	require.NoError(t, err)
-	for i := range 20 {
-		require.NoError(t, c.Ask(wire.PG('Q', fmt.Sprintf("DROP TABLE last%d\x00", i)), reply))
-	}
+	a.digests.Numbers("a", func(string) bool { // the reader waits meanwhile
+		for i := 0; i < 20 && ctx.Err() == nil; i++ {
+			require.NoError(t, c.Ask(wire.PG('Q', fmt.Sprintf("DROP TABLE last%d\x00", i)), reply))
+		}
+		cancel()
+		return false
+	})
+	ended.Wait()
 	require.NoError(t, c.Close())
-	a.keepRecords(ctx)
-	if a.probe.Mode == string(bpf.ModeFentry) { // the buffers of the tracepoint of system calls are their reader's
-		require.Equal(t, 20, strings.Count(kept.String(), `"statement":"drop table last`))
-	}
+	require.Equal(t, 20, strings.Count(kept.String(), `"statement":"drop table last`))
 	runtime.KeepAlive(a)
 }
 

@@ -19,6 +19,8 @@ type Text struct {
 	Text []byte
 	// Operation is that of the statement, "" where the text tells it.
 	Operation string
+	// Prepared says that it will not come again with its executions.
+	Prepared bool
 }
 
 // Statement is one finished statement.
@@ -71,8 +73,26 @@ func (t *Table) Text(x Text) {
 	// Texts of one digest may differ behind the place up to which they can be read.
 	holds := in.Lexer.Holds(x.Text)
 	e.holds |= holds
-	t.recent.remember(in.serial, x.Hash, sighting{key: key, privileges: e.privileges, holds: holds})
+	s := sighting{key: key, privileges: e.privileges, holds: holds}
+	t.recent.remember(in.serial, x.Hash, s)
+	if x.Prepared {
+		in.prepare(x.Hash, s)
+	}
 	t.mapped(t.kernel.MapText(x.ID, x.Hash, e.number, holds))
+}
+
+// prepare remembers a text that comes once. Those of other instances, and those that come
+// with each statement, do not push it out.
+func (in *instance) prepare(hash uint64, s sighting) {
+	in.prepared.put(in.serial, hash, s, len(in.prepared.young) >= maxNumbers)
+}
+
+// sighting returns what is remembered of a text.
+func (t *Table) sighting(in *instance, hash uint64) (sighting, bool) {
+	if s, ok := t.recent.find(in.serial, hash); ok {
+		return s, true
+	}
+	return in.prepared.find(in.serial, hash)
 }
 
 // overflow counts a text for which there is no room as "other". One that is new
@@ -166,7 +186,7 @@ func (t *Table) Count(s Statement) Known {
 		one.errors = 1
 	}
 	one.buckets.add(bucketOf(s.Duration), 1)
-	sighted, known := t.recent.find(in.serial, s.Hash)
+	sighted, known := t.sighting(in, s.Hash)
 	kept, waits, given := t.without(in.serial, s.Hash)
 	if given {
 		sighted, known = kept.sighting(), true
@@ -214,7 +234,7 @@ func (t *Table) Audited(id string, hash uint64) (audited, found bool) {
 	if !ok {
 		return false, false
 	}
-	s, found := t.recent.find(in.serial, hash)
+	s, found := t.sighting(in, hash)
 	if kept, _, given := t.without(in.serial, hash); given && !found {
 		s, found = kept.sighting(), true
 	}

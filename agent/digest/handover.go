@@ -57,7 +57,9 @@ func (t *Table) Resume(id string, all []Kept) {
 		return
 	}
 	for _, k := range all {
-		t.recent.remember(in.serial, k.Key, sighting{key: k.Key, privileges: k.Privileges, holds: k.Holds})
+		s := sighting{key: k.Key, privileges: k.Privileges, holds: k.Holds}
+		t.recent.remember(in.serial, k.Key, s)
+		in.prepare(k.Key, s)
 		if in.byKey[k.Key] != nil {
 			continue
 		}

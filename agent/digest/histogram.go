@@ -110,7 +110,8 @@ func (c *counts) highest() (int, bool) {
 // since returns what came to c after before was read of the same counters. Where
 // any of them has fallen they began anew, and all of c is new.
 func (c *counts) since(before *counts) *counts {
-	fell := c.errors < before.errors || c.rows < before.rows || c.sum < before.sum
+	// The sum of thousands of sessions runs over within months, and their difference stays right.
+	fell := c.errors < before.errors || c.rows < before.rows || c.sum-before.sum < 0
 	for i, n := range before.buckets.n {
 		fell = fell || c.buckets.at(before.buckets.low+i) < n
 	}

@@ -169,6 +169,7 @@ type instance struct {
 	serial   uint32
 	byKey    map[uint64]*entry
 	byNumber map[uint32]*entry
+	prepared generations[sighting]
 	// other, unsampled, tls and none are shown; seen is what the kernel had
 	// counted under the numbers of no entry, when it was last read.
 	other, unsampled, tls, none counts

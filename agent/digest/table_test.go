@@ -1,6 +1,7 @@
 package digest
 
 import (
+	"math"
 	"runtime"
 	"strconv"
 	"strings"
@@ -105,6 +106,21 @@ func TestAPromotedDigestCountsFromThenOn(t *testing.T) {
 	require.Equal(t, uint64(7), got[key("late")].Duration.Count)
 	require.Equal(t, b.now, got[key("late")].Since)
 	require.GreaterOrEqual(t, got["other"].Duration.Count, before["other"].Duration.Count)
+}
+
+func TestAPreparedStatementOutlastsTheTextsOfANeighbour(t *testing.T) {
+	b := newBench(t, server("a"), server("b"))
+	b.table.Text(Text{ID: "a", Hash: 7, Text: []byte("nightly 1"), Prepared: true})
+	for i := range uint64(3 * maxRecent) {
+		b.table.Text(Text{ID: "b", Hash: 100 + i, Text: []byte("traced 1")})
+	}
+	// The kernel has forgotten it.
+	require.Equal(t, "nightly ?", b.end("a", 7, 0, time.Second, false).Text)
+}
+
+func TestASumThatRunsOverIsNoNewBegin(t *testing.T) {
+	before, now := counts{rows: 5, sum: math.MaxInt64}, counts{rows: 6, sum: math.MinInt64 + 9}
+	require.Equal(t, &counts{rows: 1, sum: 10}, now.since(&before))
 }
 
 func TestPolicies(t *testing.T) {
