@@ -50,7 +50,7 @@ func dialTCP(ctx context.Context, procRoot string, t Target) (net.Conn, error) {
 	}
 	dial := func() (conn net.Conn, err error) {
 		for _, addr := range addrs {
-			if conn, err = (&net.Dialer{}).DialContext(ctx, "tcp", addr.String()); !errors.Is(err, unix.ECONNREFUSED) {
+			if conn, err = (&net.Dialer{}).DialContext(ctx, "tcp", addr.String()); !errors.Is(err, unix.EADDRNOTAVAIL) && !errors.Is(err, unix.ENETUNREACH) {
 				break
 			}
 		}
@@ -87,14 +87,14 @@ func Address(procRoot string, pid int, ports []uint16) (netip.AddrPort, error) {
 	if err != nil {
 		return netip.AddrPort{}, err
 	}
-	return addrs[len(addrs)-1], nil
+	return addrs[0], nil
 }
 
 // listens returns where to reach the lowest of a server's ports: engines with
 // several have the one for clients there. Loopback is taken where it will do,
 // since MySQL never blocks it. The tables are those of the network namespace, in
 // which others may listen on the same port at another address: only sockets that
-// the process holds count. The addresses are to be tried in order, and the last is sure.
+// the process holds count. A second address is for where IPv6 is switched off.
 func listens(proc string, ports []uint16) ([]netip.AddrPort, error) {
 	if len(ports) == 0 {
 		return nil, &Failure{Reason: ReasonGone, Detail: "it listens on no TCP port and its unix socket cannot be used"}
@@ -137,10 +137,10 @@ func listens(proc string, ports []uint16) ([]netip.AddrPort, error) {
 		found[0] = found[i]
 	}
 	sure, local := netip.AddrPortFrom(found[0], port), netip.AddrFrom4([4]byte{127, 0, 0, 1})
-	// Who listens at any address of IPv6 may take IPv4, too, which the tables do not tell. That
-	// is what accounts are made for, and all that there is where IPv6 is switched off.
+	// Who listens at any address of IPv6 may take IPv4, too, which the tables do not tell: so
+	// it is no first choice, for a stranger could listen there the next moment and be told the password.
 	if any6 && found[0].Is6() && !others[local] && !others[netip.AddrFrom16(local.As16())] && !others[netip.IPv4Unspecified()] {
-		return []netip.AddrPort{netip.AddrPortFrom(local, port), sure}, nil
+		return []netip.AddrPort{sure, netip.AddrPortFrom(local, port)}, nil
 	}
 	return []netip.AddrPort{sure}, nil
 }

@@ -370,22 +370,10 @@ func TestOnlyTheProcessOwnPort(t *testing.T) {
 	require.Equal(t, "[::1]:3306", got)
 	got, err = of([]int{33}, row(node, 22), row(any6, 33))
 	require.NoError(t, err)
-	require.Equal(t, "[127.0.0.1:3306 [::1]:3306]", got)
+	require.Equal(t, "[[::1]:3306 127.0.0.1:3306]", got)
 	for _, own := range [][]int{{99}, {44}} {
 		_, err = of(own, row(loopback, 11)+row(any4, 44), "")
 		require.Equal(t, ReasonGone, asFailure(err).Reason, "what is dialled would be another server's")
-	}
-}
-
-func TestWhoListensOnBothIsReachedByIPv4(t *testing.T) {
-	for network, want := range map[string]string{"tcp": "127.0.0.1", "tcp6": "::1"} {
-		l, err := net.Listen(network, ":0")
-		require.NoError(t, err)
-		defer l.Close()
-		c, err := dialTCP(t.Context(), "/proc", Target{PID: os.Getpid(), Ports: []uint16{uint16(l.Addr().(*net.TCPAddr).Port)}})
-		require.NoError(t, err)
-		require.Equal(t, want, c.LocalAddr().(*net.TCPAddr).IP.String())
-		require.NoError(t, c.Close())
 	}
 }
 

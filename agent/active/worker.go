@@ -339,7 +339,7 @@ func (w *worker) answered(c *call) {
 	a.Role, a.ReadOnly, a.Lag, a.LagBytes, a.Replicating = r.role, r.readOnly, r.lag, r.lagBytes, r.replicating
 	a.HeartbeatAge, a.HeartbeatPeriod = r.heartbeatAge, 0
 	if r.heartbeatAge != nil {
-		a.HeartbeatPeriod = w.target.Spec.WritePeriod
+		a.HeartbeatPeriod = max(w.target.Spec.WritePeriod, w.target.Spec.Read) // one is written behind a read
 	}
 	if !w.prober.engines[w.target.Engine].beats(a) {
 		w.forgetWrite()

@@ -1,5 +1,5 @@
 -- The account of active probes, on the primary. "localhost" is the unix socket that
--- the agent takes; add '127.0.0.1' where TLS is asked for or there is no socket.
+-- the agent takes; add '127.0.0.1' and '::1' where TLS is asked for or there is no socket.
 -- A refused login is tried once more and no third time, so FAILED_LOGIN_ATTEMPTS of 3
 -- is not reached by a wrong secret; 5 leaves room for a second one. TiDB counts those of
 -- all its servers together: there let it be more than their number.
