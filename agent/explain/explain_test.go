@@ -223,6 +223,12 @@ func TestMoreWorkIsNoLockHoweverLongItLasts(t *testing.T) {
 	require.Equal(t, Warning, p.Findings[0].Severity)
 }
 
+func TestALockIsFoundInAShortHistory(t *testing.T) {
+	h := history(4, spoilt("lock with slow statements"))
+	h.Points = h.Points[len(h.Points)-8:]
+	require.Contains(t, kinds(page(h)), KindLock)
+}
+
 func TestRefusedLoginsAreNotTakenForTheErrorsOfStatements(t *testing.T) {
 	title := func(codes ...trend.Code) string {
 		return page(history(6, func(p *trend.Summary) { p.Total.Errors, p.Codes = 100, codes })).Findings[0].Title

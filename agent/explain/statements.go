@@ -188,8 +188,8 @@ func (v *view) errors() []Finding {
 		codes = append(codes, fmt.Sprintf("%s %d times", c.Code, c.Count))
 		coded += c.Count
 	}
-	// A refused login has a code and is no statement.
-	if coded > s.Total.Errors {
+	// A refused login has a code and is no statement. The two are not read at the same moment.
+	if coded > s.Total.Errors+s.Total.Errors/20+2 {
 		f.Evidence = append(f.Evidence, "by code, refused logins among them: "+strings.Join(codes, ", "))
 	} else if len(codes) > 0 {
 		f.Evidence = append(f.Evidence, "by code: "+strings.Join(codes, ", "))

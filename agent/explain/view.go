@@ -53,6 +53,9 @@ func newView(h trend.History, o Options) *view {
 	})
 	// Of the times without the trouble, which may be the greater part.
 	v.cpuMedian = v.usual(0.5, func(p *trend.Summary) (float64, bool) { return p.Load(p.CPU.Total), p.CPU.Known && !v.slower(p) })
+	if !v.cpuMedian.known {
+		v.cpuMedian = v.usual(0.5, func(p *trend.Summary) (float64, bool) { return p.Load(p.CPU.Total), p.CPU.Known })
+	}
 	v.inFlightNormal = v.usual(0.25, func(p *trend.Summary) (float64, bool) { return float64(p.InFlight), p.Statements })
 	return v
 }

@@ -146,7 +146,8 @@ type Replication struct {
 	Delay time.Duration
 	// Bytes are those not yet applied; 0 where that is not known.
 	Bytes uint64
-	// Silence is by how much its newest heartbeat is older than one period; 0 without heartbeats.
+	// Silence is by how much its newest heartbeat is older than two periods, as one waits for
+	// the probe's next read when it is due; 0 without heartbeats.
 	Silence time.Duration
 	// Stopped says that the server does not replicate although it should; then there is no Delay.
 	Stopped bool
@@ -300,7 +301,7 @@ func replicationOf(a *state.Active) Replication {
 		r.Known, r.Delay = true, *a.Lag
 	}
 	if a.HeartbeatAge != nil {
-		r.Silence = max(0, *a.HeartbeatAge-a.HeartbeatPeriod)
+		r.Silence = max(0, *a.HeartbeatAge-2*a.HeartbeatPeriod)
 	}
 	if a.LagBytes != nil {
 		r.Bytes = uint64(max(0, *a.LagBytes))

@@ -121,7 +121,8 @@ func Between(old, now *Sample, digests int) Summary {
 	for w := range out.Waits {
 		out.Waits[w] = meter(before.Waits[w], now.Waits[w])
 	}
-	if !old.UsageTime.IsZero() && !now.UsageTime.IsZero() {
+	// Where it is read less often than there are steps, it stays in the step in which it was.
+	if !old.UsageTime.IsZero() && now.Lately != nil && now.Lately.Length > 0 && now.Lately.Length <= out.Length {
 		out.spread(now.UsageTime.Sub(old.UsageTime))
 	}
 	out.Waits[Fsync] = Meter{out.Fsync.Known, out.Fsync.Sum}
@@ -139,18 +140,17 @@ func podKills(old, now *Sample) int64 {
 
 // spread makes what was Sampled over another time than the summary's as much a second in this.
 func (s *Summary) spread(over time.Duration) {
+	if over <= 0 {
+		return
+	}
 	by := s.Length.Seconds() / over.Seconds()
 	for w := range WaitCount {
-		if m := &s.Waits[w]; w.Sampled() && over > 0 {
-			m.Total = time.Duration(float64(m.Total) * by)
-		} else if w.Sampled() {
-			*m = Meter{}
+		if w.Sampled() {
+			s.Waits[w].Total = time.Duration(float64(s.Waits[w].Total) * by)
 		}
 	}
 	for _, q := range []*Quick{&s.Fsync, &s.Block} {
-		if over <= 0 {
-			*q = Quick{}
-		} else if q.Count > 0 {
+		if q.Count > 0 {
 			count := max(1, uint64(math.Round(float64(q.Count)*by)))
 			q.Count, q.Sum = count, time.Duration(float64(q.Sum)*float64(count)/float64(q.Count))
 		}

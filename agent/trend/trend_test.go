@@ -238,15 +238,15 @@ func TestWhatIsReadNowAndThenIsAsMuchASecondInEachStep(t *testing.T) {
 	require.EqualValues(t, 90, s.Fsync.Count)
 	require.Equal(t, time.Millisecond, s.Fsync.Mean())
 	now := look(21*time.Second, 18*time.Second)
-	s = Between(look(20*time.Second, 18*time.Second), now, 0)
-	require.False(t, s.Waits[RunQueue].Known || s.Fsync.Known, "it was not read meanwhile")
+	s = Between(look(17*time.Second, 12*time.Second), now, 0)
+	require.Equal(t, 12*time.Second, s.Waits[RunQueue].Total, "of steps that are shorter than readings, some have nothing")
 	require.Equal(t, 6*time.Second, now.Lately.Length)
 	require.Equal(t, Meter{true, 12 * time.Second}, now.Lately.Waits[RunQueue])
 }
 
 func TestAReplicaTellsWhatItKnows(t *testing.T) {
 	require.Equal(t, Replication{Role: state.RoleReplica, Bytes: 9}, replicationOf(&state.Active{Role: state.RoleReplica, LagBytes: new(int64(9))}))
-	require.Equal(t, Replication{Known: true, Silence: 50 * time.Second},
+	require.Equal(t, Replication{Known: true, Silence: 40 * time.Second},
 		replicationOf(&state.Active{Lag: new(time.Duration(0)), HeartbeatAge: new(time.Minute), HeartbeatPeriod: 10 * time.Second}))
 }
 
