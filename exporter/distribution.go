@@ -2,6 +2,7 @@ package exporter
 
 import (
 	"fmt"
+	"time"
 
 	dto "github.com/prometheus/client_model/go"
 
@@ -21,7 +22,7 @@ func (s *scrape) spread(m *metric, d *state.Distribution, labels ...string) {
 		s.omit(fmt.Errorf("%s of %q: %w", m.name, labels, err))
 		return
 	}
-	sum := d.Sum.Seconds()
+	sum := unsigned(d.Sum)
 	if !s.native {
 		s.send(m, dto.MetricType_SUMMARY, &dto.Metric{Summary: &dto.Summary{SampleCount: &d.Count, SampleSum: &sum}}, labels)
 		return
@@ -29,4 +30,13 @@ func (s *scrape) spread(m *metric, d *state.Distribution, labels ...string) {
 	h := &dto.Histogram{SampleCount: &d.Count, SampleSum: &sum}
 	addNative(h, d.Native, state.DistributionSchema)
 	s.send(m, m.kind, &dto.Metric{Histogram: h}, labels)
+}
+
+// unsigned is a sum of the kernel's in seconds. A thousand sessions that are always
+// in a transaction have more than a Duration holds after 107 days, and begin anew after twice that.
+func unsigned(sum time.Duration) float64 {
+	if sum < 0 {
+		return float64(uint64(sum)) / float64(time.Second)
+	}
+	return sum.Seconds()
 }

@@ -62,3 +62,8 @@ func TestDistributionsThatContradictThemselvesAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestASumOfMonthsDoesNotTurnNegative(t *testing.T) {
+	long := 250 * 365 * 24 * time.Hour
+	require.InEpsilon(t, 2*long.Seconds(), unsigned(long+long), 1e-9)
+}

@@ -44,7 +44,7 @@ func newHistogram(bounds []float64, op *state.Operation, native bool) (*dto.Hist
 	}
 	h := &dto.Histogram{
 		SampleCount: &op.Count,
-		SampleSum:   new(op.Sum.Seconds()),
+		SampleSum:   new(unsigned(op.Sum)),
 		Bucket:      buckets,
 	}
 	if op.Native == nil {

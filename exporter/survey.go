@@ -119,7 +119,7 @@ func directoryColumns() []column[*state.Directory] {
 	}
 	return []column[dir]{
 		size("mooring_instance_directory_size_bytes",
-			"Size of the file system that holds the instance's directory: data, log (pg_wal, #innodb_redo, appendonlydir, else the data directory), or one that its policy names.",
+			"Size of the file system that holds the instance's directory: data, log (pg_wal, #innodb_redo, appendonlydir, journal, else the data directory), or one that its policy names.",
 			func(d dir) int64 { return d.SizeBytes }),
 		size("mooring_instance_directory_used_bytes", "Space in use on that file system, by whomever.",
 			func(d dir) int64 { return d.UsedBytes }),

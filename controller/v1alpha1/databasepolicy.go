@@ -217,7 +217,7 @@ type TextPolicy string
 const (
 	// TextNormalized keeps texts without their literals.
 	TextNormalized TextPolicy = "Normalized"
-	// TextOff keeps none.
+	// TextOff lets none leave the memory of the agent.
 	TextOff TextPolicy = "Off"
 )
 
@@ -237,7 +237,7 @@ type StatementsSpec struct {
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=500
 	Top *int32 `json:"top,omitempty"`
-	// text says what is kept of their texts.
+	// text says what is shown and recorded of their texts.
 	// +optional
 	// +kubebuilder:default=Normalized
 	Text TextPolicy `json:"text,omitempty"`

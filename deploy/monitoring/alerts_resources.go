@@ -38,8 +38,8 @@ func resourceAlerts() []Rule {
 			// The count of the container's cgroup ends with the container, that of the pod does not.
 			fmt.Sprintf("sum by (%[1]s) (increase(mooring_instance_pod_oom_kills_total[10m])) > 0 or sum by (%[1]s) (increase(mooring_instance_oom_kills_total[10m])) > 0", byInstance),
 			"A process of {{ $labels.instance }} or of its pod was killed for lack of memory",
-			"The kernel killed a process in the instance's cgroup, or in another container of its pod, within the last ten minutes because a memory limit was reached.",
-			"Dashboard Mooring / Instance, row Memory: what grew? Raise the limit by an InstanceResize, or lower the database's own buffers and the number of connections."),
+			"The kernel killed a process in the instance's cgroup, or in another container of its pod, within the last ten minutes because a memory limit was reached or the node had none left. A kill that ends the server is seen in pods on cgroup version 2 alone; elsewhere node_vmstat_oom_kill has it.",
+			"Dashboard Mooring / Instance, row Memory: what grew? If it was at its limit, raise that by an InstanceResize, or lower the database's own buffers and the number of connections."),
 		alert("DBNotPlaced", warning, 30*time.Minute,
 			fmt.Sprintf("max by (%s) (mooring_instance_placement_error) == 1", byInstance),
 			"{{ $labels.instance }} is not on the NUMA node that its DatabasePolicy wants",

@@ -56,7 +56,9 @@ func diskRow() Row {
 			about("Time in fsync and fdatasync: what a commit waits for."),
 		lines("fsyncs and requests", "ops", 6, q(countRate(fsyncHistogram, chosen, byInstance, window), "fsync"),
 			q(countRate(blockHistogram, chosen, byInstance+", operation", window), "{{operation}}")),
-		lines("Bytes read and written", "Bps", 6, used("container_fs_reads_bytes_total", "read"), used("container_fs_writes_bytes_total", "written")),
+		lines("Bytes read and written", "Bps", 6, q(rate("container_fs_reads_bytes_total", chosen, byInstance+", device", window), "read, {{device}}"),
+			q(rate("container_fs_writes_bytes_total", chosen, byInstance+", device", window), "written, {{device}}")).
+			about("What goes to a volume of LVM or a RAID is there again for the disks below it."),
 		lines("Space left", "percentunit", 6, q(one("mooring_instance_directory_available_bytes")+" / "+one("mooring_instance_directory_size_bytes"), "{{directory}}")).
 			upTo(1).about("Of the file systems that hold data, log and backup."),
 		lines("Space used", "bytes", 6, q(one("mooring_instance_directory_used_bytes"), "{{directory}}"), q(one("mooring_instance_deleted_open_bytes"), "deleted, still open")).

@@ -341,10 +341,11 @@ spec:
       annotations:
         description: The kernel killed a process in the instance's cgroup, or in another
           container of its pod, within the last ten minutes because a memory limit
-          was reached.
-        runbook: 'Dashboard Mooring / Instance, row Memory: what grew? Raise the limit
-          by an InstanceResize, or lower the database''s own buffers and the number
-          of connections.'
+          was reached or the node had none left. A kill that ends the server is seen
+          in pods on cgroup version 2 alone; elsewhere node_vmstat_oom_kill has it.
+        runbook: 'Dashboard Mooring / Instance, row Memory: what grew? If it was at
+          its limit, raise that by an InstanceResize, or lower the database''s own
+          buffers and the number of connections.'
         summary: A process of {{ $labels.instance }} or of its pod was killed for
           lack of memory
       expr: sum by (node, namespace, pod, container, instance) (increase(mooring_instance_pod_oom_kills_total[10m]))

@@ -530,7 +530,7 @@ spec:
                         duration('24h')
                   text:
                     default: Normalized
-                    description: text says what is kept of their texts.
+                    description: text says what is shown and recorded of their texts.
                     enum:
                     - Normalized
                     - "Off"
