@@ -60,7 +60,7 @@ func run() int {
 	for _, p := range parts() {
 		names = append(names, p.name)
 	}
-	flag.IntVar(&b.pairs, "pairs", 9, "pairs of runs, one with and one without the probe; fewer than 9 meet no goal")
+	flag.IntVar(&b.pairs, "pairs", 9, "pairs of runs, one with and one without the probe, and runs of each benchmark of code; fewer than 9 meet no goal")
 	flag.IntVar(&b.seconds, "seconds", 4, "length of a run")
 	flag.IntVar(&b.statements, "statements", 10_000_000, "how many statements are counted and compared")
 	flag.IntVar(&b.cycles, "cycles", 10_000, "how often random faults begin and are taken back")
