@@ -256,7 +256,7 @@ func clientPorts(in *state.Instance) []uint16 {
 func watched(in *state.Instance, p state.StatementsPolicy) bpf.Watched {
 	w := bpf.Watched{
 		ID: in.ID, PIDs: in.PIDs, Ports: clientPorts(in), Protocol: protocolOf(in.Engine),
-		Slow: p.Slow, Audit: auditClass(p.Audit), NoText: p.DigestsOff, TLSText: p.TLSText,
+		Slow: p.Slow, Audit: auditClass(p.Audit), NoText: p.DigestsOff, TLSText: p.TLSText, Polls: in.Engine == state.TiDB,
 	}
 	if in.Cgroup.Version == 2 && in.Cgroup.Shared == "" {
 		w.CgroupID = in.Cgroup.ID

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
 
 	"github.com/mooring-dev/mooring/agent/digest"
 	"github.com/mooring-dev/mooring/agent/record"
@@ -104,6 +105,11 @@ func TestAFloodOfDistinctTexts(t *testing.T) {
 	// Those that are on their way when the agent is stopped are still written.
 	c, err = wire.Open(patient, l, wire.RecvSend)
 	require.NoError(t, err)
+	// By system calls each CPU has a buffer, and a record could come before its text.
+	runtime.LockOSThread() // the thread ends with the test
+	var one unix.CPUSet
+	one.Set(0)
+	require.NoError(t, unix.SchedSetaffinity(0, &one))
 	a.digests.Numbers("a", func(string) bool { // the reader waits meanwhile
 		for i := 0; i < 20 && ctx.Err() == nil; i++ {
 			require.NoError(t, c.Ask(wire.PG('Q', fmt.Sprintf("DROP TABLE last%d\x00", i)), reply))

@@ -72,6 +72,9 @@ type Watched struct {
 	// NoText keeps the texts of statements in the kernel: all that have one
 	// count under DigestUnsampled.
 	NoText bool
+	// Polls says that the server asks its client for more while it is at work, as TiDB does to see
+	// whether that is still there. Then its asking is no sign that it is done.
+	Polls bool
 	// TLSText has statements inside TLS read and counted as all others are, by probes
 	// on the server's own libssl; see Statements.TLSText for what came of it. Each call
 	// of SSL_read and SSL_write costs two traps, see TLSCost; with PostgreSQL's protocol

@@ -184,3 +184,12 @@ func FuzzFieldOffset(f *testing.F) {
 		}
 	})
 }
+
+func TestAServerThatPollsItsClientIsAtWorkAllTheSame(t *testing.T) {
+	asking := &queryCoreConnection{Protocol: uint8(ProtocolMySQL), Phase: phaseRequest, Started: 1, Waits: 2}
+	for polls, want := range map[bool]int{false: 0, true: 1} {
+		var o Open
+		o.add(asking, 3, polls)
+		require.Equal(t, want, o.InFlight)
+	}
+}

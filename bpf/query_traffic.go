@@ -167,16 +167,16 @@ func (s *Statements) Open() (map[string]Open, error) {
 			return
 		}
 		o := open[id]
-		o.add(c, now)
+		o.add(c, now, s.servers[id].Polls)
 		open[id] = o
 	})
 	return open, err
 }
 
-func (o *Open) add(c *queryCoreConnection, now time.Duration) {
+func (o *Open) add(c *queryCoreConnection, now time.Duration, polls bool) {
 	o.Connections++
 	// Inside TLS, what MySQL has got before it asked for more may have needed no answer.
-	done := c.Waits != 0 && Protocol(c.Protocol) == ProtocolMySQL
+	done := c.Waits != 0 && Protocol(c.Protocol) == ProtocolMySQL && !polls
 	// What was sent may be all of a reply, but not while the client takes no more.
 	if c.Phase == phaseRequest && !done || c.Phase > phaseRequest && (c.Flags&connOpen != 0 || c.Stalled != 0) {
 		o.InFlight++

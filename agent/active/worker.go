@@ -339,7 +339,8 @@ func (w *worker) answered(c *call) {
 	a.Role, a.ReadOnly, a.Lag, a.LagBytes, a.Replicating = r.role, r.readOnly, r.lag, r.lagBytes, r.replicating
 	a.HeartbeatAge, a.HeartbeatPeriod = r.heartbeatAge, 0
 	if r.heartbeatAge != nil {
-		a.HeartbeatPeriod = max(w.target.Spec.WritePeriod, w.target.Spec.Read) // one is written behind a read
+		read := max(w.target.Spec.Read, 1) // one is written behind a read
+		a.HeartbeatPeriod = (w.target.Spec.WritePeriod + read - 1) / read * read
 	}
 	if !w.prober.engines[w.target.Engine].beats(a) {
 		w.forgetWrite()

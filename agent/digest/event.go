@@ -81,8 +81,8 @@ func (t *Table) Text(x Text) {
 	t.mapped(t.kernel.MapText(x.ID, x.Hash, e.number, holds))
 }
 
-// prepare remembers a text that comes once. Those of other instances, and those that come
-// with each statement, do not push it out.
+// prepare remembers a text that comes once. Only a thousand other prepared ones of the
+// same instance push it out.
 func (in *instance) prepare(hash uint64, s sighting) {
 	in.prepared.put(in.serial, hash, s, len(in.prepared.young) >= maxNumbers)
 }
@@ -103,6 +103,9 @@ func (t *Table) overflow(in *instance, x Text, key uint64, again bool) {
 	t.stats.Overflowed++
 	s := sighting{key: key, privileges: in.Lexer.Privileges(x.Text), holds: in.Lexer.Holds(x.Text)}
 	change := s.holds&state.AuditDDL != 0 && in.audits(s.holds)
+	if x.Prepared {
+		in.prepare(x.Hash, s)
+	}
 	if change && !in.Lexer.Sensitive(x.Text) {
 		s.text = legible(in.Lexer.AppendNormalized(nil, x.Text, maxText))
 	}
@@ -268,7 +271,7 @@ func (t *Table) known(in *instance, s Statement) Known {
 	case NumberUnsampled:
 		return Known{Digest: state.DigestUnsampled}
 	}
-	if sighted, ok := t.recent.find(in.serial, s.Hash); ok {
+	if sighted, ok := t.sighting(in, s.Hash); ok {
 		return in.sighted(sighted)
 	}
 	return Known{Digest: state.DigestOther}

@@ -170,7 +170,7 @@ struct connection {
 	__u8 prepared; /* operation of the last PREPARE, or of the unnamed Parse */
 	__u8 error;
 	__u8 status;	 /* transaction status after the reply: STATUS_... */
-	__u8 begun;	 /* PostgreSQL: bytes of a message's header that came alone */
+	__u8 begun;	 /* PostgreSQL: bytes of a message's header that came alone; Redis: by a line */
 	__u8 ended;	 /* legacy only: the request is finished once its error is known */
 	__u8 header[4];	 /* PostgreSQL: those begun */
 	__u64 buffer; /* user address of what the call in progress has to be read */

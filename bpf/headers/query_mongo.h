@@ -429,14 +429,17 @@ static __always_inline void mongo_write_error(struct connection *c, const struct
  * new and is open: then the server has waited for something new, for a second at most if nobody says how long.
  * b is {nextBatch, id, ...}; only change streams have a document between the two.
  */
-static __always_inline int mongo_unfound(const struct bson *b)
+static __always_inline int mongo_unfound(const struct connection *c, const struct bson *b)
 {
+	struct server_rules *r = rules_of(c->slot);
 	__u64 at = b->value + 4, size = (__u32)text_word(at + 11, b->end);
 	__u64 next = text_word(at + 11 + size, b->end);
 
 	if (text_word(at, b->end) != EIGHT(BSON_ARRAY, 'n', 'e', 'x', 't', 'B', 'a', 't'))
 		return 0;
-	/* An array of five bytes is empty. */
+	/* An array of five bytes is empty. An audit of reads is to have what is in others. */
+	if (size != 5 && r && ((r->audit >> QUERY_FETCH) & 1))
+		return 0;
 	return (__u8)next == BSON_DOCUMENT ||
 	       (size == 5 && (__u32)next == W4(BSON_INT64, 'i', 'd', 0) && text_word(at + 20, b->end));
 }
@@ -458,7 +461,7 @@ static __always_inline void mongo_answer(struct connection *c, const struct bson
 			c->rows = (__u32)b->number;
 		break;
 	case EIGHT('c', 'u', 'r', 's', 'o', 'r', 0, 0):
-		if (c->operation == QUERY_FETCH && mongo_unfound(b))
+		if (c->operation == QUERY_FETCH && mongo_unfound(c, b))
 			c->phase = PHASE_IDLE;
 		break;
 	case EIGHT('d', 'o', 'n', 'e', 0, 0, 0, 0):

@@ -426,7 +426,8 @@ __noinline int tell_unclear(connection_arg of)
  */
 static __always_inline int redis_fills(const struct connection *c)
 {
-	return c->protocol == QUERY_REDIS && c->in >= REDIS_FULL && c->operation != QUERY_AUTH;
+	return c->protocol == QUERY_REDIS && c->in >= (c->begun ? REDIS_BUFFER : REDIS_FULL) &&
+	       c->operation != QUERY_AUTH;
 }
 
 /*
@@ -486,6 +487,8 @@ static __always_inline void redis_begin(void *ctx, struct connection *c, __u64 k
 		c->digest = 0;
 	} else if (c->skip || (head[0] | 0x20) < 'a' || (head[0] | 0x20) > 'z') {
 		name = end; /* the rest of a command, behind which others of a long pipeline may begin */
+	} else {
+		c->begun = 1;
 	}
 	word = text_word(name, at + n);
 	/* The cluster bus: nodes talk to each other, no statement. */

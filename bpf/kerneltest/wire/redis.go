@@ -27,6 +27,8 @@ func Redis() []Scenario {
 		{Name: "one longer than the client's, cut before a key", Steps: []Step{
 			Client(append(RESP("SET", "k", strings.Repeat("v", 8000)), "*3\r\n$3\r\nSET\r\n$12\r\n"...)), ok, Client([]byte("auth:token:7\r\n$1\r\nv\r\n")), ok},
 			Want: map[string]uint64{"write": 2}},
+		{Name: "lines, one of them long", Steps: []Step{Client([]byte("SET k " + strings.Repeat("v", 8000) + "\r\n")), ok, Client([]byte("FLUSHALL\r\n")), ok},
+			Want: map[string]uint64{"write": 1, "admin": 1}},
 		{Name: "a reader of a stream, which waits", Steps: []Step{Client(RESP("XREADGROUP", "GROUP", "g", "c", "BLOCK", "0", "STREAMS", "s", ">")), say("*0\r\n"), Client(RESP("WAIT", "1", "0")), say(":1\r\n")},
 			Want: map[string]uint64{}},
 		{Name: "commands that their beginning does not tell", Steps: []Step{Client(RESP("HGETALL", "h")), say("*0\r\n"), Client(RESP("HGETDEL", "h", "FIELDS", "1", "f")), say("*0\r\n"),
