@@ -177,8 +177,10 @@ func TestADatabaseWithAFullCacheShrinksAndServes(t *testing.T) {
 	})
 	t.Run("the limit that comes alone kills it", func(t *testing.T) {
 		require.Equal(t, "0", kills())
-		require.NoError(t, os.WriteFile(filepath.Join(fittedDir, "memory.max"), fmt.Append(nil, smallLimit), 0))
-		require.Eventually(t, func() bool { return kills() != "0" }, 20*time.Second, 50*time.Millisecond)
+		// A writer that gets a signal, as those of Go do, returns before anybody is killed (memory_max_write in mm/memcontrol.c).
+		require.Eventually(t, func() bool {
+			return os.WriteFile(filepath.Join(fittedDir, "memory.max"), fmt.Append(nil, smallLimit), 0) == nil && kills() != "0"
+		}, 20*time.Second, 50*time.Millisecond)
 	})
 }
 

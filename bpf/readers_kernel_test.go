@@ -53,11 +53,14 @@ func (r *readers) run(program string, pieces [][]byte) (phase uint32) {
 	for _, p := range pieces {
 		// The bytes behind a piece must not matter.
 		memory := append(append([]byte(nil), p...), r.behind...)
+		// A short one would be on the stack, which may move.
+		var pinned runtime.Pinner
+		pinned.Pin(&memory[0])
 		var err error
 		args := []uint64{uint64(uintptr(unsafe.Pointer(&memory[0]))), uint64(len(p))}
 		phase, err = r.coll.Programs[program].Run(&ebpf.RunOptions{Context: args})
+		pinned.Unpin()
 		require.NoError(r.t, err)
-		runtime.KeepAlive(memory)
 	}
 	return phase
 }

@@ -170,7 +170,9 @@ func TestPostgresPrimaryAndReplica(t *testing.T) {
 	t.Run("a wrong password is tried and not forced", func(t *testing.T) {
 		secret.set("mooring", "wrong")
 		q := begin(t, secret, target("q", state.PostgreSQL, primary, replicated()))
-		a := becomes(t, q, "q", func(a *state.Active) bool { return len(a.Probes) == 2 && a.Probes[1].Failures[ReasonAuth] == 1 })
+		a := becomes(t, q, "q", func(a *state.Active) bool {
+			return a.Up != nil && len(a.Probes) == 2 && a.Probes[1].Failures[ReasonAuth] == 1
+		})
 		require.True(t, *a.Up, "the server is there although the login is refused")
 		require.Contains(t, a.Probes[1].Err, "28P01")
 	})

@@ -58,7 +58,9 @@ func TestRedisPrimaryAndReplica(t *testing.T) {
 
 	secret.set("default", "wrong")
 	q := begin(t, secret, to("q", rpid, rport))
-	b := becomes(t, q, "q", func(a *state.Active) bool { return len(a.Probes) == 2 && a.Probes[1].Failures[ReasonAuth] == 1 })
+	b := becomes(t, q, "q", func(a *state.Active) bool {
+		return a.Up != nil && len(a.Probes) == 2 && a.Probes[1].Failures[ReasonAuth] == 1
+	})
 	require.Contains(t, b.Probes[1].Err, "WRONGPASS")
 	require.True(t, *b.Up)
 }
