@@ -128,7 +128,7 @@ func (t *taken) refuses(server *Watched) error {
 		return fmt.Errorf("server %q: %d at most can be watched", server.ID, maxServers/2)
 	}
 	if n := len(server.Ports); n > serverPorts || t.ports+n > maxPorts {
-		return fmt.Errorf("server %q listens on %d ports: %d of one can be watched, and %d of all", server.ID, n, serverPorts, maxPorts)
+		return fmt.Errorf("server %q listens on %d ports: %d of one can be watched, and %d of all: have it listen on fewer", server.ID, n, serverPorts, maxPorts)
 	}
 	if server.CgroupID != 0 {
 		if other, ok := t.cgroups[server.CgroupID]; ok {
