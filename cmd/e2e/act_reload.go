@@ -168,7 +168,9 @@ func (s *stage) podsStayReady(ctx context.Context) error {
 	})
 }
 
-var firstSyncs = regexp.MustCompile(`kubelet_pod_worker_duration_seconds_count\{operation_type="create"\} (\d+)`)
+// podSyncs matches all operation types: a pod's first synchronization does not count as "create" if another
+// update replaced it in the queue (pkg/kubelet/pod_workers.go).
+var podSyncs = regexp.MustCompile(`kubelet_pod_worker_duration_seconds_count\{operation_type="\w+"\} (\d+)`)
 
 // podsSynchronized asks the kubelet's metrics, because the pods' status in the API outlives a restart.
 func (s *stage) podsSynchronized(ctx context.Context) error {
@@ -178,12 +180,13 @@ func (s *stage) podsSynchronized(ctx context.Context) error {
 	if err := errors.Join(err, s.Client.List(ctx, &pods)); err != nil {
 		return err
 	}
-	match := firstSyncs.FindSubmatch(metrics)
-	if match == nil {
-		return errors.New("it has synchronized no pod")
+	syncs := 0
+	for _, match := range podSyncs.FindAllSubmatch(metrics, -1) {
+		n, _ := strconv.Atoi(string(match[1]))
+		syncs += n
 	}
-	if n, _ := strconv.Atoi(string(match[1])); n < len(pods.Items) {
-		return fmt.Errorf("it has synchronized %d of %d pods", n, len(pods.Items))
+	if syncs < len(pods.Items) {
+		return fmt.Errorf("it has run %d synchronizations for %d pods", syncs, len(pods.Items))
 	}
 	return nil
 }
