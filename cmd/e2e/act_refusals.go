@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -100,7 +99,7 @@ func (s *stage) refusedBySchema(ctx context.Context) error {
 			}}
 			err := s.Client.Create(ctx, o, client.DryRunAll, client.FieldValidation(metav1.FieldValidationStrict))
 			// Before Kubernetes 1.25, the API server drops unknown fields, and only kubectl rejects them.
-			if s.Profile.Kubernetes == "1.24" && slices.Contains([]string{"meteor", "disk", "unknown field"}, x.Says) {
+			if s.Profile.Kubernetes == "1.24" && (err == nil || !strings.Contains(err.Error(), x.Says)) {
 				err = s.validateWithKubectl(ctx, o)
 			}
 			if judged++; err == nil || !strings.Contains(err.Error(), x.Says) {
