@@ -40,6 +40,9 @@ type Operator struct {
 	// StaticRoleLabel looks like a role label, but does not change after a failover.
 	StaticRoleLabel string
 
+	// TLS is how the operator configures client connections by default.
+	TLS TLSDefault
+
 	// OnResize is what the operator does after one of its pods is resized in place.
 	OnResize ResizeEffect
 	// ResizeThrough says how to resize through the operator. It completes the sentence "To resize it, ...".
@@ -101,6 +104,18 @@ func TopologyOf(engine state.Engine) Topology {
 	}
 	return ""
 }
+
+// TLSDefault is an operator's default for client connections.
+type TLSDefault int
+
+const (
+	// TLSUnknown means that TLS is off or depends on the user's configuration.
+	TLSUnknown TLSDefault = iota
+	// TLSOffered means that servers have a certificate, so most clients use TLS.
+	TLSOffered
+	// TLSRequired means that servers also reject password logins without TLS, even from their own pod.
+	TLSRequired
+)
 
 // ResizeEffect is an owner's reaction to an in-place resize of its pod.
 type ResizeEffect int

@@ -76,3 +76,18 @@ func TestEveryRowIsReachableAndComplete(t *testing.T) {
 		require.True(t, op.OnResize == ResizeIgnored || len(op.Owners) > 0, "%s: OnResize goes by owners", op.Name)
 	}
 }
+
+func TestRoleFollowsOnlyTheOperatorsRoleLabel(t *testing.T) {
+	for text, want := range map[string]string{
+		"mysql.oracle.com/cluster=x,component=mysqld,mysql.oracle.com/cluster-role=PRIMARY": "primary",
+		name + "=mysql," + partOf + "=percona-server,mysql.percona.com/primary=true":        "primary",
+		"redis_setup_type=cluster,role=leader,redis-role=slave":                             "replica",
+		"redis_setup_type=cluster,role=leader":                                              "",
+		name + "=redis,role=master":                                                         "",
+	} {
+		set, err := labels.ConvertSelectorToLabelsMap(text)
+		require.NoError(t, err)
+		op, _ := ByLabels(set)
+		require.Equal(t, want, op.Role(set), text)
+	}
+}

@@ -22,11 +22,12 @@ func TestReferenceDocs(t *testing.T) {
 	intro, _, found := strings.Cut(string(have), marker)
 	require.True(t, found, "%s lacks the line %s", path, marker)
 
+	tls := map[TLSDefault]string{TLSUnknown: "Unknown", TLSOffered: "Offered", TLSRequired: "Required"}
 	var b strings.Builder
 	b.WriteString(intro + marker + "\n## Support table\n\n")
-	b.WriteString("| Operator | Role label | Default fault limit | After an in-place resize |\n|---|---|---|---|\n")
+	b.WriteString("| Operator | Role label | Default fault limit | After an in-place resize | Default TLS |\n|---|---|---|---|---|\n")
 	for _, op := range All() {
-		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", op.Name, roleCell(op), limitCell(op), resizeCell(op))
+		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s |\n", op.Name, roleCell(op), limitCell(op), resizeCell(op), tls[op.TLS])
 	}
 	b.WriteString("\n## How pods are recognized\n\n")
 	b.WriteString("| Operator | Pod labels | Pod owner | Container | Cluster labels |\n|---|---|---|---|---|\n")

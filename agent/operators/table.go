@@ -30,6 +30,7 @@ var table = []Operator{
 		Containers:    []string{"postgres"},
 		ClusterLabels: []string{"cnpg.io/cluster"},
 		RoleLabel:     "cnpg.io/instanceRole",
+		TLS:           TLSOffered,
 	},
 	{
 		Name:          "Zalando Postgres Operator",
@@ -37,6 +38,7 @@ var table = []Operator{
 		Containers:    []string{"postgres"},
 		ClusterLabels: []string{"cluster-name"},
 		RoleLabel:     "spilo-role",
+		TLS:           TLSOffered,
 	},
 	{
 		Name: "Crunchy PGO and Percona Operator for PostgreSQL",
@@ -46,11 +48,13 @@ var table = []Operator{
 		Containers:    []string{"database"},
 		ClusterLabels: []string{"postgres-operator.crunchydata.com/cluster"},
 		RoleLabel:     "postgres-operator.crunchydata.com/role",
+		TLS:           TLSRequired,
 	},
 	{
 		Name:          "Percona Operator for XtraDB Cluster",
 		Servers:       []Server{{state.MySQL, Labels{name: "percona-xtradb-cluster", component: "pxc"}}},
 		Containers:    []string{"pxc"},
+		TLS:           TLSOffered,
 		ClusterLabels: []string{instance},
 		Topology:      MultiPrimary,
 	},
@@ -65,6 +69,7 @@ var table = []Operator{
 		ClusterLabels: []string{instance},
 		RoleLabel:     "mysql.percona.com/primary",
 		PrimaryValue:  "true",
+		TLS:           TLSOffered,
 	},
 	{
 		Name: "Oracle MySQL Operator",
@@ -76,6 +81,7 @@ var table = []Operator{
 		ClusterLabels: []string{"mysql.oracle.com/cluster"},
 		NonVoters:     Labels{"mysql.oracle.com/instance-type": "read-replica"},
 		RoleLabel:     "mysql.oracle.com/cluster-role",
+		TLS:           TLSOffered,
 	},
 	{
 		Name:          "mariadb-operator",
