@@ -33,6 +33,7 @@ func TestCompatCommands(t *testing.T) {
 // compatJSONRuns has the arguments for each form of JSON that a command prints. FILE holds a ChaosExperiment,
 // and WORKFLOW a ChaosWorkflow. A command without JSON output has an empty list.
 var compatJSONRuns = map[string][]string{
+	"adopt":                  {""},
 	"advise":                 {""},
 	"chaos":                  {},
 	"chaos abort":            {"done"},

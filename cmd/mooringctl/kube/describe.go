@@ -204,11 +204,11 @@ func (c *command) printEvents(ctx context.Context, s *session, r *reporter, o cl
 }
 
 func (c *command) describeInstances(ctx context.Context, s *session, names []string) error {
-	all, _, err := c.instances(ctx, s, labels.Everything(), true)
+	all, policies, err := c.instances(ctx, s, labels.Everything(), true)
 	if err != nil {
 		return err
 	}
-	all, err = c.pick(s, all, names)
+	all, err = c.pick(s, c.withUndeclared(ctx, s, all, policies, labels.Everything(), names), names)
 	if len(all) == 0 {
 		return err
 	}
@@ -292,7 +292,7 @@ func (c *command) describeInstance(in *instance) {
 	}
 	dash := func(s string) string { return cmp.Or(s, "-") }
 	line("instance", "%s in namespace %s, container %s", in.Pod, in.Namespace, dash(in.Container))
-	line("policy", "%s (%s)", in.Policy, in.Engine)
+	line("policy", "%s (%s)", cmp.Or(in.Policy, "none"), in.Engine)
 	line("cluster", "%s, role %s", dash(in.Cluster), cmp.Or(in.Role, "unknown"))
 	line("ready", "%s", strings.TrimSuffix(in.state()+", "+in.Message, ", "))
 	line("placement", "node %s, NUMA node %s", dash(in.Node), in.numa())

@@ -16,8 +16,8 @@ func (c *command) getCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "get TYPE [NAME]...",
 		Short: "List instances, policies, experiments, resizes or other resources",
-		Long: "get lists all resources of a type, or the ones you name. Instances are the database servers in the\n" +
-			"pods that policies select. For each instance, get shows its role, placement, readiness and the\n" +
+		Long: "get lists all resources of a type, or the ones you name. Instances are the database servers in\n" +
+			"pods, with or without a policy. For each instance, get shows its role, placement, readiness and the\n" +
 			"operations in progress. With -o wide, it also shows CPU and memory limits.\n\n" +
 			typesHelp(),
 		Example: "  " + c.name + " get instances -A\n" +

@@ -51,7 +51,7 @@ func (c *command) instancesCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "instances",
 		Aliases: []string{"instance", "in"},
-		Short:   "List the database instances selected by policies (same as get instances)",
+		Short:   "List the database instances, with or without a policy (same as get instances)",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return c.get(cmd.Context(), []string{"instances"}, "") },
 	}
@@ -72,6 +72,8 @@ func (c *command) getInstances(ctx context.Context, s *session, names []string, 
 	if err != nil {
 		return err
 	}
+	declared := len(all)
+	all = c.withUndeclared(ctx, s, all, policies, with, names)
 	if len(names) > 0 {
 		all, err = c.pick(s, all, names)
 	}
@@ -85,7 +87,11 @@ func (c *command) getInstances(ctx context.Context, s *session, names []string, 
 		if err := c.printInstances(all); err != nil || len(names) > 0 || !with.Empty() {
 			return err
 		}
-		c.none(s, ours("policies"), len(policies))
+		if len(all) > declared {
+			fmt.Fprintf(c.errOut, "to generate the missing policies, run `%s adopt -n NAMESPACE`\n", c.name)
+		} else {
+			c.none(s, ours("policies"), len(policies))
+		}
 		c.notListed(policies)
 		return nil
 	}), err)
@@ -101,7 +107,7 @@ func (c *command) pick(s *session, all []*instance, names []string) ([]*instance
 	for _, name := range names {
 		i := slices.IndexFunc(all, func(in *instance) bool { return in.Pod == name })
 		if i < 0 {
-			errs = append(errs, failed("no policy%s has an instance in pod %q", c.inside(s), name))
+			errs = append(errs, failed("no instance found in pod %q%s", name, c.inside(s)))
 			continue
 		}
 		some = append(some, all[i])
@@ -280,6 +286,9 @@ func (c *command) printInstances(all []*instance) error {
 }
 
 func (in *instance) numa() string {
+	if in.Policy == "" {
+		return "-"
+	}
 	if in.NUMANode == nil {
 		return "any"
 	}
@@ -287,6 +296,9 @@ func (in *instance) numa() string {
 }
 
 func (in *instance) state() string {
+	if in.Policy == "" {
+		return "-"
+	}
 	if in.Dead {
 		return "dead"
 	}

@@ -95,7 +95,7 @@ func (c *command) root(version string) *cobra.Command {
 	f.StringVarP(&c.format, "output", "o", "", "output format: json, yaml, name or wide")
 	f.DurationVar(&c.request, "request-timeout", 30*time.Second, "timeout for each request to the API server")
 	cmd.AddCommand(c.statusCommand(), c.getCommand(), c.describeCommand(), c.waitCommand(), c.planCommand(), c.explainCommand(),
-		c.instancesCommand(), c.chaosCommand(), c.resizeCommand(), c.adviseCommand(), c.doctorCommand(),
+		c.instancesCommand(), c.adoptCommand(), c.chaosCommand(), c.resizeCommand(), c.adviseCommand(), c.doctorCommand(),
 		c.installCommand(version), c.uninstallCommand(version))
 	c.complete(cmd)
 	cmd.SetOut(c.out)
@@ -145,6 +145,8 @@ func connect(c *command) (*session, error) {
 		return nil, fmt.Errorf("read kubeconfig: %w", err)
 	}
 	cfg.UserAgent = "kubectl-mooring"
+	// At the default of 5 requests per second, querying a thousand agents would take minutes.
+	cfg.QPS, cfg.Burst = 100, 100
 	cfg.WarningHandler = rest.NewWarningWriter(c.errOut, rest.WarningWriterOptions{Deduplicate: true})
 	scheme, err := newScheme()
 	if err != nil {

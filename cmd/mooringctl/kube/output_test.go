@@ -45,6 +45,7 @@ func TestEveryCommandHasJSONAndNothingElseForPrograms(t *testing.T) {
 	practised := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "done-report"}, BinaryData: data}
 	args := map[string]string{
 		"status": "-A", "get": "instances", "describe": "experiment slow", "wait": "experiment past", "plan": "../../../deploy/examples/slow-replica.yaml",
+		"adopt":     "--apply",
 		"explain":   "../../../deploy/examples/payday-drill.yaml",
 		"install":   "--registry registry.example.com/mooring --dry-run",
 		"instances": "", "advise": "", "doctor": "n1", "resize": "../../../deploy/examples/instanceresize.yaml",
