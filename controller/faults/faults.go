@@ -124,6 +124,10 @@ func Peers(f *v1alpha1.Fault) string {
 		return ""
 	case t.Replication:
 		return "replication"
+	case t.OtherSites == v1alpha1.SitePeersInstances:
+		return "with instances in other sites"
+	case t.OtherSites != "":
+		return "with other sites"
 	case t.PeerPods != nil:
 		return "with pods " + metav1.FormatLabelSelector(t.PeerPods) + elsewhere(t)
 	case t.PeerService != "":

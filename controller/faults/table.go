@@ -176,5 +176,6 @@ func trafficFields(t *api.NetworkTraffic) fields {
 		"peer-service":   text(&t.PeerService).controllerOnly(),
 		"peer-namespace": text(&t.PeerNamespace).controllerOnly(),
 		"peer-role":      text(&t.PeerRole).controllerOnly(),
+		"other-sites":    enum(&t.OtherSites).controllerOnly(),
 	}
 }

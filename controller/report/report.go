@@ -291,6 +291,9 @@ func Whom(t *v1alpha1.ChaosTarget) string {
 	if t.Count != nil {
 		words[0] = t.Count.String() + " of the instances"
 	}
+	if t.Site != nil {
+		words[0] = "all instances in site " + t.Site.String()
+	}
 	if t.Role != "" {
 		words = append(words, "with role "+string(t.Role))
 	}

@@ -168,6 +168,9 @@ const (
 )
 
 // ChaosTarget selects instances of one policy.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.site) || !has(self.role) && !has(self.pods) && !has(self.selector)",message="site selects all instances in the site and cannot be combined with role, pods or selector"
+// +kubebuilder:validation:XValidation:rule="!has(self.site) || has(self.count) && type(self.count) == string && self.count == '100%'",message="site selects all instances in the site: set count to 100%"
 type ChaosTarget struct {
 	// policy is the name of the DatabasePolicy, in the same namespace, that declares the instances.
 	// +required
@@ -191,6 +194,10 @@ type ChaosTarget struct {
 	// +kubebuilder:validation:items:Pattern=`^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$`
 	// +kubebuilder:validation:items:MaxLength=253
 	Pods []string `json:"pods,omitempty"`
+	// site selects all instances on the nodes of one zone or other failure domain. It requires a count of 100%, and
+	// cannot be combined with role, pods or selector.
+	// +optional
+	Site *Site `json:"site,omitempty"`
 	// count is how many of the matching instances receive the fault, as a number or a percentage. A percentage is
 	// rounded down, to a minimum of one instance. The experiment's UID determines which instances are chosen.
 	// +optional

@@ -10,6 +10,7 @@ import (
 //
 // +kubebuilder:validation:XValidation:rule="[has(self.peers), has(self.peerPods), has(self.peerService), has(self.peerRole), has(self.replication) && self.replication].filter(x, x).size() <= 1",message="specify at most one of peers, peerPods, peerService, peerRole and replication"
 // +kubebuilder:validation:XValidation:rule="!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)",message="peerNamespace requires peerPods or peerService"
+// +kubebuilder:validation:XValidation:rule="!has(self.otherSites) || !(has(self.peers) || has(self.peerPods) || has(self.peerService) || has(self.peerRole) || has(self.replication) && self.replication)",message="otherSites cannot be combined with peers, peerPods, peerService, peerRole or replication"
 type NetworkTraffic struct {
 	// peers restricts the fault to traffic with these IP addresses and networks, such as 10.1.2.3 or 10.1.0.0/16.
 	// +optional
@@ -41,6 +42,11 @@ type NetworkTraffic struct {
 	// target a replica to cause replication lag.
 	// +optional
 	Replication bool `json:"replication,omitempty"`
+	// otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+	// node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+	// that run outside the site, so clients are not affected.
+	// +optional
+	OtherSites SitePeers `json:"otherSites,omitempty"`
 	// ports restricts the fault to connections that use one of these ports at either end.
 	// +optional
 	// +listType=set

@@ -698,6 +698,15 @@ spec:
                         maximum: 107374182400
                         minimum: 1024
                         type: integer
+                      otherSites:
+                        description: |-
+                          otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                          node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                          that run outside the site, so clients are not affected.
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         description: peerNamespace is the namespace of peerPods or
                           peerService. Defaults to the namespace of the target.
@@ -805,10 +814,24 @@ spec:
                         x).size() <= 1'
                     - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   networkCorrupt:
                     description: networkCorrupt flips one bit in packets that the
                       instance receives.
                     properties:
+                      otherSites:
+                        description: |-
+                          otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                          node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                          that run outside the site, so clients are not affected.
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         description: peerNamespace is the namespace of peerPods or
                           peerService. Defaults to the namespace of the target.
@@ -927,6 +950,11 @@ spec:
                         x).size() <= 1'
                     - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   networkDelay:
                     description: networkDelay delays every packet that the instance
                       receives.
@@ -955,6 +983,15 @@ spec:
                         - message: must be from 0s to 1m
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('1m')
+                      otherSites:
+                        description: |-
+                          otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                          node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                          that run outside the site, so clients are not affected.
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         description: peerNamespace is the namespace of peerPods or
                           peerService. Defaults to the namespace of the target.
@@ -1062,10 +1099,24 @@ spec:
                         x).size() <= 1'
                     - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   networkDuplicate:
                     description: networkDuplicate duplicates packets that the instance
                       receives.
                     properties:
+                      otherSites:
+                        description: |-
+                          otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                          node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                          that run outside the site, so clients are not affected.
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         description: peerNamespace is the namespace of peerPods or
                           peerService. Defaults to the namespace of the target.
@@ -1184,6 +1235,11 @@ spec:
                         x).size() <= 1'
                     - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   networkImpair:
                     description: networkImpair combines several network faults, such
                       as delay and packet loss.
@@ -1242,6 +1298,15 @@ spec:
                         x-kubernetes-validations:
                         - message: the exponent must be a whole number below 100
                           rule: type(self) == int || !self.matches('[eE][+-]?([0-9]*[.]|[0-9]{3})')
+                      otherSites:
+                        description: |-
+                          otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                          node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                          that run outside the site, so clients are not affected.
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         description: peerNamespace is the namespace of peerPods or
                           peerService. Defaults to the namespace of the target.
@@ -1364,6 +1429,11 @@ spec:
                         x).size() <= 1'
                     - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   networkLoss:
                     description: networkLoss drops packets that the instance receives
                       or sends.
@@ -1375,6 +1445,15 @@ spec:
                         - Both
                         - To
                         - From
+                        type: string
+                      otherSites:
+                        description: |-
+                          otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                          node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                          that run outside the site, so clients are not affected.
+                        enum:
+                        - All
+                        - Instances
                         type: string
                       peerNamespace:
                         description: peerNamespace is the namespace of peerPods or
@@ -1494,6 +1573,11 @@ spec:
                         x).size() <= 1'
                     - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   networkPartition:
                     description: networkPartition drops all packets between the instance
                       and its peers.
@@ -1506,6 +1590,15 @@ spec:
                         - Both
                         - To
                         - From
+                        type: string
+                      otherSites:
+                        description: |-
+                          otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                          node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                          that run outside the site, so clients are not affected.
+                        enum:
+                        - All
+                        - Instances
                         type: string
                       peerNamespace:
                         description: peerNamespace is the namespace of peerPods or
@@ -1612,9 +1705,23 @@ spec:
                         x).size() <= 1'
                     - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   networkRefuse:
                     description: networkRefuse refuses new connections to the instance.
                     properties:
+                      otherSites:
+                        description: |-
+                          otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                          node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                          that run outside the site, so clients are not affected.
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         description: peerNamespace is the namespace of peerPods or
                           peerService. Defaults to the namespace of the target.
@@ -1731,6 +1838,11 @@ spec:
                         x).size() <= 1'
                     - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   networkReorder:
                     description: networkReorder reorders packets that the instance
                       receives.
@@ -1743,6 +1855,15 @@ spec:
                         - message: must be from 1us to 1m
                           rule: duration(self) >= duration('1us') && duration(self)
                             <= duration('1m')
+                      otherSites:
+                        description: |-
+                          otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                          node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                          that run outside the site, so clients are not affected.
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         description: peerNamespace is the namespace of peerPods or
                           peerService. Defaults to the namespace of the target.
@@ -1861,10 +1982,24 @@ spec:
                         x).size() <= 1'
                     - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   networkReset:
                     description: networkReset resets connections to the instance when
                       the instance sends a response on them.
                     properties:
+                      otherSites:
+                        description: |-
+                          otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                          node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                          that run outside the site, so clients are not affected.
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         description: peerNamespace is the namespace of peerPods or
                           peerService. Defaults to the namespace of the target.
@@ -1982,6 +2117,11 @@ spec:
                         x).size() <= 1'
                     - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   nodeIsolate:
                     description: |-
                       nodeIsolate disconnects all databases on the instance's node from the network at the same time. Like
@@ -2181,6 +2321,15 @@ spec:
                         - message: must be from 1us to 1m
                           rule: duration(self) >= duration('1us') && duration(self)
                             <= duration('1m')
+                      otherSites:
+                        description: |-
+                          otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                          node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                          that run outside the site, so clients are not affected.
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         description: peerNamespace is the namespace of peerPods or
                           peerService. Defaults to the namespace of the target.
@@ -2296,10 +2445,24 @@ spec:
                         x).size() <= 1'
                     - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   statementError:
                     description: statementError fails the requests that match one
                       statement.
                     properties:
+                      otherSites:
+                        description: |-
+                          otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                          node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                          that run outside the site, so clients are not affected.
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         description: peerNamespace is the namespace of peerPods or
                           peerService. Defaults to the namespace of the target.
@@ -2425,6 +2588,11 @@ spec:
                         x).size() <= 1'
                     - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   tableLock:
                     description: tableLock locks one table so that the application's
                       statements wait. Requires spec.probe in the policy.
@@ -2806,9 +2974,37 @@ spec:
                         type: object
                     type: object
                     x-kubernetes-map-type: atomic
+                  site:
+                    description: |-
+                      site selects all instances on the nodes of one zone or other failure domain. It requires a count of 100%, and
+                      cannot be combined with role, pods or selector.
+                    properties:
+                      label:
+                        default: topology.kubernetes.io/zone
+                        description: label is the key of the node label.
+                        maxLength: 317
+                        pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
+                        type: string
+                      value:
+                        description: value is the value of the label, such as the
+                          name of a zone.
+                        maxLength: 63
+                        pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
+                        type: string
+                    required:
+                    - value
+                    type: object
                 required:
                 - policy
                 type: object
+                x-kubernetes-validations:
+                - message: site selects all instances in the site and cannot be combined
+                    with role, pods or selector
+                  rule: '!has(self.site) || !has(self.role) && !has(self.pods) &&
+                    !has(self.selector)'
+                - message: 'site selects all instances in the site: set count to 100%'
+                  rule: '!has(self.site) || has(self.count) && type(self.count) ==
+                    string && self.count == ''100%'''
             required:
             - duration
             - fault

@@ -729,6 +729,15 @@ spec:
                             maximum: 107374182400
                             minimum: 1024
                             type: integer
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -840,10 +849,24 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkCorrupt:
                         description: networkCorrupt flips one bit in packets that
                           the instance receives.
                         properties:
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -966,6 +989,11 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkDelay:
                         description: networkDelay delays every packet that the instance
                           receives.
@@ -996,6 +1024,15 @@ spec:
                             - message: must be from 0s to 1m
                               rule: duration(self) >= duration('0s') && duration(self)
                                 <= duration('1m')
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -1107,10 +1144,24 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkDuplicate:
                         description: networkDuplicate duplicates packets that the
                           instance receives.
                         properties:
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -1233,6 +1284,11 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkImpair:
                         description: networkImpair combines several network faults,
                           such as delay and packet loss.
@@ -1293,6 +1349,15 @@ spec:
                             x-kubernetes-validations:
                             - message: the exponent must be a whole number below 100
                               rule: type(self) == int || !self.matches('[eE][+-]?([0-9]*[.]|[0-9]{3})')
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -1419,6 +1484,11 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkLoss:
                         description: networkLoss drops packets that the instance receives
                           or sends.
@@ -1431,6 +1501,15 @@ spec:
                             - Both
                             - To
                             - From
+                            type: string
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
                             type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
@@ -1554,6 +1633,11 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkPartition:
                         description: networkPartition drops all packets between the
                           instance and its peers.
@@ -1566,6 +1650,15 @@ spec:
                             - Both
                             - To
                             - From
+                            type: string
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
                             type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
@@ -1676,10 +1769,24 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkRefuse:
                         description: networkRefuse refuses new connections to the
                           instance.
                         properties:
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -1800,6 +1907,11 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkReorder:
                         description: networkReorder reorders packets that the instance
                           receives.
@@ -1812,6 +1924,15 @@ spec:
                             - message: must be from 1us to 1m
                               rule: duration(self) >= duration('1us') && duration(self)
                                 <= duration('1m')
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -1934,10 +2055,24 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkReset:
                         description: networkReset resets connections to the instance
                           when the instance sends a response on them.
                         properties:
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -2059,6 +2194,11 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       nodeIsolate:
                         description: |-
                           nodeIsolate disconnects all databases on the instance's node from the network at the same time. Like
@@ -2258,6 +2398,15 @@ spec:
                             - message: must be from 1us to 1m
                               rule: duration(self) >= duration('1us') && duration(self)
                                 <= duration('1m')
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -2377,10 +2526,24 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       statementError:
                         description: statementError fails the requests that match
                           one statement.
                         properties:
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -2510,6 +2673,11 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       tableLock:
                         description: tableLock locks one table so that the application's
                           statements wait. Requires spec.probe in the policy.
@@ -2896,9 +3064,38 @@ spec:
                             type: object
                         type: object
                         x-kubernetes-map-type: atomic
+                      site:
+                        description: |-
+                          site selects all instances on the nodes of one zone or other failure domain. It requires a count of 100%, and
+                          cannot be combined with role, pods or selector.
+                        properties:
+                          label:
+                            default: topology.kubernetes.io/zone
+                            description: label is the key of the node label.
+                            maxLength: 317
+                            pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
+                            type: string
+                          value:
+                            description: value is the value of the label, such as
+                              the name of a zone.
+                            maxLength: 63
+                            pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
+                            type: string
+                        required:
+                        - value
+                        type: object
                     required:
                     - policy
                     type: object
+                    x-kubernetes-validations:
+                    - message: site selects all instances in the site and cannot be
+                        combined with role, pods or selector
+                      rule: '!has(self.site) || !has(self.role) && !has(self.pods)
+                        && !has(self.selector)'
+                    - message: 'site selects all instances in the site: set count
+                        to 100%'
+                      rule: '!has(self.site) || has(self.count) && type(self.count)
+                        == string && self.count == ''100%'''
                 required:
                 - duration
                 - fault

@@ -1,6 +1,15 @@
 # What the API server must not take, with a part of what it says then. TestBadObjectsAreNotTaken asks its
 # libraries, and the end-to-end test a real one. An object is called x where no name is given.
 ChaosExperiment:
+- is: one instance of a site
+  says: set count to 100%
+  spec: {target: {policy: p, site: {value: a}}, fault: {freeze: {}}, duration: 1m}
+- is: a site with a role
+  says: cannot be combined with role
+  spec: {target: {policy: p, site: {value: a}, count: 100%, role: primary}, fault: {freeze: {}}, duration: 1m}
+- is: other sites and replication
+  says: otherSites cannot be combined
+  spec: {target: {policy: p, site: {value: a}, count: 100%}, fault: {networkPartition: {otherSites: All, replication: true}}, duration: 1m}
 - is: a wait of a second
   says: from 10s to 24h
   spec: {target: {policy: p}, fault: {freeze: {}}, duration: 1m, startingDeadline: 1s}

@@ -99,5 +99,6 @@ func peersHelp() []string {
 		"--set peer-service=web  only traffic to and from this Service and its pods",
 		"--set peer-namespace=shop  namespace of the peer pods or Service (default: the target's namespace)",
 		"--set peer-role=replica  only traffic to and from instances with this role in the target's database cluster",
+		"--set other-sites=all  with --zone or --site, only traffic with other sites: all or instances",
 	}
 }

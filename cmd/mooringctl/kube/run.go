@@ -19,6 +19,7 @@ import (
 type runFlags struct {
 	file, name, template, policy, role, cluster, fault, count string
 	onContainerRestart                                        string
+	site                                                      siteFlags
 	pods, set, guards                                         []string
 	duration, timeout                                         time.Duration
 	watch, dry, resume, keepGoing                             bool
@@ -49,6 +50,7 @@ func (c *command) chaosRunCommand() *cobra.Command {
 	fs.StringVar(&f.role, "role", "", "only instances with this role: primary or replica")
 	fs.StringVar(&f.cluster, "cluster", "", "only instances of this database cluster")
 	fs.StringSliceVar(&f.pods, "pods", nil, "only these pods")
+	f.site.register(fs)
 	fs.StringVar(&f.count, "count", "", "number or percentage of matching instances to target (default: 1)")
 	fs.StringVar(&f.fault, "fault", "", "kind of fault to inject")
 	fs.StringVar(&f.template, "template", "", "ChaosTemplate that defines the fault")
@@ -156,6 +158,9 @@ func (f runFlags) apply(x *v1alpha1.ChaosExperimentSpec) error {
 	if f.count != "" {
 		n := intstr.Parse(f.count)
 		x.Target.Count = &n
+	}
+	if err := f.applySite(&x.Target); err != nil {
+		return err
 	}
 	if f.duration > 0 {
 		x.Duration.Duration = f.duration

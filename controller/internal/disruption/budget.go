@@ -107,7 +107,7 @@ func (p *Claim) checkRule(rule quorumRule, name string, cluster []inventory.Memb
 	if len(targets) == 0 || sum <= limit {
 		return nil
 	}
-	no := kube.Reject("TooManyAffected", "cluster %q has %d %s and at most %d may be affected at a time (%s), but this experiment would make it %d: %s",
+	no := kube.Reject(reasonTooManyAffected, "cluster %q has %d %s and at most %d may be affected at a time (%s), but this experiment would make it %d: %s",
 		name, n, rule.unit, limit, rule.why, sum, loss(targets, append(broken, missing...), notReady, silent, detached))
 	no.Busy = len(targeted) <= limit // the others may be back some time
 	return no

@@ -25,6 +25,8 @@ const (
 	reasonInLine = "InLine"
 	// reasonOneNode means that a node fault waits for another one.
 	reasonOneNode = "OneNode"
+	// reasonTooManyAffected means that a database cluster would lose more members than its budget allows.
+	reasonTooManyAffected = "TooManyAffected"
 )
 
 // CheckClusters rejects a claim while other experiments run in or wait for its database clusters, or if a cluster
@@ -42,12 +44,21 @@ func (ch *Checker) CheckClusters(ctx context.Context, reader client.Reader, e *v
 	if no, err = ch.checkUnoccupied(ctx, e, p, others); no != nil || err != nil {
 		return no, err
 	}
-	return ch.checkBudget(p, others), nil
+	no = ch.checkBudget(p, others)
+	if site := e.Spec.Target.Site; site != nil && no != nil && no.Reason == reasonTooManyAffected && !no.Busy {
+		no.Message += fmt.Sprintf("; a site drill affects every instance in %s: to allow it, raise spec.chaos.maxAffected in policy %q",
+			site, p.Policy.Name)
+	}
+	return no, nil
 }
 
 // checkNode applies the policies and budgets of all instances on the node of a node fault, in any namespace. Only one
 // node fault runs at a time.
 func (ch *Checker) checkNode(ctx context.Context, reader client.Reader, e *v1alpha1.ChaosExperiment, chosen []inventory.Member, others []v1alpha1.ChaosExperiment) ([]*Claim, *kube.Rejection, error) {
+	if site := e.Spec.Target.Site; site != nil && len(chosen) != 1 {
+		return nil, kube.Reject(reasonOneNode, "site %s has %d instances, but only one node fault can run at a time: "+
+			"use a fault on instances, such as networkPartition or podKill", site, len(chosen)), nil
+	}
 	if len(chosen) != 1 {
 		return nil, kube.Reject(reasonOneNode, "the target selects %d instances, but only one node fault can run at a time: set spec.target.count to 1", len(chosen)), nil
 	}
@@ -169,7 +180,10 @@ func (ch *Checker) checkQueue(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 				continue // it is about to be refused
 			}
 		}
-		chosen, _ := inventory.SelectTargets(o, policy, theirs) // nobody where it is about to be refused
+		chosen, _, err := ch.inventory.Targets(ctx, o, policy, theirs) // nobody where it is about to be refused
+		if err != nil {
+			return nil, err
+		}
 		for _, m := range chosen {
 			if cluster, there := p.shares(o, m.Cluster, m.Pod.Spec.NodeName); there {
 				return kube.RejectBusy(reason, "experiment %q is also waiting for database cluster %q and is ahead in the queue", o.Namespace+"/"+o.Name, cluster), nil

@@ -99,7 +99,10 @@ func (pl *Planner) resolve(ctx context.Context, e *v1alpha1.ChaosExperiment) (*r
 	if no, err := pl.budget.CheckLimits(ctx, pl.kube, e, p); no != nil || err != nil {
 		return nil, no, err
 	}
-	chosen, no := inventory.SelectTargets(e, p, own)
+	chosen, no, err := pl.inventory.Targets(ctx, e, p, own)
+	if err != nil {
+		return nil, nil, err
+	}
 	if no == nil {
 		no = inventory.CheckRolesAgree(own, chosen)
 	}
@@ -117,9 +120,15 @@ func (pl *Planner) resolve(ctx context.Context, e *v1alpha1.ChaosExperiment) (*r
 	if no, err := pl.budget.CheckClusters(ctx, pl.kube, e, &plan.Claim); no != nil || err != nil {
 		return nil, no, err
 	}
+	boundary, err := pl.boundaryOf(ctx, e)
+	if err != nil {
+		return nil, nil, err
+	}
 	for _, m := range chosen {
 		t, no := pl.target(e, p, m, kind)
-		if no == nil {
+		if no == nil && boundary != nil {
+			t.Peers, no = boundary.peersOf(m, own)
+		} else if no == nil {
 			t.Peers, no, err = pl.peersOf(ctx, e, m, own)
 		}
 		if no == nil && err == nil {
@@ -150,6 +159,9 @@ func checkPolicy(e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy) *kube.
 	}
 	if most > 0 && e.Spec.Duration.Duration > most {
 		return kube.Reject("TooLong", "the duration %v exceeds spec.chaos.maxDuration of policy %q (%v)", e.Spec.Duration.Duration, p.Name, most)
+	}
+	if no := checkSite(e); no != nil {
+		return no
 	}
 	return ValidateFault(e.UID, &e.Spec.Fault, e.Spec.Duration.Duration)
 }

@@ -67,6 +67,7 @@ patches:
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/metrics/items/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/startingDeadline/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/target/properties/count/x-kubernetes-validations}
+    - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/target/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/x-kubernetes-validations}
 - target: {kind: CustomResourceDefinition, name: chaosschedules.mooring.dev}
   patch: |-
@@ -132,6 +133,7 @@ patches:
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiment/properties/metrics/items/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiment/properties/startingDeadline/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiment/properties/target/properties/count/x-kubernetes-validations}
+    - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiment/properties/target/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiment/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/startingDeadline/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/windows/items/x-kubernetes-validations}

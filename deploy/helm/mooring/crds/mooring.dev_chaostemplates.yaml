@@ -703,6 +703,15 @@ spec:
                             maximum: 107374182400
                             minimum: 1024
                             type: integer
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -814,10 +823,24 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkCorrupt:
                         description: networkCorrupt flips one bit in packets that
                           the instance receives.
                         properties:
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -940,6 +963,11 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkDelay:
                         description: networkDelay delays every packet that the instance
                           receives.
@@ -970,6 +998,15 @@ spec:
                             - message: must be from 0s to 1m
                               rule: duration(self) >= duration('0s') && duration(self)
                                 <= duration('1m')
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -1081,10 +1118,24 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkDuplicate:
                         description: networkDuplicate duplicates packets that the
                           instance receives.
                         properties:
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -1207,6 +1258,11 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkImpair:
                         description: networkImpair combines several network faults,
                           such as delay and packet loss.
@@ -1267,6 +1323,15 @@ spec:
                             x-kubernetes-validations:
                             - message: the exponent must be a whole number below 100
                               rule: type(self) == int || !self.matches('[eE][+-]?([0-9]*[.]|[0-9]{3})')
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -1393,6 +1458,11 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkLoss:
                         description: networkLoss drops packets that the instance receives
                           or sends.
@@ -1405,6 +1475,15 @@ spec:
                             - Both
                             - To
                             - From
+                            type: string
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
                             type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
@@ -1528,6 +1607,11 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkPartition:
                         description: networkPartition drops all packets between the
                           instance and its peers.
@@ -1540,6 +1624,15 @@ spec:
                             - Both
                             - To
                             - From
+                            type: string
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
                             type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
@@ -1650,10 +1743,24 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkRefuse:
                         description: networkRefuse refuses new connections to the
                           instance.
                         properties:
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -1774,6 +1881,11 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkReorder:
                         description: networkReorder reorders packets that the instance
                           receives.
@@ -1786,6 +1898,15 @@ spec:
                             - message: must be from 1us to 1m
                               rule: duration(self) >= duration('1us') && duration(self)
                                 <= duration('1m')
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -1908,10 +2029,24 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkReset:
                         description: networkReset resets connections to the instance
                           when the instance sends a response on them.
                         properties:
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -2033,6 +2168,11 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       nodeIsolate:
                         description: |-
                           nodeIsolate disconnects all databases on the instance's node from the network at the same time. Like
@@ -2232,6 +2372,15 @@ spec:
                             - message: must be from 1us to 1m
                               rule: duration(self) >= duration('1us') && duration(self)
                                 <= duration('1m')
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -2351,10 +2500,24 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       statementError:
                         description: statementError fails the requests that match
                           one statement.
                         properties:
+                          otherSites:
+                            description: |-
+                              otherSites restricts the fault to traffic that leaves or enters the site in spec.target.site. All selects every
+                              node outside the site, with its pods. Instances selects only the instances of the target's database cluster
+                              that run outside the site, so clients are not affected.
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             description: peerNamespace is the namespace of peerPods
                               or peerService. Defaults to the namespace of the target.
@@ -2484,6 +2647,11 @@ spec:
                         - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       tableLock:
                         description: tableLock locks one table so that the application's
                           statements wait. Requires spec.probe in the policy.

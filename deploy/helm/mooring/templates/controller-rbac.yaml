@@ -52,10 +52,10 @@ rules:
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [list]
-# Whom a network fault means by peerService.
+# Whom a network fault means by peerService, and the cluster IPs through which its target reaches its peers.
 - apiGroups: [""]
   resources: [services]
-  verbs: [get]
+  verbs: [get, list]
 # Limits are changed through a pod's kubelet. The only change to a pod; it reaches
 # pods of every namespace, since databases do.
 - apiGroups: [""]

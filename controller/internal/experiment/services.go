@@ -1,0 +1,48 @@
+package experiment
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/controller/internal/inventory"
+)
+
+// listServices reads the Services of a namespace. A network fault needs them because it runs inside the target's pod,
+// where a connection through a Service has the cluster IP as its peer, not the address of the selected pod.
+func (pl *Planner) listServices(ctx context.Context, namespace string) ([]corev1.Service, error) {
+	var list corev1.ServiceList
+	if err := pl.kube.Live.List(ctx, &list, client.InNamespace(namespace)); err != nil {
+		return nil, fmt.Errorf("list services of namespace %q: %w", namespace, err)
+	}
+	return list.Items, nil
+}
+
+// clusterIPs returns the addresses of a Service. A headless Service has none.
+func clusterIPs(s *corev1.Service) []string {
+	all := append(slices.Clone(s.Spec.ClusterIPs), s.Spec.ClusterIP) // the list is empty before Kubernetes 1.20
+	return slices.DeleteFunc(all, func(ip string) bool { return ip == "" || ip == corev1.ClusterIPNone })
+}
+
+// selectedBy returns the pods that a Service selects.
+func selectedBy(s *corev1.Service, pods []*corev1.Pod) []*corev1.Pod {
+	if len(s.Spec.Selector) == 0 {
+		return nil
+	}
+	selector := labels.SelectorFromSet(s.Spec.Selector)
+	return slices.DeleteFunc(slices.Clone(pods), func(pod *corev1.Pod) bool { return !selector.Matches(labels.Set(pod.Labels)) })
+}
+
+// clusterPods returns the scheduled pods of a member's database cluster, including its own.
+func clusterPods(m inventory.Member, own []inventory.Member) (pods []*corev1.Pod) {
+	for _, o := range own {
+		if o.Cluster == m.Cluster && o.Pod.Spec.NodeName != "" {
+			pods = append(pods, o.Pod)
+		}
+	}
+	return pods
+}
