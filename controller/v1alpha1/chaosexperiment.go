@@ -69,7 +69,7 @@ type ChaosExperiment struct {
 
 	// spec describes the fault, its targets and its duration.
 	// +required
-	// +kubebuilder:validation:XValidation:rule="self.target == oldSelf.target && self.fault == oldSelf.fault && self.duration == oldSelf.duration && self.onControlLoss == oldSelf.onControlLoss && self.onAgentRestart == oldSelf.onAgentRestart && self.onContainerRestart == oldSelf.onContainerRestart && has(self.guards) == has(oldSelf.guards) && (!has(self.guards) || self.guards == oldSelf.guards) && has(self.metrics) == has(oldSelf.metrics) && (!has(self.metrics) || self.metrics == oldSelf.metrics) && has(self.scenario) == has(oldSelf.scenario) && (!has(self.scenario) || self.scenario == oldSelf.scenario) && has(self.startingDeadline) == has(oldSelf.startingDeadline) && (!has(self.startingDeadline) || self.startingDeadline == oldSelf.startingDeadline) && (has(self.dryRun) && self.dryRun) == (has(oldSelf.dryRun) && oldSelf.dryRun)",message="the spec cannot be changed, except for abort, suspend and priority; delete the experiment and create another"
+	// +kubebuilder:validation:XValidation:rule="self.target == oldSelf.target && self.fault == oldSelf.fault && self.duration == oldSelf.duration && self.onControlLoss == oldSelf.onControlLoss && self.onAgentRestart == oldSelf.onAgentRestart && self.onContainerRestart == oldSelf.onContainerRestart && has(self.guards) == has(oldSelf.guards) && (!has(self.guards) || self.guards == oldSelf.guards) && has(self.metrics) == has(oldSelf.metrics) && (!has(self.metrics) || self.metrics == oldSelf.metrics) && has(self.canary) == has(oldSelf.canary) && (!has(self.canary) || self.canary == oldSelf.canary) && has(self.scenario) == has(oldSelf.scenario) && (!has(self.scenario) || self.scenario == oldSelf.scenario) && has(self.startingDeadline) == has(oldSelf.startingDeadline) && (!has(self.startingDeadline) || self.startingDeadline == oldSelf.startingDeadline) && (has(self.dryRun) && self.dryRun) == (has(oldSelf.dryRun) && oldSelf.dryRun)",message="the spec cannot be changed, except for abort, suspend and priority; delete the experiment and create another"
 	// +kubebuilder:validation:XValidation:rule="!(has(oldSelf.abort) && oldSelf.abort) || (has(self.abort) && self.abort)",message="abort cannot be unset"
 	Spec ChaosExperimentSpec `json:"spec"`
 	// status is the observed state of the experiment.
@@ -102,6 +102,9 @@ type ChaosExperimentSpec struct {
 	// +listMapKey=name
 	// +kubebuilder:validation:MaxItems=6
 	Metrics []MetricGuard `json:"metrics,omitempty"`
+	// canary measures write downtime and lost commits with a client of its own. Requires the canary component.
+	// +optional
+	Canary *Canary `json:"canary,omitempty"`
 	// onControlLoss specifies what the agent does if it loses contact with the controller. Recover stops the
 	// fault. ContinueUntilDeadline keeps the fault active until its deadline.
 	// +optional

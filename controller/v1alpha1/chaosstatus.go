@@ -50,6 +50,9 @@ type ChaosExperimentStatus struct {
 	// verdict summarizes the impact on the databases. It is set when the report is created.
 	// +optional
 	Verdict *ExperimentVerdict `json:"verdict,omitempty"`
+	// canary is what the canary measured. The canary writes this field, and the controller does not.
+	// +optional
+	Canary *CanaryStatus `json:"canary,omitempty"`
 	// targets is the state of the fault on each selected instance.
 	// +optional
 	// +listType=map
