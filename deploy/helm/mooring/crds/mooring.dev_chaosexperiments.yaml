@@ -83,6 +83,90 @@ spec:
                 description: abort stops the experiment immediately. It can be set
                   at any time and cannot be unset.
                 type: boolean
+              canary:
+                description: canary measures write downtime and lost commits with
+                  a client of its own. Requires the canary component.
+                properties:
+                  database:
+                    description: database is the database in which the canary creates
+                      its table or collection. Defaults to mooring_canary.
+                    maxLength: 63
+                    pattern: ^[^\x00-\x1f\x7f]*$
+                    type: string
+                  objectives:
+                    description: objectives are limits on what the canary measures.
+                      Missing one fails the experiment.
+                    properties:
+                      maxDowntime:
+                        description: maxDowntime is the longest acceptable write downtime.
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must not be negative
+                          rule: duration(self) >= duration('0s')
+                      maxLostCommits:
+                        description: maxLostCommits is the highest acceptable number
+                          of acknowledged commits that are lost.
+                        format: int64
+                        minimum: 0
+                        type: integer
+                    type: object
+                  port:
+                    description: port is the port of the Service. Required only if
+                      the Service has several ports.
+                    format: int32
+                    maximum: 65535
+                    minimum: 1
+                    type: integer
+                  recoveryTimeout:
+                    description: |-
+                      recoveryTimeout is how long after the fault the canary waits for writes to succeed and for all instances to
+                      rejoin. Defaults to 5m.
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be from 10s to 1h
+                      rule: duration(self) >= duration('10s') && duration(self) <=
+                        duration('1h')
+                  secretRef:
+                    description: |-
+                      secretRef names a Secret in the same namespace with the keys username and password, and ca.crt if tls is
+                      VerifyCA. The canary needs a Role that allows it to get this Secret.
+                    properties:
+                      name:
+                        description: name is the name of the Secret.
+                        maxLength: 253
+                        minLength: 1
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        type: string
+                    required:
+                    - name
+                    type: object
+                  sentinelMaster:
+                    description: |-
+                      sentinelMaster is the name of the master in Redis Sentinel. If it is set, service leads to the Sentinels, and
+                      the canary asks them for the primary.
+                    maxLength: 128
+                    pattern: ^[-A-Za-z0-9_.]*$
+                    type: string
+                  service:
+                    description: service is the name of the Service, in the same namespace,
+                      through which applications write.
+                    maxLength: 63
+                    minLength: 1
+                    pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                    type: string
+                  tls:
+                    default: Disable
+                    description: |-
+                      tls specifies whether the login uses TLS. VerifyCA verifies the server's certificate against ca.crt in the
+                      Secret.
+                    enum:
+                    - Disable
+                    - VerifyCA
+                    type: string
+                required:
+                - secretRef
+                - service
+                type: object
               dryRun:
                 description: dryRun runs all checks and plans the fault without injecting
                   it.
@@ -3019,8 +3103,9 @@ spec:
                 == oldSelf.onContainerRestart && has(self.guards) == has(oldSelf.guards)
                 && (!has(self.guards) || self.guards == oldSelf.guards) && has(self.metrics)
                 == has(oldSelf.metrics) && (!has(self.metrics) || self.metrics ==
-                oldSelf.metrics) && has(self.scenario) == has(oldSelf.scenario) &&
-                (!has(self.scenario) || self.scenario == oldSelf.scenario) && has(self.startingDeadline)
+                oldSelf.metrics) && has(self.canary) == has(oldSelf.canary) && (!has(self.canary)
+                || self.canary == oldSelf.canary) && has(self.scenario) == has(oldSelf.scenario)
+                && (!has(self.scenario) || self.scenario == oldSelf.scenario) && has(self.startingDeadline)
                 == has(oldSelf.startingDeadline) && (!has(self.startingDeadline) ||
                 self.startingDeadline == oldSelf.startingDeadline) && (has(self.dryRun)
                 && self.dryRun) == (has(oldSelf.dryRun) && oldSelf.dryRun)
@@ -3062,6 +3147,282 @@ spec:
                 maxItems: 32
                 type: array
                 x-kubernetes-list-type: atomic
+              canary:
+                description: canary is what the canary measured. The canary writes
+                  this field, and the controller does not.
+                properties:
+                  acknowledged:
+                    description: acknowledged is the number of commits that the database
+                      acknowledged.
+                    format: int64
+                    type: integer
+                  downtime:
+                    description: downtime describes the periods in which no write
+                      was acknowledged.
+                    properties:
+                      ongoing:
+                        description: ongoing is true if writes still failed when the
+                          canary stopped. The total is then a lower bound.
+                        type: boolean
+                      periods:
+                        description: periods lists the longest periods in order. Each
+                          lasts from one acknowledged write to the next.
+                        items:
+                          description: Period is a span of time.
+                          properties:
+                            end:
+                              description: end is when the period ended.
+                              format: date-time
+                              type: string
+                            start:
+                              description: start is when the period started.
+                              format: date-time
+                              type: string
+                          required:
+                          - end
+                          - start
+                          type: object
+                        maxItems: 16
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      total:
+                        description: total is the sum of all periods.
+                        type: string
+                    required:
+                    - total
+                    type: object
+                  latency:
+                    description: latency is the latency of acknowledged commits.
+                    properties:
+                      after:
+                        description: after is the latency after the fault.
+                        properties:
+                          commits:
+                            description: commits is the size of the set.
+                            format: int64
+                            type: integer
+                          max:
+                            description: max is the highest latency.
+                            type: string
+                          p50:
+                            description: p50 is the median.
+                            type: string
+                          p99:
+                            description: p99 is the 99th percentile.
+                            type: string
+                        required:
+                        - commits
+                        - max
+                        - p50
+                        - p99
+                        type: object
+                      before:
+                        description: before is the latency before the fault.
+                        properties:
+                          commits:
+                            description: commits is the size of the set.
+                            format: int64
+                            type: integer
+                          max:
+                            description: max is the highest latency.
+                            type: string
+                          p50:
+                            description: p50 is the median.
+                            type: string
+                          p99:
+                            description: p99 is the 99th percentile.
+                            type: string
+                        required:
+                        - commits
+                        - max
+                        - p50
+                        - p99
+                        type: object
+                      during:
+                        description: during is the latency while the fault was active.
+                        properties:
+                          commits:
+                            description: commits is the size of the set.
+                            format: int64
+                            type: integer
+                          max:
+                            description: max is the highest latency.
+                            type: string
+                          p50:
+                            description: p50 is the median.
+                            type: string
+                          p99:
+                            description: p99 is the 99th percentile.
+                            type: string
+                        required:
+                        - commits
+                        - max
+                        - p50
+                        - p99
+                        type: object
+                    type: object
+                  lostCommits:
+                    description: lostCommits describes the acknowledged commits that
+                      were missing after recovery.
+                    properties:
+                      count:
+                        description: count is the number of lost commits.
+                        format: int64
+                        type: integer
+                      window:
+                        description: window lasts from the acknowledgment of the first
+                          lost commit to that of the last.
+                        properties:
+                          end:
+                            description: end is when the period ended.
+                            format: date-time
+                            type: string
+                          start:
+                            description: start is when the period started.
+                            format: date-time
+                            type: string
+                        required:
+                        - end
+                        - start
+                        type: object
+                    required:
+                    - count
+                    type: object
+                  message:
+                    description: message explains a failure or a missing result.
+                    maxLength: 2048
+                    type: string
+                  phase:
+                    description: phase is the lifecycle phase of the canary.
+                    enum:
+                    - Writing
+                    - Completed
+                    - Failed
+                    type: string
+                  pod:
+                    description: pod is the name of the canary pod.
+                    maxLength: 253
+                    type: string
+                  splitBrain:
+                    description: splitBrain describes when two instances accepted
+                      writes. It is not set for multi-primary clusters.
+                    properties:
+                      periods:
+                        description: periods lists when several instances accepted
+                          writes. It is empty if that was never observed.
+                        items:
+                          description: SplitBrainPeriod is a period in which several
+                            instances accepted writes.
+                          properties:
+                            end:
+                              description: end is when the period ended.
+                              format: date-time
+                              type: string
+                            pods:
+                              description: pods are the instances that accepted writes.
+                              items:
+                                maxLength: 253
+                                type: string
+                              maxItems: 128
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            start:
+                              description: start is when the period started.
+                              format: date-time
+                              type: string
+                          required:
+                          - end
+                          - pods
+                          - start
+                          type: object
+                        maxItems: 16
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      unobserved:
+                        description: |-
+                          unobserved lists the running instances that did not answer the canary while another accepted writes. Whether
+                          they accepted writes from other clients at that time is unknown.
+                        items:
+                          maxLength: 253
+                          type: string
+                        maxItems: 128
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    type: object
+                  timeline:
+                    description: timeline lists the observed steps of the failover
+                      in order.
+                    items:
+                      description: FailoverEvent is an observed step of a failover.
+                      properties:
+                        evidence:
+                          description: evidence says what was observed.
+                          maxLength: 256
+                          type: string
+                        pod:
+                          description: pod is the instance that the step concerns.
+                          maxLength: 253
+                          type: string
+                        step:
+                          description: step names what happened.
+                          enum:
+                          - Fault
+                          - Detection
+                          - Promotion
+                          - FirstWrite
+                          - Rejoined
+                          type: string
+                        time:
+                          description: time is when it was observed.
+                          format: date-time
+                          type: string
+                      required:
+                      - step
+                      - time
+                      type: object
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  unknownWrites:
+                    description: unknownWrites describes the writes that were sent
+                      but never answered. They do not count as lost.
+                    properties:
+                      count:
+                        description: count is the number of such writes.
+                        format: int64
+                        type: integer
+                      writes:
+                        description: writes lists the first of them.
+                        items:
+                          description: UnknownWrite is one write that was sent but
+                            never answered.
+                          properties:
+                            committed:
+                              description: committed says whether the write was present
+                                after recovery. It is not set if the canary could
+                                not read.
+                              type: boolean
+                            number:
+                              description: number is the sequence number of the write.
+                              format: int64
+                              type: integer
+                            sentAt:
+                              description: sentAt is when the write was sent.
+                              format: date-time
+                              type: string
+                          required:
+                          - number
+                          - sentAt
+                          type: object
+                        maxItems: 32
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    required:
+                    - count
+                    type: object
+                required:
+                - phase
+                type: object
               conditions:
                 description: |-
                   conditions contains TargetsResolved, Active, EffectObserved and RecoveryVerified. Experiments with guards
