@@ -88,6 +88,8 @@ func root(stderr io.Writer) *cobra.Command {
 	f.StringVar(&s.Reports, "reports", "", "also archive reports to a directory such as /reports, or to s3://BUCKET/PREFIX?endpoint=HOST:PORT&region=R&insecure=true; for S3, only the bucket is required, and credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; disabled by default")
 	f.StringVar(&s.kubeconfig, "kubeconfig", "", "path to a kubeconfig file (default: in-cluster configuration)")
 	f.BoolVar(&s.logJSON, "log-json", false, "write logs as JSON lines")
+	cmd.CompletionOptions.DisableDefaultCmd = true
+	cmd.AddCommand(canaryCommand(stderr, host))
 	return cmd
 }
 

@@ -18,6 +18,9 @@ func TestReferenceDocs(t *testing.T) {
 	const intro = "[Installation](../installation.md) explains how to enable the optional components."
 	cmd := root(io.Discard)
 	cmd.Flag("identity").DefValue = "HOSTNAME" // the real default depends on the machine
+	canary, _, err := cmd.Find([]string{"canary"})
+	require.NoError(t, err)
+	canary.Flag("identity").DefValue = "HOSTNAME"
 	want := clidoc.Page("Controller reference", intro, cmd)
 	if *update {
 		require.NoError(t, os.WriteFile(path, []byte(want), 0o644))

@@ -1,0 +1,63 @@
+package canary
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// minStall is the shortest time without an acknowledgment that is downtime even though no write failed.
+const minStall = 2 * time.Second
+
+// An outage lasts from one acknowledged write to the next.
+type outage struct {
+	span
+	// paused is the part in which the canary did not run and the database may have been available.
+	paused  time.Duration
+	ongoing bool
+}
+
+// outages returns all periods of downtime in order, and the pauses of the canary that could hide or fake one. The
+// writer must have stopped.
+func (l *ledger) outages() (all []outage, blind []span) {
+	var acks []attempt
+	var failures []time.Duration
+	for _, a := range l.attempts {
+		if a.outcome == acknowledged {
+			acks = append(acks, a)
+		} else {
+			failures = append(failures, a.sent)
+		}
+	}
+	slices.SortFunc(acks, func(a, b attempt) int { return cmp.Compare(a.done, b.done) })
+	slices.Sort(failures)
+	failedIn := func(from, to time.Duration) bool {
+		i, _ := slices.BinarySearch(failures, from)
+		return i < len(failures) && failures[i] < to
+	}
+	acks = append(acks, attempt{sent: l.lastTick, done: l.lastTick}) // ends the last gap
+	for i := 1; i < len(acks); i++ {
+		gap := outage{span: span{acks[i-1].done, acks[i].done}, ongoing: i == len(acks)-1}
+		if gap.length() < interval*3/2 {
+			continue
+		}
+		for _, pause := range l.pauses {
+			overlap := gap.overlap(pause)
+			downBefore := failedIn(gap.start, pause.start) || pause.start-gap.start >= suspectAfter
+			if downAfter := gap.end-pause.end >= suspectAfter; overlap == 0 || downBefore && downAfter {
+				continue
+			}
+			gap.paused += overlap
+			if overlap >= minStall {
+				blind = append(blind, pause)
+			}
+		}
+		// A failure after the write that ends the gap was sent does not count: that write was only slow.
+		if failedIn(gap.start, acks[i].sent) || gap.length()-gap.paused >= minStall {
+			all = append(all, gap)
+		}
+	}
+	return all, blind
+}
+
+func longestFirst(a, b outage) int { return cmp.Compare(b.length(), a.length()) }

@@ -1,0 +1,172 @@
+package canary
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strings"
+	"time"
+
+	"go.mongodb.org/mongo-driver/v2/bson"
+	"go.mongodb.org/mongo-driver/v2/mongo"
+	"go.mongodb.org/mongo-driver/v2/mongo/options"
+)
+
+// mongoDB uses the server's default write concern, like an application that specifies none.
+type mongoDB struct {
+	client     *mongo.Client
+	collection *mongo.Collection
+	dialer     *mongoDialer
+	experiment string
+	greeting   mongoHello
+}
+
+type mongoHello struct {
+	Writable bool   `bson:"ismaster"`
+	Me       string `bson:"me"`
+	Primary  string `bson:"primary"`
+	// Msg is "isdbgrid" for a router of a sharded cluster.
+	Msg string `bson:"msg"`
+}
+
+// mongoKey is the _id of a document. Its index orders the numbers of an experiment.
+type mongoKey struct {
+	Experiment string `bson:"experiment"`
+	Number     int64  `bson:"number"`
+}
+
+type mongoDocument struct {
+	Key mongoKey `bson:"_id"`
+}
+
+// mongoDialer gives the driver a connection that is already open. By itself, the driver reports a refused connection
+// only after its server selection has timed out.
+type mongoDialer struct {
+	first chan net.Conn
+	dial  dialFunc
+}
+
+func (d *mongoDialer) DialContext(ctx context.Context, _, _ string) (net.Conn, error) {
+	select {
+	case conn := <-d.first:
+		return conn, nil
+	default:
+		return d.dial(ctx)
+	}
+}
+
+func openMongoDB(ctx context.Context, l *login, dial dialFunc) (session, error) {
+	conn, err := dial(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s := &mongoDB{experiment: l.experiment, dialer: &mongoDialer{make(chan net.Conn, 1), dial}}
+	s.dialer.first <- conn
+	// The writer finds the primary and retries, so that all engines are measured in the same way.
+	o := options.Client().SetHosts([]string{"server"}).SetDirect(true).SetDialer(s.dialer).SetTLSConfig(l.tls).
+		SetRetryWrites(false).SetRetryReads(false).SetMaxPoolSize(1).SetAppName("mooring-canary").
+		SetServerMonitoringMode(options.ServerMonitoringModePoll).SetServerSelectionTimeout(5 * time.Second)
+	if l.username != "" {
+		o.SetAuth(options.Credential{AuthSource: "admin", Username: l.username, Password: l.password})
+	}
+	if s.client, err = mongo.Connect(o); err != nil {
+		conn.Close()
+		return nil, err
+	}
+	s.collection = s.client.Database(l.database).Collection(table)
+	if s.greeting, err = s.hello(ctx); err != nil {
+		s.close()
+		return nil, err
+	}
+	return s, nil
+}
+
+func (s *mongoDB) hello(ctx context.Context) (h mongoHello, err error) {
+	err = s.client.Database("admin").RunCommand(ctx, bson.M{"isMaster": 1}).Decode(&h)
+	return h, mongoError(err)
+}
+
+func (s *mongoDB) server() string { return s.greeting.Me }
+
+func (s *mongoDB) redirect() string {
+	if s.greeting.Writable {
+		return ""
+	}
+	return s.greeting.Primary
+}
+
+func (s *mongoDB) write(ctx context.Context, number int64) error {
+	_, err := s.collection.InsertOne(ctx, mongoDocument{mongoKey{s.experiment, number}})
+	return mongoError(err)
+}
+
+// above selects the experiment's documents with higher numbers.
+func (s *mongoDB) above(number int64) bson.M {
+	return bson.M{"_id": bson.M{"$gt": mongoKey{s.experiment, number}, "$lt": mongoKey{s.experiment, 1 << 62}}}
+}
+
+func (s *mongoDB) probe(ctx context.Context, key int64) (r probeResult, err error) {
+	var last mongoDocument
+	err = s.collection.FindOne(ctx, s.above(0), options.FindOne().SetSort(bson.M{"_id": -1})).Decode(&last)
+	if err != nil && !errors.Is(err, mongo.ErrNoDocuments) {
+		return r, mongoError(err)
+	}
+	h, err := s.hello(ctx)
+	r.latest, r.multiPrimary = last.Key.Number, h.Msg == "isdbgrid"
+	if r.writable = h.Writable && !r.multiPrimary; r.writable {
+		_, err = s.collection.UpdateByID(ctx, mongoKey{s.experiment, key}, bson.M{"$inc": bson.M{"probes": 1}},
+			options.UpdateOne().SetUpsert(true))
+	}
+	return r, mongoError(err)
+}
+
+func (s *mongoDB) read(ctx context.Context, found func(int64)) error {
+	cursor, err := s.collection.Find(ctx, s.above(0), options.Find().SetBatchSize(10000))
+	if err != nil {
+		return mongoError(err)
+	}
+	defer cursor.Close(ctx)
+	for cursor.Next(ctx) {
+		var d mongoDocument
+		if err := cursor.Decode(&d); err != nil {
+			return err
+		}
+		found(d.Key.Number)
+	}
+	return mongoError(cursor.Err())
+}
+
+func (s *mongoDB) remove(ctx context.Context) error {
+	_, err := s.collection.DeleteMany(ctx, s.above(-1<<62))
+	return mongoError(err)
+}
+
+func (s *mongoDB) close() {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	_ = s.client.Disconnect(ctx) // the sockets are closed in any case
+	select {
+	case conn := <-s.dialer.first:
+		conn.Close()
+	default:
+	}
+}
+
+// mongoError classifies an error by its code (src/mongo/base/error_codes.yml).
+func mongoError(err error) error {
+	// The driver has no public type for a failed login.
+	if err != nil && strings.Contains(err.Error(), "(AuthenticationFailed)") {
+		return classified{err, errDenied}
+	}
+	// An error of the write concern is no CommandError. Such a write may have been committed.
+	e, _ := errors.AsType[mongo.CommandError](err)
+	switch e.Code {
+	case 13, 73: // Unauthorized, InvalidNamespace
+		return classified{err, errDenied}
+	case 13436: // NotPrimaryOrSecondary
+		return classified{err, errNotServing}
+	case 10107: // NotWritablePrimary
+		return classified{err, errRejected}
+	}
+	return err
+}

@@ -1,0 +1,190 @@
+package canary
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"net"
+	"regexp"
+	"strings"
+
+	"github.com/go-sql-driver/mysql"
+)
+
+const mysqlTable = "CREATE TABLE IF NOT EXISTS " + table + " (experiment varchar(64), number bigint, " +
+	"probes bigint NOT NULL DEFAULT 0, PRIMARY KEY (experiment, number)) ENGINE=InnoDB"
+
+// Error numbers (share/messages_to_clients.txt).
+const (
+	mysqlSyntax       = 1064
+	mysqlUnknownTable = 1146
+)
+
+type mySQL struct {
+	db         *sql.DB
+	conn       *sql.Conn
+	experiment string
+	id         string
+	mariaDB    bool
+}
+
+func openMySQL(ctx context.Context, l *login, dial dialFunc) (session, error) {
+	config := mysql.NewConfig()
+	config.User, config.Passwd, config.DBName, config.TLS = l.username, l.password, l.database, l.tls
+	config.InterpolateParams, config.Logger = true, &mysql.NopLogger{}
+	config.Params = map[string]string{"autocommit": "1"}
+	config.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }
+	connector, err := mysql.NewConnector(config)
+	if err != nil {
+		return nil, err
+	}
+	s := &mySQL{db: sql.OpenDB(connector), experiment: l.experiment}
+	if s.conn, err = s.db.Conn(ctx); err == nil {
+		err = s.conn.QueryRowContext(ctx, "SELECT CONCAT_WS(' ', @@hostname, @@port, @@server_id), "+
+			"@@version LIKE '%MariaDB%'").Scan(&s.id, &s.mariaDB)
+	}
+	if err != nil {
+		s.close()
+		return nil, mysqlError(err)
+	}
+	return s, nil
+}
+
+func (s *mySQL) exec(ctx context.Context, statement string, args ...any) error {
+	_, err := s.conn.ExecContext(ctx, statement, args...)
+	return mysqlError(err)
+}
+
+// query calls each with the names and the values of the columns of each row.
+func (s *mySQL) query(ctx context.Context, statement string, each func(names []string, row []sql.RawBytes)) error {
+	rows, err := s.conn.QueryContext(ctx, statement)
+	if err != nil {
+		return mysqlError(err)
+	}
+	defer rows.Close()
+	names, err := rows.Columns()
+	if err != nil {
+		return err
+	}
+	row, targets := make([]sql.RawBytes, len(names)), make([]any, len(names))
+	for i := range row {
+		targets[i] = &row[i]
+	}
+	for rows.Next() {
+		if err := rows.Scan(targets...); err != nil {
+			return err
+		}
+		each(names, row)
+	}
+	return mysqlError(rows.Err())
+}
+
+func (s *mySQL) server() string { return s.id }
+
+func (s *mySQL) write(ctx context.Context, number int64) error {
+	const insert = "INSERT INTO " + table + " (experiment, number) VALUES (?, ?)"
+	if err := s.exec(ctx, insert, s.experiment, number); !isMySQLError(err, mysqlUnknownTable) {
+		return err
+	}
+	if err := s.exec(ctx, mysqlTable); err != nil {
+		return err
+	}
+	return s.exec(ctx, insert, s.experiment, number)
+}
+
+var bypassesReadOnly = regexp.MustCompile(
+	`^GRANT .*\b(ALL PRIVILEGES|SUPER|CONNECTION_ADMIN|READ_ONLY ADMIN)\b.* ON \*\.\* TO `)
+
+// checkLogin rejects a login that could write to a replica when the Service leads to one during a failover.
+func (s *mySQL) checkLogin(ctx context.Context) error {
+	settings, err := s.settings(ctx)
+	if err != nil || settings.multiPrimary() {
+		return err
+	}
+	privilege := ""
+	err = s.query(ctx, "SHOW GRANTS", func(_ []string, row []sql.RawBytes) {
+		if match := bypassesReadOnly.FindSubmatch(row[0]); match != nil {
+			privilege = string(match[1])
+		}
+	})
+	if privilege != "" {
+		return deniedf("the login has %s, which lets it write to read-only replicas; use one without it", privilege)
+	}
+	return err
+}
+
+func (s *mySQL) read(ctx context.Context, found func(int64)) error {
+	rows, err := s.conn.QueryContext(ctx, "SELECT number FROM "+table+" WHERE experiment = ? AND number > 0", s.experiment)
+	if err != nil {
+		return mysqlError(err)
+	}
+	defer rows.Close()
+	for rows.Next() {
+		var number int64
+		if err := rows.Scan(&number); err != nil {
+			return err
+		}
+		found(number)
+	}
+	return mysqlError(rows.Err())
+}
+
+func (s *mySQL) remove(ctx context.Context) error {
+	err := s.exec(ctx, "DELETE FROM "+table+" WHERE experiment = ?", s.experiment)
+	if isMySQLError(err, mysqlUnknownTable) {
+		return nil
+	}
+	return err
+}
+
+func (s *mySQL) close() {
+	if s.conn != nil {
+		s.conn.Close()
+	}
+	s.db.Close()
+}
+
+func isMySQLError(err error, number uint16) bool {
+	e, ok := errors.AsType[*mysql.MySQLError](err)
+	return ok && e.Number == number
+}
+
+func mysqlError(err error) error {
+	e, ok := errors.AsType[*mysql.MySQLError](err)
+	if !ok {
+		return err
+	}
+	switch e.Number {
+	case 1044, 1045, 1049, 1130, 1142, 1143, 1227, 1698, 3159: // login, database, privileges, TLS required
+		return classified{err, errDenied}
+	case 1047: // a Galera node outside the primary component
+		return classified{err, errNotServing}
+	case 1114, 1146, 1205, 1213, 1290, 1792, 1836: // full, no table, locks, read-only
+		return classified{err, errRejected}
+	}
+	return err
+}
+
+// mysqlSettings are variables by their lowercase names, with MySQL's "source" in place of "master".
+type mysqlSettings map[string]string
+
+func (s *mySQL) settings(ctx context.Context) (mysqlSettings, error) {
+	return s.show(ctx, "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('read_only', 'wsrep_on', 'wsrep_provider', "+
+		"'group_replication_group_name', 'group_replication_single_primary_mode', "+
+		"'rpl_semi_sync_master_enabled', 'rpl_semi_sync_source_enabled')")
+}
+
+func (s *mySQL) show(ctx context.Context, statement string) (mysqlSettings, error) {
+	values := mysqlSettings{}
+	return values, s.query(ctx, statement, func(_ []string, row []sql.RawBytes) {
+		values[strings.Replace(strings.ToLower(string(row[0])), "master", "source", 1)] = string(row[1])
+	})
+}
+
+func (v mysqlSettings) grouped() bool { return v["group_replication_group_name"] != "" }
+
+func (v mysqlSettings) multiPrimary() bool {
+	// Percona XtraDB Cluster has wsrep_on only as a session variable.
+	galera := v["wsrep_provider"] != "" && v["wsrep_provider"] != "none" && v["wsrep_on"] != "OFF"
+	return galera || v.grouped() && v["group_replication_single_primary_mode"] == "OFF"
+}

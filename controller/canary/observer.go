@@ -1,0 +1,142 @@
+package canary
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strconv"
+	"syscall"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/mooring-dev/mooring/controller/internal/inventory"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+const (
+	probeInterval = 250 * time.Millisecond
+	probeTimeout  = 10 * time.Second
+	// maxInstances bounds the direct connections of one experiment.
+	maxInstances = 32
+)
+
+// An observer probes each instance of the database cluster directly, and follows the changes of their pods.
+type observer struct {
+	route   *route
+	ledger  *ledger
+	history *history
+	// refusalIsDown is false if the fault itself can refuse the canary's connections to a running server.
+	refusalIsDown bool
+}
+
+type prober struct {
+	address string
+	stop    func()
+}
+
+// run observes until ctx ends.
+func (o *observer) run(ctx context.Context) {
+	probers := map[string]prober{}
+	previous := map[string]inventory.Member{}
+	for ctx.Err() == nil {
+		addresses := map[string]string{}
+		for _, m := range o.route.members() {
+			if before, ok := previous[m.Pod.Name]; ok {
+				o.recordChange(before, m)
+			}
+			previous[m.Pod.Name] = m
+			if address := o.route.directAddress(m.Pod); address != "" && len(addresses) < maxInstances {
+				addresses[m.Pod.Name] = address
+			}
+		}
+		for pod, p := range probers {
+			if addresses[pod] != p.address {
+				p.stop()
+				o.history.remove(pod)
+				delete(probers, pod)
+			}
+		}
+		for pod, address := range addresses {
+			if _, ok := probers[pod]; !ok {
+				o.history.add(pod, o.ledger.now())
+				probers[pod] = prober{address, background(ctx, func(ctx context.Context) { o.probe(ctx, pod, address) })}
+			}
+		}
+		sleep(ctx, interval)
+	}
+	for _, p := range probers {
+		p.stop()
+	}
+}
+
+// recordChange ignores the deletion of a pod, which can be the fault rather than the cluster's reaction to it.
+func (o *observer) recordChange(before, after inventory.Member) {
+	e := event{kind: markedDown, at: o.ledger.now(), pod: after.Pod.Name}
+	switch {
+	case before.Role != v1alpha1.Primary && after.Role == v1alpha1.Primary:
+		e.kind, e.detail = markedPrimary, "the pod was labeled as the primary"
+	case before.Pod.UID != after.Pod.UID:
+		return
+	case before.Role == v1alpha1.Primary && after.Role != v1alpha1.Primary:
+		e.detail = "the pod lost the primary's role label"
+	case hasReadyCondition(before.Pod) && !hasReadyCondition(after.Pod):
+		e.detail = "the pod became unready"
+	default:
+		return
+	}
+	o.history.record(e)
+}
+
+func hasReadyCondition(pod *corev1.Pod) bool {
+	for _, c := range pod.Status.Conditions {
+		if c.Type == corev1.PodReady {
+			return c.Status == corev1.ConditionTrue
+		}
+	}
+	return false
+}
+
+// probe follows one instance until ctx ends.
+func (o *observer) probe(ctx context.Context, pod, address string) {
+	for {
+		err := o.probeSession(ctx, pod, address)
+		if ctx.Err() != nil {
+			return
+		}
+		down := errors.Is(err, errNotServing) || o.refusalIsDown && errors.Is(err, syscall.ECONNREFUSED)
+		o.history.failed(pod, o.ledger.now(), err, down)
+		if errors.Is(err, errDenied) {
+			sleep(ctx, time.Second)
+		}
+		sleep(ctx, probeInterval)
+	}
+}
+
+// probeSession probes over one connection until the first error.
+func (o *observer) probeSession(ctx context.Context, pod, address string) error {
+	login, cancel := context.WithTimeout(ctx, loginTimeout)
+	defer cancel()
+	s, err := o.route.connectDirectly(login, address)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	for ctx.Err() == nil {
+		watermark, sent := o.ledger.watermark(), o.ledger.now()
+		// A probe that is in progress finishes, so that it cannot commit after the data has been removed.
+		probe, cancel := lingering(ctx, time.Second)
+		timeout := time.AfterFunc(probeTimeout, cancel)
+		result, err := s.probe(probe, probeKey(pod))
+		timeout.Stop()
+		cancel()
+		if err != nil {
+			return err
+		}
+		o.history.answered(pod, s.server(), span{sent, o.ledger.now()}, result, watermark)
+		sleep(ctx, probeInterval)
+	}
+	return ctx.Err()
+}
+
+func hostPort(host string, port int32) string { return net.JoinHostPort(host, strconv.Itoa(int(port))) }

@@ -1,0 +1,163 @@
+package canary
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"math/bits"
+	"net"
+	"strings"
+
+	"github.com/gomodule/redigo/redis"
+)
+
+// redisSession stores each number as one bit of a string.
+type redisSession struct {
+	conn redis.Conn
+	key  string
+	id   string
+}
+
+func dialRedis(ctx context.Context, l *login, dial dialFunc) (*redisSession, error) {
+	conn, err := dial(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if l.tls != nil {
+		conn = tls.Client(conn, l.tls)
+	}
+	return &redisSession{conn: redis.NewConn(conn, 0, 0), key: l.database + ":" + l.experiment}, nil
+}
+
+func openRedis(ctx context.Context, l *login, dial dialFunc) (session, error) {
+	s, err := dialRedis(ctx, l, dial)
+	if err != nil {
+		return nil, err
+	}
+	if err = s.authenticate(ctx, l.username, l.password); err == nil {
+		s.id, err = s.info(ctx, "server", "run_id")
+	}
+	if err != nil {
+		s.close()
+		return nil, err
+	}
+	return s, nil
+}
+
+// askSentinel returns the address of a master. It sends a password only if the Sentinel requires one and is trusted.
+func askSentinel(ctx context.Context, l *login, dial dialFunc, master string, trusted bool) (string, error) {
+	s, err := dialRedis(ctx, l, dial)
+	if err != nil {
+		return "", err
+	}
+	defer s.close()
+	ask := func() ([]string, error) {
+		return redis.Strings(s.do(ctx, "SENTINEL", "get-master-addr-by-name", master))
+	}
+	address, err := ask()
+	if redisCode(err) == "NOAUTH" {
+		switch {
+		case !trusted:
+			return "", deniedf("the Sentinel requires a password: list its Service in the Secret's annotation %s",
+				servicesAnnotation)
+		case l.sentinelPassword != "":
+			err = s.authenticate(ctx, "", l.sentinelPassword)
+		default:
+			err = s.authenticate(ctx, l.username, l.password)
+		}
+		if err == nil {
+			address, err = ask()
+		}
+	}
+	switch {
+	case errors.Is(err, redis.ErrNil):
+		return "", deniedf("the Sentinel knows no master %q: check spec.canary.sentinelMaster", master)
+	case err != nil:
+		return "", fmt.Errorf("query the Sentinel: %w", err)
+	case len(address) != 2:
+		return "", errors.New("the Sentinel's reply is not an address")
+	}
+	return net.JoinHostPort(address[0], address[1]), nil
+}
+
+func (s *redisSession) authenticate(ctx context.Context, username, password string) (err error) {
+	switch {
+	case username != "" && username != "default":
+		_, err = s.do(ctx, "AUTH", username, password)
+	case password != "":
+		_, err = s.do(ctx, "AUTH", password)
+	}
+	return err
+}
+
+func (s *redisSession) do(ctx context.Context, command string, args ...any) (any, error) {
+	reply, err := redis.DoContext(s.conn, ctx, command, args...)
+	switch redisCode(err) {
+	case "":
+		return reply, err
+	case "NOAUTH", "WRONGPASS", "NOPERM", "MOVED":
+		return nil, classified{err, errDenied}
+	case "LOADING", "MASTERDOWN", "NOREPLICAS":
+		return nil, classified{err, errNotServing}
+	}
+	return nil, classified{err, errRejected}
+}
+
+// redisCode returns the first word of a server's error, or "" for any other error.
+func redisCode(err error) string {
+	reply, _ := errors.AsType[redis.Error](err)
+	code, _, _ := strings.Cut(string(reply), " ")
+	return code
+}
+
+func (s *redisSession) info(ctx context.Context, section, field string) (string, error) {
+	text, err := redis.String(s.do(ctx, "INFO", section))
+	_, rest, _ := strings.Cut(text, "\n"+field+":")
+	value, _, _ := strings.Cut(rest, "\r")
+	return value, err
+}
+
+func (s *redisSession) server() string { return s.id }
+
+func (s *redisSession) write(ctx context.Context, number int64) error {
+	_, err := s.do(ctx, "SETBIT", s.key, number, 1)
+	return err
+}
+
+func (s *redisSession) probe(ctx context.Context, key int64) (r probeResult, err error) {
+	length, err := redis.Int64(s.do(ctx, "STRLEN", s.key))
+	if err != nil {
+		return r, err
+	}
+	// The string grows with the highest bit, so that bit is in the last byte. Redis counts bits from the left.
+	last, err := redis.Bytes(s.do(ctx, "GETRANGE", s.key, length-1, length-1))
+	if err != nil {
+		return r, err
+	}
+	if length > 0 && len(last) == 1 {
+		r.latest = length*8 - 1 - int64(bits.TrailingZeros8(last[0]))
+	}
+	role, err := s.info(ctx, "replication", "role")
+	if r.writable = role == "master"; r.writable {
+		_, err = s.do(ctx, "SET", s.key+":probe", key)
+	}
+	return r, err
+}
+
+func (s *redisSession) read(ctx context.Context, found func(int64)) error {
+	bitmap, err := redis.Bytes(s.do(ctx, "GETRANGE", s.key, 0, 2*maxWrites/8))
+	for number := range len(bitmap) * 8 {
+		if bitmap[number/8]&(0x80>>(number%8)) != 0 {
+			found(int64(number))
+		}
+	}
+	return err
+}
+
+func (s *redisSession) remove(ctx context.Context) error {
+	_, err := s.do(ctx, "DEL", s.key, s.key+":probe")
+	return err
+}
+
+func (s *redisSession) close() { s.conn.Close() }

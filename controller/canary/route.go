@@ -1,0 +1,175 @@
+package canary
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"slices"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/mooring-dev/mooring/controller/internal/inventory"
+	"github.com/mooring-dev/mooring/controller/internal/kube"
+)
+
+// dialTimeout lets TCP retransmit its first packet twice.
+const dialTimeout = 4 * time.Second
+
+// A route leads to the primary of one database cluster through a Service, and to each instance directly.
+type route struct {
+	engine engine
+	login  *login
+	// service is the Service's ClusterIP and port, or for a headless Service its DNS name and the pods' port.
+	service  string
+	headless bool
+	// listed means that the Secret's annotation allows the Service. Otherwise only instances get the password.
+	listed bool
+	// selectsInstances means that the Service selects instances and no other pods.
+	selectsInstances bool
+	sentinelMaster   string
+	// instancePort is the port of the instances, unless a Sentinel has announced one.
+	instancePort  intstr.IntOrString
+	announcedPort atomic.Int32
+	// members returns the current pods of the database cluster.
+	members func() []inventory.Member
+	lookup  func(ctx context.Context, host string) ([]string, error)
+}
+
+// connect opens a session as an application does. It is a connectFunc.
+func (r *route) connect(ctx context.Context, heard func(bool)) (session, error) {
+	address := r.service
+	var err error
+	if r.headless {
+		if address, err = r.resolve(ctx, address, r.sentinelMaster == ""); err != nil {
+			return nil, err
+		}
+	}
+	if r.sentinelMaster != "" {
+		if address, err = r.findMaster(ctx, address); err != nil {
+			return nil, err
+		}
+	}
+	s, err := r.engine.open(ctx, r.login, dialer(address, heard))
+	other, ok := s.(redirector)
+	if !ok || other.redirect() == "" {
+		return s, err
+	}
+	s.close()
+	heard(false)
+	if address, err = r.resolve(ctx, other.redirect(), true); err != nil {
+		return nil, err
+	}
+	return r.engine.open(ctx, r.login, dialer(address, heard))
+}
+
+func (r *route) findMaster(ctx context.Context, sentinel string) (string, error) {
+	trusted := r.listed || r.selectsInstances
+	address, err := askSentinel(ctx, r.login, dialer(sentinel, func(bool) {}), r.sentinelMaster, trusted)
+	if err != nil {
+		return "", err
+	}
+	_, text, _ := net.SplitHostPort(address)
+	port, err := strconv.ParseUint(text, 10, 16)
+	if err != nil {
+		return "", fmt.Errorf("the Sentinel announces the invalid address %q", address)
+	}
+	if address, err = r.resolve(ctx, address, true); err == nil {
+		r.announcedPort.Store(int32(port))
+	}
+	return address, err
+}
+
+// resolve picks one address of HOST:PORT. If it is for a login, the address must be that of an instance.
+func (r *route) resolve(ctx context.Context, address string, forLogin bool) (string, error) {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return "", err
+	}
+	ips := []string{host}
+	if net.ParseIP(host) == nil {
+		if ips, err = r.lookup(ctx, host); err != nil {
+			return "", err
+		}
+	}
+	if forLogin && !r.listed {
+		var known []string
+		for _, m := range r.members() {
+			known = append(known, kube.PodIPs(m.Pod)...)
+		}
+		ips = slices.DeleteFunc(ips, func(ip string) bool { return !slices.Contains(known, ip) })
+	}
+	if len(ips) == 0 {
+		return "", fmt.Errorf("%q is not a pod of the database cluster; to allow it, list the Service in the "+
+			"Secret's annotation %s", host, servicesAnnotation)
+	}
+	return net.JoinHostPort(ips[rand.IntN(len(ips))], port), nil
+}
+
+// directAddress returns "" for a pod that runs no server.
+func (r *route) directAddress(pod *corev1.Pod) string {
+	port := r.announcedPort.Load()
+	if port == 0 {
+		port = containerPort(pod, r.instancePort)
+	}
+	if pod.Status.Phase != corev1.PodRunning || pod.Status.PodIP == "" || port == 0 {
+		return ""
+	}
+	return hostPort(pod.Status.PodIP, port)
+}
+
+func (r *route) connectDirectly(ctx context.Context, address string) (session, error) {
+	return r.engine.open(ctx, r.login, dialer(address, func(bool) {}))
+}
+
+// use calls f with a new session through the Service.
+func (r *route) use(ctx context.Context, f func(session) error) error {
+	s, err := r.connect(ctx, func(bool) {})
+	if err != nil {
+		return fmt.Errorf("log in: %w", err)
+	}
+	defer s.close()
+	return f(s)
+}
+
+// containerPort resolves a Service's targetPort. It returns zero if the pod has no port of that name.
+func containerPort(pod *corev1.Pod, port intstr.IntOrString) int32 {
+	if port.Type == intstr.Int {
+		return port.IntVal
+	}
+	for _, c := range pod.Spec.Containers {
+		for _, p := range c.Ports {
+			if p.Name == port.StrVal {
+				return p.ContainerPort
+			}
+		}
+	}
+	return 0
+}
+
+func dialer(address string, heard func(bool)) dialFunc {
+	return func(ctx context.Context) (net.Conn, error) {
+		conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", address)
+		if err != nil {
+			return nil, err
+		}
+		return &notifyingConn{conn, heard}, nil
+	}
+}
+
+type notifyingConn struct {
+	net.Conn
+	heard func(bool)
+}
+
+func (c *notifyingConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if n > 0 {
+		c.heard(true)
+	}
+	return n, err
+}

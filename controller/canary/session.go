@@ -1,0 +1,102 @@
+package canary
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"net"
+
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+// table is the name of the table or collection, and the default name of the database.
+const table = "mooring_canary"
+
+// A session is one login to one server. It touches only the data of one experiment, and is closed after any error.
+type session interface {
+	// server identifies the server process, also behind a Service or a proxy.
+	server() string
+	// write commits a number above zero.
+	write(ctx context.Context, number int64) error
+	// probe finds out whether the server accepts writes. It writes nothing to a replica, and only under key, which is
+	// below zero and therefore never read back.
+	probe(ctx context.Context, key int64) (probeResult, error)
+	// read calls found for each committed number.
+	read(ctx context.Context, found func(number int64)) error
+	// remove deletes the experiment's data.
+	remove(ctx context.Context) error
+	close()
+}
+
+// A loginChecker is a session whose login can have unsuitable privileges that no write would reveal.
+type loginChecker interface {
+	checkLogin(ctx context.Context) error
+}
+
+// A redirector is a session with a server that tells clients where the primary is.
+type redirector interface {
+	// redirect returns the primary's HOST:PORT, or "" if the client should stay.
+	redirect() string
+}
+
+type probeResult struct {
+	writable     bool
+	multiPrimary bool
+	// latest is the highest number that the server has.
+	latest int64
+}
+
+// probeKey gives each instance its own row, so that the probes of two primaries never conflict in replication.
+func probeKey(pod string) int64 {
+	h := fnv.New32a()
+	h.Write([]byte(pod))
+	return -1 - int64(h.Sum32())
+}
+
+// dialFunc connects to the one address that a session is for.
+type dialFunc func(context.Context) (net.Conn, error)
+
+type engine struct {
+	defaultPort int32
+	open        func(context.Context, *login, dialFunc) (session, error)
+}
+
+func engineOf(name v1alpha1.Engine) (engine, error) {
+	switch name {
+	case "postgresql":
+		return engine{5432, openPostgres}, nil
+	case "mysql", "mariadb", "percona":
+		return engine{3306, openMySQL}, nil
+	case "redis", "valkey":
+		return engine{6379, openRedis}, nil
+	case "mongodb":
+		return engine{27017, openMongoDB}, nil
+	}
+	return engine{}, fmt.Errorf("the canary does not support the engine %q: remove spec.canary", name)
+}
+
+// Classes of errors. After any other error, the outcome of a write is unknown.
+var (
+	// errRejected means that the server did not execute the request.
+	errRejected = errors.New("rejected")
+	// errDenied means that a retry is useless until the user changes the login or its privileges.
+	errDenied = errors.New("denied")
+	// errNotServing means that the server is starting or stopping, and accepts no writes from any client.
+	errNotServing = errors.New("not serving")
+)
+
+// classified adds a class to an error without changing its text.
+type classified struct {
+	error
+	class error
+}
+
+func (c classified) Unwrap() error { return c.error }
+
+// Is makes every class a case of errRejected.
+func (c classified) Is(target error) bool { return target == c.class || target == errRejected }
+
+func deniedf(format string, args ...any) error {
+	return classified{fmt.Errorf(format, args...), errDenied}
+}

@@ -1,0 +1,202 @@
+package canary
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// maxWritesPerServer and maxWritesInFlight bound the connections that wait for a commit.
+	maxWritesPerServer = 4
+	maxWritesInFlight  = 3 * maxWritesPerServer
+	// maxLogins bounds the logins that a server is working on, and maxSilent those that no server has answered.
+	maxLogins = 3
+	maxSilent = 20
+
+	writeTimeout = 30 * time.Second
+	loginTimeout = 20 * time.Second
+	// suspectAfter is the silence after which the writer tries another connection in addition to those it has.
+	suspectAfter = time.Second
+	// drainTimeout is how long the last writes can take when the writer stops.
+	drainTimeout = 5 * time.Second
+)
+
+// connectFunc opens a session. It calls heard with true when the server sends data, and with false when it moves on
+// to another server.
+type connectFunc func(ctx context.Context, heard func(bool)) (session, error)
+
+// A writer starts one write per interval from a small pool of connections. It does not wait for a connection that
+// hangs, but opens others in the meantime. Timeouts therefore do not add to the measured downtime.
+type writer struct {
+	connect connectFunc
+	ledger  *ledger
+	workers sync.WaitGroup
+
+	mu         sync.Mutex
+	idle       []session
+	inFlight   map[string]int // by server
+	connecting []*connection
+	// notBefore delays logins after one was denied, which could otherwise lock the account.
+	notBefore time.Duration
+}
+
+// A connection is an attempt to open a session.
+type connection struct {
+	cancel context.CancelFunc
+	// heard is the ledger's time of the server's last data, or zero.
+	heard atomic.Int64
+}
+
+// write runs a writer until ctx ends. When it returns, every write has an outcome.
+func write(ctx context.Context, connect connectFunc, l *ledger) {
+	w := &writer{connect: connect, ledger: l, inFlight: map[string]int{}}
+	work, abandon := context.WithCancel(context.WithoutCancel(ctx))
+	defer abandon()
+	ticker := time.NewTicker(interval)
+	defer ticker.Stop()
+	for ctx.Err() == nil {
+		l.tick()
+		w.next(work)
+		select {
+		case <-ctx.Done():
+		case <-ticker.C:
+		}
+	}
+	l.tick()
+	w.mu.Lock()
+	w.cancelConnecting()
+	w.mu.Unlock()
+	defer time.AfterFunc(drainTimeout, abandon).Stop()
+	w.workers.Wait()
+	for _, s := range w.idle {
+		s.close()
+	}
+}
+
+// next starts a write on an idle session or on a new one.
+func (w *writer) next(ctx context.Context) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	now, progress := w.ledger.now(), w.ledger.progress()
+	loggingIn := w.pruneConnecting(now)
+	if progress.attempts >= maxWrites {
+		return
+	}
+	if last := len(w.idle) - 1; last >= 0 {
+		s := w.idle[last]
+		w.idle = w.idle[:last]
+		w.send(ctx, s)
+		return
+	}
+	total := 0
+	for _, n := range w.inFlight {
+		total += n
+	}
+	onlySlow := total >= maxWritesPerServer && now-progress.steady.end < suspectAfter
+	if !loggingIn && !onlySlow && total < maxWritesInFlight && now >= w.notBefore {
+		w.open(ctx, now)
+	}
+}
+
+// pruneConnecting cancels surplus connections, and reports whether another one would only slow down a login that is
+// making progress.
+func (w *writer) pruneConnecting(now time.Duration) (loggingIn bool) {
+	var kept, silent []*connection
+	answered := 0
+	for _, c := range w.connecting {
+		heard := time.Duration(c.heard.Load())
+		switch {
+		case loggingIn, heard != 0 && answered == maxLogins:
+			c.cancel()
+			continue
+		case heard == 0:
+			silent = append(silent, c)
+		default:
+			answered++
+			loggingIn = now-heard < suspectAfter
+		}
+		kept = append(kept, c)
+	}
+	if len(silent) >= maxSilent {
+		// The oldest one stays, in case the server is only very slow.
+		silent[1].cancel()
+		kept = slices.DeleteFunc(kept, func(c *connection) bool { return c == silent[1] })
+	}
+	w.connecting = kept
+	return loggingIn || answered == maxLogins
+}
+
+func (w *writer) cancelConnecting() {
+	for _, c := range w.connecting {
+		c.cancel()
+	}
+	w.connecting = nil
+}
+
+// open connects in the background and then writes. The caller holds the lock.
+func (w *writer) open(ctx context.Context, started time.Duration) {
+	login, cancel := context.WithTimeout(ctx, loginTimeout)
+	c := &connection{cancel: cancel}
+	w.connecting = append(w.connecting, c)
+	w.workers.Go(func() {
+		defer cancel()
+		s, err := w.connect(login, func(heard bool) {
+			if heard {
+				c.heard.Store(int64(w.ledger.now()))
+			} else {
+				c.heard.Store(0)
+			}
+		})
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		i := slices.Index(w.connecting, c)
+		switch {
+		case i < 0 && err == nil:
+			w.workers.Go(s.close)
+		case i < 0: // canceled, which is no failure of the database
+		case err != nil:
+			w.connecting = slices.Delete(w.connecting, i, i+1)
+			w.ledger.connectFailed(started, err)
+			if errors.Is(err, errDenied) {
+				w.notBefore = w.ledger.now() + time.Second
+			}
+		default:
+			w.connecting = slices.Delete(w.connecting, i, i+1)
+			if w.send(ctx, s) {
+				w.cancelConnecting()
+			}
+		}
+	})
+}
+
+// send writes in the background, unless the server already has enough writes to answer. The caller holds the lock.
+func (w *writer) send(ctx context.Context, s session) bool {
+	server := s.server()
+	if w.inFlight[server] >= maxWritesPerServer {
+		w.workers.Go(s.close)
+		return false
+	}
+	w.inFlight[server]++
+	number := w.ledger.begin()
+	w.workers.Go(func() {
+		ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+		defer cancel()
+		err := s.write(ctx, number)
+		w.ledger.finish(number, server, err)
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if w.inFlight[server]--; w.inFlight[server] == 0 {
+			delete(w.inFlight, server)
+		}
+		if err != nil || len(w.idle) >= maxWritesPerServer {
+			w.workers.Go(s.close)
+		} else {
+			w.idle = append(w.idle, s)
+		}
+	})
+	return true
+}
