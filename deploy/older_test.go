@@ -65,6 +65,7 @@ func TestPodSecurityPoliciesAdmitAgentsAndTheirRemoval(t *testing.T) {
 	// With all components, since some give the agent more than it has without them.
 	dirs, err := filepath.Glob("components/*")
 	require.NoError(t, err)
+	dirs = slices.DeleteFunc(dirs, func(dir string) bool { return dir == "components/canary" }) // needs the controller
 	all := own(t, "resources: [../overlays/agent-only, ../uninstall]\ncomponents: [../"+strings.Join(dirs, ", ../")+"]\n")
 	policy := byName(all)["PodSecurityPolicy mooring-agent"]
 	list := func(field string) []any {

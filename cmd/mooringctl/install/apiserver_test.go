@@ -241,6 +241,7 @@ func (s *APIServer) versions(t *testing.T) map[string]string {
 	}
 	objects = append(objects, cleanupReference(defaultNamespace),
 		reference("apps/v1", "DaemonSet", defaultNamespace, agentName),
+		reference("apps/v1", "Deployment", defaultNamespace, canaryName),
 		reference("apps/v1", "Deployment", defaultNamespace, controllerName))
 	c, _ := s.connect(t)
 	versions := map[string]string{}

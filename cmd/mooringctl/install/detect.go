@@ -56,6 +56,7 @@ func (c *Cluster) detect(ctx context.Context, namespace, helmCommand string) (in
 	// These components do not change the workloads. Each marker is applied first and deleted last.
 	for option, marker := range map[string]*object{
 		optMonitoring:         reference("monitoring.coreos.com/v1", "ServiceMonitor", namespace, agentName),
+		optCanary:             reference("v1", "ServiceAccount", namespace, canaryName),
 		optCertManager:        reference("cert-manager.io/v1", "Issuer", namespace, "mooring-self-signed"),
 		"dashboards":          reference("v1", "ConfigMap", namespace, "mooring-dashboard-fleet"),
 		"openshift":           reference(rbacV1, "RoleBinding", namespace, "mooring-agent-scc"),

@@ -79,7 +79,7 @@ func (c *Cluster) Install(ctx context.Context, r Request) (tag string, err error
 	}
 	image := p.wanted.agentImage
 	tag = strings.TrimLeft(image[len(repository(image)):], ":@")
-	return tag, c.retryImagePulls(ctx, r.Namespace, agentName, controllerName)
+	return tag, c.retryImagePulls(ctx, r.Namespace, agentName, controllerName, canaryName)
 }
 
 func (c *Cluster) report(ch change, result outcome) {

@@ -10,6 +10,7 @@ const (
 	defaultNamespace = "mooring-system"
 	agentName        = "mooring-agent"
 	controllerName   = "mooring-controller"
+	canaryName       = "mooring-canary"
 	cleanupName      = "mooring-uninstall"
 	podKillName      = "mooring-pod-kill"
 	extenderSecret   = "mooring-extender-tls"

@@ -30,6 +30,9 @@ func (c *Cluster) WaitReady(ctx context.Context, namespace string, timeout time.
 		if controller+agents != "" || err != nil {
 			return controller + agents, err
 		}
+		if canary, err := watcher.deployment(ctx, canaryName); canary != "" || err != nil {
+			return canary, err
+		}
 		return c.pendingWebhook(ctx)
 	})
 	return withNextStep(err, "the rollout continues; check `kubectl -n "+namespace+" get pods -o wide`, "+
@@ -58,7 +61,7 @@ func (w *podWatcher) deployment(ctx context.Context, name string) (string, error
 		return "", err
 	}
 	want, status := *d.Spec.Replicas, d.Status
-	if want == 0 {
+	if want == 0 && name == controllerName {
 		return "", fmt.Errorf("the controller is scaled to 0 replicas; run `kubectl -n %s scale deployment %s "+
 			"--replicas 2`, then run the command again", w.namespace, name)
 	}

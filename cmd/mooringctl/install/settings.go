@@ -17,6 +17,7 @@ const (
 	optBefore119   = "before-1.19"
 	optBefore121   = "before-1.21"
 	optBefore130   = "before-1.30"
+	optCanary      = "canary"
 	optCertManager = "cert-manager"
 	optDiskDelay   = "disk-delay"
 	optExtender    = "extender"
@@ -56,6 +57,7 @@ func Options() []Option {
 		{"dashboards", "create Grafana dashboards as ConfigMaps", true, "monitoring/dashboards", agent},
 		toggle("page", controller, "serve the controller's web UI for kubectl port-forward"),
 		toggle("webhook", controller, "validate Mooring resources with an admission webhook"),
+		toggle(optCanary, controller, "run the client that measures write downtime and lost commits in experiments"),
 		toggle("records", agent, "write slow, failed and audited statements to the agents' logs"),
 		toggle(optExtender, controller, "serve the kube-scheduler extender (requires the Secret "+extenderSecret+")"),
 		toggle("node-topologies", controller, "publish NodeResourceTopology objects for the scheduler"),

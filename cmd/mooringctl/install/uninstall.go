@@ -262,6 +262,7 @@ func (c *Cluster) certificateSecrets(ctx context.Context, namespace string) ([]*
 // removeWorkloads deletes the cleanup DaemonSet last: while it exists, a rerun checks that the nodes are restored.
 func (c *Cluster) removeWorkloads(ctx context.Context, r UninstallRequest, deadline time.Time) error {
 	workloads := []*object{
+		reference("apps/v1", "Deployment", r.Namespace, canaryName),
 		reference("apps/v1", "Deployment", r.Namespace, controllerName),
 		reference("apps/v1", "DaemonSet", r.Namespace, agentName),
 		cleanupReference(r.Namespace),

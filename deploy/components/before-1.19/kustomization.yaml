@@ -57,6 +57,18 @@ patches:
           priorityClassName: null
           topologySpreadConstraints: null
           securityContext: {seccompProfile: null}
+- target: {kind: Deployment, name: mooring-canary}
+  patch: |-
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: {name: mooring-canary}
+    spec:
+      template:
+        metadata:
+          annotations:
+            seccomp.security.alpha.kubernetes.io/pod: runtime/default
+        spec:
+          securityContext: {seccompProfile: null}
 # There is no events.k8s.io/v1.
 - target: {kind: ClusterRole, name: mooring-controller}
   patch: |-

@@ -36,3 +36,6 @@ subjects:
 - kind: ServiceAccount
   name: mooring-controller
   namespace: mooring-system
+- kind: ServiceAccount
+  name: mooring-canary
+  namespace: mooring-system

@@ -106,6 +106,22 @@ controller:
       cpu: "1"
       memory: 1Gi
 
+# A database client that measures write downtime and lost commits in experiments with spec.canary.
+# It uses the controller's image.
+canary:
+  enabled: false
+  # Run it where your applications run, and not on a node that a drill takes down.
+  nodeSelector:
+    kubernetes.io/os: linux
+  tolerations: []
+  # There is no CPU limit, because throttling would distort the measurements.
+  resources:
+    requests:
+      cpu: 50m
+      memory: 64Mi
+    limits:
+      memory: 512Mi
+
 networkPolicy:
   enabled: true
 

@@ -112,4 +112,7 @@ subjects:
 - kind: ServiceAccount
   name: mooring-controller
   namespace: {{ .Release.Namespace }}
+- kind: ServiceAccount
+  name: mooring-canary
+  namespace: {{ .Release.Namespace }}
 {{- end }}

@@ -1,0 +1,14 @@
+-- The canary's login and table for MariaDB. Replace the password, and run this on the primary.
+-- Grant nothing that bypasses read_only, such as SUPER. The canary rejects such a login.
+CREATE USER mooring_canary IDENTIFIED BY 'choose one' WITH MAX_USER_CONNECTIONS 16;
+CREATE DATABASE mooring_canary;
+CREATE TABLE mooring_canary.mooring_canary (
+  experiment varchar(64),
+  number bigint,
+  probes bigint NOT NULL DEFAULT 0,
+  PRIMARY KEY (experiment, number)
+) ENGINE=InnoDB;
+GRANT SELECT, INSERT, UPDATE, DELETE ON mooring_canary.mooring_canary TO mooring_canary;
+-- Lets the canary recognize a replica that does not set read_only.
+-- Before MariaDB 10.5, grant REPLICATION CLIENT instead.
+GRANT REPLICA MONITOR ON *.* TO mooring_canary;
