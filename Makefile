@@ -95,7 +95,7 @@ report-test: ## reports and the web UI in a real browser
 
 engines-test: ## real MySQL and MongoDB servers on this machine; needs micromamba
 	@$(SETUP) engines
-	go test -tags kernel,engines -count 1 -p 1 -timeout 20m -run 'MySQL|MongoDB' ./agent/active ./agent/load ./agent/pods ./agent/servercache
+	go test -tags kernel,engines -count 1 -p 1 -timeout 20m -run 'MySQL|MongoDB' ./agent/active ./agent/load ./agent/pods ./agent/servercache ./controller/canary
 	MOORING_TEST_MODES=tracepoint go test -tags kernel,engines -count 1 -timeout 20m -run '^TestStatementsOf(MySQL|MongoDB)$$' ./bpf
 
 install-test: ## kubectl mooring install and uninstall against real API servers: the current one and 1.24

@@ -11,7 +11,7 @@ export VMTEST_ARCH=${ARCH:-amd64} VMTEST_KERNEL=${KERNEL:-6.1} VMTEST_TIMEOUT=60
 readonly vmtest=$PWD/bin/vmtest on_host=$PWD/cmd/vmtest/on-host.sh
 
 # These packages need real database servers, but no particular kernel.
-readonly host_packages=(./agent/active ./agent/servercache)
+readonly host_packages=(./agent/active ./agent/servercache ./controller/canary)
 
 # In "split", these run only on the host, and so not with the fentry probe.
 readonly host_tests=(
