@@ -23,6 +23,12 @@ func FromTemplate(t *v1alpha1.ChaosTemplate, x *v1alpha1.WorkflowExperiment) (v1
 		return s, fmt.Errorf("template %q: %w", x.Template, err)
 	}
 	s.Target.Cluster, s.Target.Selector, s.Target.Pods = x.Cluster, x.Selector.DeepCopy(), slices.Clone(x.Pods)
+	if own := x.Canary.DeepCopy(); own != nil {
+		if own.Objectives == nil && s.Canary != nil {
+			own.Objectives = s.Canary.Objectives
+		}
+		s.Canary = own
+	}
 	if x.Duration != nil {
 		length, err := x.Duration.Parse()
 		if err != nil {

@@ -60,6 +60,8 @@ type Found struct {
 	// Seconds is absent where it is not known.
 	Seconds    *float64 `json:"seconds,omitempty"`
 	Resolution float64  `json:"resolutionSeconds,omitempty"`
+	// Measured is true if the canary measured Seconds. It is then neither a bound nor an estimate.
+	Measured bool `json:"measured,omitempty"`
 	// Text says what that rests on, or why it is not known.
 	Text string `json:"text"`
 }
@@ -69,6 +71,8 @@ func (f *Found) value(how string) string {
 	switch {
 	case f.Seconds == nil:
 		return "unknown"
+	case f.Measured:
+		return precise(time.Duration(*f.Seconds*float64(time.Second))) + " (measured)"
 	case *f.Seconds == 0:
 		return "0 s"
 	}

@@ -27,6 +27,11 @@
 // A primary that its agent reaches and that answers hardly a statement is not taken to have
 // worked, nor to have been gone. Without probes there are the statements of all members together.
 //
+// # Canary
+//
+// If the experiment had a canary, its measurements replace these estimates and are compared with the objectives. An
+// objective is met only if the fault ran as specified and had hits.
+//
 // # Charts
 //
 // They are drawn here, in the page's own template, so that every text passes the

@@ -224,13 +224,20 @@ func (x DrillExperiment) section(namespace, step string) g.Node {
 	var objectives, proves, own g.Node
 	if v := x.Verdict; v != nil {
 		verdict, says = string(v.Outcome), v.Message
-		found := func(title string, d *v1alpha1.Duration) g.Node {
+		found := func(title string, d *v1alpha1.Duration, measured bool) g.Node {
 			if d == nil {
 				return pair(title, g.Text("unknown"))
 			}
-			return pair(title, g.Text(string(*d)))
+			return pair(title, g.Text(string(*d)), g.If(measured, g.Text(" (measured)")))
 		}
-		objectives = g.Group{impacts(v.Server, v.Clients), found("Recovery time (RTO)", v.RecoveryTime), found("Data-loss window (RPO)", v.DataLossWindow)}
+		objectives = g.Group{
+			impacts(v.Server, v.Clients),
+			found("Recovery time (RTO)", v.RecoveryTime, v.RecoveryTimeMeasured),
+			found("Data-loss window (RPO)", v.DataLossWindow, v.DataLossWindowMeasured),
+			g.Map(v.Objectives, func(o v1alpha1.ObjectiveStatus) g.Node {
+				return pair("Objective "+o.Name, g.Textf("%s: %s", o.Result, o.Message))
+			}),
+		}
 	}
 	if x.Proves != "" {
 		proves = pair("Hypothesis", commands(x.Proves))

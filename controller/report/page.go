@@ -36,6 +36,7 @@ func (r *Report) HTML(w io.Writer) error {
 			h.Div(h.Class("verdict "+r.Verdict.Outcome), h.B(g.Textf("%s.", outcome)), g.Textf(" %s", r.Verdict.Text)),
 		),
 		h.Main(
+			r.canary(),
 			r.summary(),
 			Guidance(r.Scenario),
 			list("Missing data", r.Missing, g.Text),

@@ -57,6 +57,8 @@ type Report struct {
 	To      float64 `json:"toSeconds"`
 	Hits    int64   `json:"hits"`
 	Verdict Verdict `json:"verdict"`
+	// Canary is absent if the experiment had none.
+	Canary *Canary `json:"canary,omitempty"`
 	// Timeline is in order.
 	Timeline []Event `json:"timeline"`
 	// Clusters are the database clusters that the targets are of.
@@ -229,6 +231,7 @@ func New(e *v1alpha1.ChaosExperiment, now time.Time, beside []Other, remember fu
 	}
 	r.Timeline = timeline(e, r)
 	r.Verdict = verdict(e, r)
+	r.addCanary(e)
 	r.impacts = nil
 	return r
 }

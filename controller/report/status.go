@@ -1,6 +1,7 @@
 package report
 
 import (
+	"slices"
 	"time"
 
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -14,12 +15,17 @@ var inStatus = map[string]v1alpha1.ExperimentOutcome{
 
 // Status is what the status of the experiment has of the report.
 func (r *Report) Status() *v1alpha1.ExperimentVerdict {
-	return &v1alpha1.ExperimentVerdict{
+	v := &v1alpha1.ExperimentVerdict{
 		Outcome: inStatus[r.Verdict.Outcome], Message: clip(r.Verdict.Text),
 		Server: r.Verdict.Server.inStatus(), Clients: r.Verdict.Clients.inStatus(),
 		RecoveryTime:   r.worstOf(recoveryTime).duration(),
 		DataLossWindow: r.worstOf(dataLoss).duration(),
 	}
+	v.RecoveryTimeMeasured, v.DataLossWindowMeasured = r.worstOf(recoveryTime).Measured, r.worstOf(dataLoss).Measured
+	if c := r.Canary; c != nil {
+		v.Canary, v.SplitBrain, v.Objectives = c.Result, c.HasSplitBrain(), slices.Clone(c.Objectives)
+	}
+	return v
 }
 
 func (i Impact) inStatus() v1alpha1.Impact {

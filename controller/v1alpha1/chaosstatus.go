@@ -39,7 +39,7 @@ type ChaosExperimentStatus struct {
 	// +optional
 	Hits int64 `json:"hits,omitempty"`
 	// report is the name of the ConfigMap, in the same namespace, that contains the report as HTML and JSON. It is
-	// created about 90 seconds after the experiment ends.
+	// created about 90 seconds after the experiment ends, and not before the canary has finished.
 	// +optional
 	Report string `json:"report,omitempty"`
 	// reportURL is the location of the archived HTML report, such as file:///reports/db/x.html or
@@ -70,7 +70,7 @@ type ChaosExperimentStatus struct {
 	// +kubebuilder:validation:MaxItems=6
 	Metrics []MetricStatus `json:"metrics,omitempty"`
 	// conditions contains TargetsResolved, Active, EffectObserved and RecoveryVerified. Experiments with guards
-	// also have SteadyState.
+	// also have SteadyState, and those with a canary have CanaryReady.
 	// +optional
 	// +listType=map
 	// +listMapKey=type
@@ -94,7 +94,8 @@ const (
 	OutcomeUndisturbed ExperimentOutcome = "Undisturbed"
 	// OutcomeNotRecovered means that one did not work as before when the report was made.
 	OutcomeNotRecovered ExperimentOutcome = "NotRecovered"
-	// OutcomeFailed means that the experiment was not carried out as asked.
+	// OutcomeFailed means that the experiment was not carried out as asked, missed an objective or caused a split
+	// brain.
 	OutcomeFailed ExperimentOutcome = "Failed"
 	// OutcomeUnknown means that it was not measured, or that the fault met nothing.
 	OutcomeUnknown ExperimentOutcome = "Unknown"
@@ -127,14 +128,35 @@ type ExperimentVerdict struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024
 	Message string `json:"message,omitempty"`
-	// recoveryTime (RTO) is an upper bound on how long a database cluster had no working primary. With several
-	// clusters, it is the worst value. It is omitted if it is unknown for any cluster.
+	// recoveryTime (RTO) is an upper bound on how long a database cluster had no working primary, or the
+	// canary's write downtime if recoveryTimeMeasured is true. With several clusters, it is the worst value. It is
+	// omitted if it is unknown for any cluster.
 	// +optional
 	RecoveryTime *Duration `json:"recoveryTime,omitempty"`
-	// dataLossWindow (RPO) is the estimated replication lag of the replica that was promoted. With several
-	// clusters, it is the worst value. It is omitted if it is unknown for any cluster.
+	// dataLossWindow (RPO) is the estimated replication lag of the replica that was promoted, or the period of
+	// the canary's lost commits if dataLossWindowMeasured is true. With several clusters, it is the worst value. It
+	// is omitted if it is unknown for any cluster.
 	// +optional
 	DataLossWindow *Duration `json:"dataLossWindow,omitempty"`
+	// recoveryTimeMeasured is true if the canary measured recoveryTime.
+	// +optional
+	RecoveryTimeMeasured bool `json:"recoveryTimeMeasured,omitempty"`
+	// dataLossWindowMeasured is true if the canary measured dataLossWindow.
+	// +optional
+	DataLossWindowMeasured bool `json:"dataLossWindowMeasured,omitempty"`
+	// canary is Passed if the canary's writes recovered, all objectives were met and no split brain was observed.
+	// It is set only for experiments with a canary. The measurements are in status.canary.
+	// +optional
+	Canary CanaryResult `json:"canary,omitempty"`
+	// splitBrain is true if the canary observed several instances of a single-primary cluster accepting writes.
+	// +optional
+	SplitBrain bool `json:"splitBrain,omitempty"`
+	// objectives has the result of each objective in spec.canary.objectives.
+	// +optional
+	// +listType=map
+	// +listMapKey=name
+	// +kubebuilder:validation:MaxItems=8
+	Objectives []ObjectiveStatus `json:"objectives,omitempty"`
 }
 
 // ChaosState is the state of the fault on one target.

@@ -95,6 +95,9 @@ type TemplateExperiment struct {
 	// +listMapKey=name
 	// +kubebuilder:validation:MaxItems=6
 	Metrics []MetricGuard `json:"metrics,omitempty"`
+	// canary measures write downtime and lost commits with a client of its own. Requires the canary component.
+	// +optional
+	Canary *Canary `json:"canary,omitempty"`
 	// onControlLoss specifies what the agent does if it loses contact with the controller. Recover stops the
 	// fault. ContinueUntilDeadline keeps the fault active until its deadline.
 	// +optional
@@ -132,7 +135,7 @@ func (t *ChaosTemplate) Experiment(policy string) ChaosExperimentSpec {
 	return ChaosExperimentSpec{
 		Target: ChaosTarget{Policy: policy, Role: x.Target.Role, Count: x.Target.Count},
 		Fault:  x.Fault, Duration: x.Duration, Guards: x.Guards, Metrics: x.Metrics, OnControlLoss: x.OnControlLoss,
-		OnAgentRestart: x.OnAgentRestart, OnContainerRestart: x.OnContainerRestart,
+		OnAgentRestart: x.OnAgentRestart, OnContainerRestart: x.OnContainerRestart, Canary: x.Canary,
 		Scenario: &Scenario{Template: t.Name, Guidance: s.Guidance},
 	}
 }

@@ -110,6 +110,13 @@ type WorkflowRights struct {
 	// +kubebuilder:validation:items:MinLength=1
 	// +kubebuilder:validation:items:MaxLength=63
 	ListPodsIn []string `json:"listPodsIn,omitempty"`
+	// getSecrets lists the Secrets with which canaries log in.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=2
+	// +kubebuilder:validation:items:MinLength=1
+	// +kubebuilder:validation:items:MaxLength=253
+	GetSecrets []string `json:"getSecrets,omitempty"`
 }
 
 // OnFailure specifies what a workflow does after a step fails.
@@ -164,6 +171,10 @@ type WorkflowExperiment struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1s') && duration(self) <= duration('24h')",message="must be from 1s to 24h"
 	Duration *Duration `json:"duration,omitempty"`
+	// canary replaces the template's canary. If it has no objectives, those of the template apply. Its Secret must
+	// be listed in rights.getSecrets.
+	// +optional
+	Canary *Canary `json:"canary,omitempty"`
 }
 
 // FaultValue is the value of a fault field, as a string.
@@ -183,7 +194,7 @@ type WorkflowStep struct {
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
 	Name string `json:"name"`
 	// run lists the experiments to start together. The step finishes when all of them have a verdict, about two
-	// minutes after they end. The step fails if the databases did not recover.
+	// minutes after they end. The step fails if the databases did not recover, or if a canary's result is not Passed.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1
@@ -394,6 +405,9 @@ type StepExperiment struct {
 	// outcome is the outcome in the experiment's verdict.
 	// +optional
 	Outcome ExperimentOutcome `json:"outcome,omitempty"`
+	// canary is the canary's result in the experiment's verdict. The step fails unless it is Passed or not set.
+	// +optional
+	Canary CanaryResult `json:"canary,omitempty"`
 	// message describes why the experiment did not succeed.
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024

@@ -3426,7 +3426,7 @@ spec:
               conditions:
                 description: |-
                   conditions contains TargetsResolved, Active, EffectObserved and RecoveryVerified. Experiments with guards
-                  also have SteadyState.
+                  also have SteadyState, and those with a canary have CanaryReady.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -3608,7 +3608,7 @@ spec:
               report:
                 description: |-
                   report is the name of the ConfigMap, in the same namespace, that contains the report as HTML and JSON. It is
-                  created about 90 seconds after the experiment ends.
+                  created about 90 seconds after the experiment ends, and not before the canary has finished.
                 type: string
               reportURL:
                 description: |-
@@ -3747,6 +3747,15 @@ spec:
                 description: verdict summarizes the impact on the databases. It is
                   set when the report is created.
                 properties:
+                  canary:
+                    description: |-
+                      canary is Passed if the canary's writes recovered, all objectives were met and no split brain was observed.
+                      It is set only for experiments with a canary. The measurements are in status.canary.
+                    enum:
+                    - Passed
+                    - Failed
+                    - Unknown
+                    type: string
                   clients:
                     description: |-
                       clients says whether the clients of the targets' database clusters were affected. The outcome is Undisturbed
@@ -3758,13 +3767,49 @@ spec:
                     type: string
                   dataLossWindow:
                     description: |-
-                      dataLossWindow (RPO) is the estimated replication lag of the replica that was promoted. With several
-                      clusters, it is the worst value. It is omitted if it is unknown for any cluster.
+                      dataLossWindow (RPO) is the estimated replication lag of the replica that was promoted, or the period of
+                      the canary's lost commits if dataLossWindowMeasured is true. With several clusters, it is the worst value. It
+                      is omitted if it is unknown for any cluster.
                     type: string
+                  dataLossWindowMeasured:
+                    description: dataLossWindowMeasured is true if the canary measured
+                      dataLossWindow.
+                    type: boolean
                   message:
                     description: message is a human-readable description of the outcome.
                     maxLength: 1024
                     type: string
+                  objectives:
+                    description: objectives has the result of each objective in spec.canary.objectives.
+                    items:
+                      description: ObjectiveStatus compares one objective with its
+                        measurement.
+                      properties:
+                        message:
+                          description: message gives the measurement and the limit,
+                            or the reason why the result is unknown.
+                          maxLength: 1024
+                          type: string
+                        name:
+                          description: name is the objective's field in spec.canary.objectives.
+                          maxLength: 32
+                          type: string
+                        result:
+                          description: result says whether the objective was met.
+                          enum:
+                          - Met
+                          - Missed
+                          - Unknown
+                          type: string
+                      required:
+                      - name
+                      - result
+                      type: object
+                    maxItems: 8
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
                   outcome:
                     description: outcome describes whether the databases were affected
                       and whether they recovered.
@@ -3777,9 +3822,14 @@ spec:
                     type: string
                   recoveryTime:
                     description: |-
-                      recoveryTime (RTO) is an upper bound on how long a database cluster had no working primary. With several
-                      clusters, it is the worst value. It is omitted if it is unknown for any cluster.
+                      recoveryTime (RTO) is an upper bound on how long a database cluster had no working primary, or the
+                      canary's write downtime if recoveryTimeMeasured is true. With several clusters, it is the worst value. It is
+                      omitted if it is unknown for any cluster.
                     type: string
+                  recoveryTimeMeasured:
+                    description: recoveryTimeMeasured is true if the canary measured
+                      recoveryTime.
+                    type: boolean
                   server:
                     description: server says whether the targets' own measurements,
                       such as statement latency, left their baseline.
@@ -3788,6 +3838,10 @@ spec:
                     - Unaffected
                     - Unknown
                     type: string
+                  splitBrain:
+                    description: splitBrain is true if the canary observed several
+                      instances of a single-primary cluster accepting writes.
+                    type: boolean
                 required:
                 - outcome
                 type: object

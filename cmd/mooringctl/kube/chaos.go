@@ -36,7 +36,7 @@ func (c *command) experimentRow(x *v1alpha1.ChaosExperiment) []any {
 	}
 	v := verdict(x)
 	return []any{x.Namespace, x.Name, x.Status.Fault, x.Spec.Target.Policy, targets(x), experimentPhase(x), v.Outcome, ends, x.Status.Hits,
-		c.age(x.CreationTimestamp.Time), experimentMessage(x), found(v.RecoveryTime), found(v.DataLossWindow), x.Status.Report, x.Status.RequestedBy}
+		c.age(x.CreationTimestamp.Time), experimentMessage(x), rtoOf(v), rpoOf(v), x.Status.Report, x.Status.RequestedBy}
 }
 
 // verdict is empty until there is one.
@@ -47,12 +47,21 @@ func verdict(x *v1alpha1.ChaosExperiment) v1alpha1.ExperimentVerdict {
 	return *x.Status.Verdict
 }
 
+func rtoOf(v v1alpha1.ExperimentVerdict) string { return found(v.RecoveryTime, v.RecoveryTimeMeasured) }
+
+func rpoOf(v v1alpha1.ExperimentVerdict) string {
+	return found(v.DataLossWindow, v.DataLossWindowMeasured)
+}
+
 // found is empty where nobody knows.
-func found(d *v1alpha1.Duration) v1alpha1.Duration {
-	if d == nil {
+func found(d *v1alpha1.Duration, measured bool) string {
+	switch {
+	case d == nil:
 		return ""
+	case measured:
+		return string(*d) + " (measured)"
 	}
-	return *d
+	return string(*d)
 }
 
 func targets(x *v1alpha1.ChaosExperiment) string {
@@ -85,7 +94,7 @@ func experimentMessage(x *v1alpha1.ChaosExperiment) string {
 	case v1alpha1.ExperimentDryRun, v1alpha1.ExperimentActive:
 		return ""
 	case v1alpha1.ExperimentRecovered:
-		if v := verdict(x); v.Outcome == v1alpha1.OutcomeNotRecovered {
+		if v := verdict(x); v.Outcome == v1alpha1.OutcomeNotRecovered || v.Canary != "" && v.Canary != v1alpha1.CanaryResultPassed {
 			return v.Message
 		}
 		if c := meta.FindStatusCondition(x.Status.Conditions, v1alpha1.EffectObserved); c != nil && c.Status == metav1.ConditionFalse {

@@ -27,7 +27,7 @@ func (c *command) chaosReportCommand() *cobra.Command {
 		Short: "Show the report of a finished experiment",
 		Long: "report shows how an experiment affected the databases, how they recovered and what to improve. The\n" +
 			"controller creates the report 90s after the experiment ends. With -o html, the report is a single\n" +
-			"printable page with charts.",
+			"printable page with charts. With -o junit, the exit status is 1 if any check did not pass.",
 		Example: "  " + c.name + " chaos report lag -o html --out lag.html",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -46,6 +46,13 @@ func (c *command) chaosReportCommand() *cobra.Command {
 			if format == "text" {
 				return c.printReport(args[0], data)
 			}
+			if format == formatJUnit {
+				r, err := report.Read(data)
+				if err != nil {
+					return failed("read the report of experiment %q: %w", args[0], err)
+				}
+				return c.saveJUnit("experiment "+args[0], file, reportSuite(r))
+			}
 			return c.saveReport("experiment "+args[0], data, key, file)
 		},
 	}
@@ -54,18 +61,18 @@ func (c *command) chaosReportCommand() *cobra.Command {
 }
 
 func reportFlags(cmd *cobra.Command, format, file *string) {
-	cmd.Flags().StringVarP(format, "output", "o", "text", "output format: text, html or json")
+	cmd.Flags().StringVarP(format, "output", "o", "text", "output format: text, html, json or junit")
 	cmd.Flags().StringVar(file, "out", "", "file to write to (default: standard output)")
 }
 
-// reportKey is under which key a ConfigMap has a report in a format, "" for text.
+// reportKey is under which key a ConfigMap has a report in a format, "" for those that the CLI renders.
 func reportKey(format, file string) (string, error) {
-	key, ok := map[string]string{"text": "", "html": report.HTMLKey, "json": report.JSONKey}[format]
+	key, ok := map[string]string{"text": "", formatJUnit: "", "html": report.HTMLKey, "json": report.JSONKey}[format]
 	if !ok {
-		return "", fmt.Errorf("invalid --output %q: use text, html or json", format)
+		return "", fmt.Errorf("invalid --output %q: use text, html, json or junit", format)
 	}
 	if format == "text" && file != "" {
-		return "", errors.New("--out requires -o html or -o json")
+		return "", errors.New("--out requires -o html, -o json or -o junit")
 	}
 	return key, nil
 }
@@ -121,6 +128,9 @@ func (c *command) reportOf(ctx context.Context, s *session, name string) (map[st
 		return nil, failed("experiment %q has not finished: the report is created 90s after it ends", name)
 	case x.Status.EndedAt == nil:
 		return nil, failed("experiment %q never started (%s), so it has no report", name, x.Status.Phase)
+	case x.Spec.Canary != nil && x.Status.Verdict == nil:
+		return nil, failed("experiment %q has no report yet: it is created after the canary has finished; run `%s wait experiment %[1]s -n %[3]s`",
+			name, c.name, x.Namespace)
 	default:
 		return nil, failed("experiment %q has no report: reports are created 90s after the end, provided that a controller is running and can create a ConfigMap in the namespace", name)
 	}
@@ -138,6 +148,9 @@ func (c *command) reportOf(ctx context.Context, s *session, name string) (map[st
 // followReport waits for the report of an experiment that is over, and says where it is and what
 // it found. The error is for databases that do not work as before; to have no report is none.
 func (c *command) followReport(ctx context.Context, s *session, x *v1alpha1.ChaosExperiment) error {
+	if x.Spec.Canary != nil {
+		return c.followCanary(ctx, s, x)
+	}
 	show := fmt.Sprintf("%s chaos report %s -n %s", c.name, x.Name, x.Namespace)
 	fmt.Fprintln(c.out, "experiment finished; observing the recovery for 90s before the report is written")
 	patient, cancel := context.WithTimeout(ctx, reportWithin)
@@ -206,7 +219,9 @@ func (c *command) printReport(name string, data map[string][]byte) error {
 	if err != nil {
 		return failed("read the report of experiment %q: %w", name, err)
 	}
-	fmt.Fprintf(c.out, "%s\n\n", oneLine(r.Verdict.Text))
+	fmt.Fprintln(c.out, oneLine(r.Verdict.Text))
+	printCanary(c.out, r.Canary)
+	fmt.Fprintln(c.out)
 	if err := c.printReports([]string{name}, r); err != nil {
 		return err
 	}

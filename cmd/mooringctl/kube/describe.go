@@ -124,6 +124,7 @@ func (c *command) say(r *reporter, o client.Object) {
 		r.experiment(x)
 		if experimentOver(x) {
 			r.summary(x)
+			printCanary(c.out, canaryOf(x))
 		}
 	case *v1alpha1.InstanceResize:
 		r.resize(x)

@@ -134,6 +134,12 @@ func experimentStory(name string, x *v1alpha1.ChaosExperimentSpec) (story, error
 	default:
 		s.say("Start deadline: %v", waits)
 	}
+	if x.Canary != nil && !x.DryRun {
+		s.explainCanary(x.Canary)
+		if !x.Suspend {
+			s.AtMost.Duration += faults.CanaryTime(x.Canary)
+		}
+	}
 	s.say("Fault: %s", kind)
 	effect, parameters, _ := strings.Cut(e.Does, " Parameters: ")
 	s.say("Effect: %s", effect)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -15,14 +16,18 @@ import (
 // outputHelp says what -o does, of all commands at once.
 const outputHelp = `With -o json or -o yaml, a command prints exactly one document on standard output when it finishes:
 the resource as stored in the API server, a List of resources, or the command's result. -o name prints
-TYPE/NAME, which get, describe and wait accept. Progress messages then go to standard error.`
+TYPE/NAME, which get, describe and wait accept. Progress messages then go to standard error.
+For pipelines, chaos run, chaos report and wait experiment also support -o junit.`
 
 // choose checks -o, and keeps what is for people away from what is for programs.
-func (c *command) choose() error {
+func (c *command) choose(cmd *cobra.Command, args []string) error {
 	switch c.format {
 	case "", "wide":
 	case "json", "yaml", "name":
 		c.document, c.out = c.out, c.errOut
+	case formatJUnit:
+		c.document, c.out = c.out, c.errOut
+		return checkJUnit(cmd, args)
 	default:
 		return fmt.Errorf("invalid --output %q: use json, yaml, name or wide", c.format)
 	}
@@ -35,6 +40,8 @@ func (c *command) show(v any, text func() error) error {
 		return text()
 	}
 	switch c.format {
+	case formatJUnit:
+		return showJUnit(c.document, v)
 	case "name":
 		names := namesOf(v)
 		if names == nil {

@@ -23,6 +23,8 @@ type runFlags struct {
 	pods, set, guards                                         []string
 	duration, timeout                                         time.Duration
 	watch, dry, resume, keepGoing                             bool
+
+	canary canaryFlags
 }
 
 func (c *command) chaosRunCommand() *cobra.Command {
@@ -36,7 +38,7 @@ func (c *command) chaosRunCommand() *cobra.Command {
 			"recovered, as far as that was measured. To wait for the experiment but not for the report, use\n" +
 			"`" + c.name + " wait`.\n\n" +
 			"Flags override the template. To list the templates, run `" + c.name + " chaos templates`.\n\n" +
-			faultsHelp(),
+			canaryHelp + faultsHelp(),
 		Example: "  " + c.name + " chaos run --policy orders --role replica --fault net-delay --set delay=300ms --duration 20s --watch\n" +
 			"  " + c.name + " chaos run --policy orders --template replica-behind --set delay=5s --watch\n" +
 			"  " + c.name + " chaos run experiment.yaml --watch",
@@ -64,6 +66,7 @@ func (c *command) chaosRunCommand() *cobra.Command {
 	fs.BoolVar(&f.dry, "dry-run", false, "check and plan the experiment without injecting the fault")
 	fs.BoolVarP(&f.watch, "watch", "w", false, "print progress until the report is ready")
 	fs.DurationVar(&f.timeout, "timeout", 0, "with --watch, how long to wait for the experiment to finish (default: no limit)")
+	f.canary.register(fs)
 	return cmd
 }
 
@@ -93,7 +96,10 @@ func (c *command) chaosRun(ctx context.Context, fs *pflag.FlagSet, f runFlags) e
 	}
 	// Following reads only.
 	c.writing = false
-	if !f.watch && !x.Spec.DryRun {
+	if !f.watch && !x.Spec.DryRun && c.format != formatJUnit {
+		if x.Spec.Canary != nil {
+			fmt.Fprintf(c.out, "run `%s wait experiment %s -n %s` for the canary's result\n", c.name, x.Name, x.Namespace)
+		}
 		return c.hand(s, x)
 	}
 	if f.timeout > 0 {
@@ -193,7 +199,7 @@ func (f runFlags) apply(x *v1alpha1.ChaosExperimentSpec) error {
 	if f.keepGoing {
 		x.OnControlLoss = v1alpha1.ContinueUntilDeadline
 	}
-	return nil
+	return f.canary.apply(x, f.template != "" && x.Scenario == nil)
 }
 
 // place gives an object from a file or from flags its namespace.

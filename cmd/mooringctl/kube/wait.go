@@ -1,6 +1,7 @@
 package kube
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
 // goal is what is waited for: the end where condition is empty.
@@ -27,7 +30,8 @@ func (c *command) waitCommand() *cobra.Command {
 		Use:   "wait TYPE NAME... [--for condition=NAME]",
 		Short: "Wait for an experiment, resize or workflow to finish, or for a condition",
 		Long: "wait returns when an experiment, resize or workflow finishes. The exit status is 0 if it succeeded,\n" +
-			"1 if it did not, and 3 if --timeout expires first. A timeout does not affect the resource.\n\n" +
+			"1 if it did not, and 3 if --timeout expires first. A timeout does not affect the resource. For an\n" +
+			"experiment with a canary, wait also waits for the verdict, and fails unless the canary passed.\n\n" +
 			"With --for condition=NAME, wait returns when that condition is true, and with condition=NAME=false\n" +
 			"when it is false. With --for delete, it returns when the resource is deleted. The exit status is 1\n" +
 			"if the resource finishes without reaching the condition.",
@@ -105,6 +109,10 @@ func (c *command) wait(ctx context.Context, args []string, what string, timeout 
 		err := c.read(ctx, s, n, name, o)
 		if err == nil {
 			o, err = c.await(patient, s, n, o, g)
+			if x, ok := o.(*v1alpha1.ChaosExperiment); ok && g == (goal{}) && x.Spec.Canary != nil && x.Status.EndedAt != nil {
+				err = cmp.Or(err, c.awaitVerdict(patient, s, x))
+				printCanary(c.out, canaryOf(x))
+			}
 			all = append(all, o)
 		}
 		if g.deleted && (errors.Is(err, errNone) || errors.Is(err, errDeleted)) {

@@ -38,6 +38,9 @@ func (c *command) workflowReportCommand() *cobra.Command {
 			if err != nil {
 				return failed("read the report of workflow %q: %w", args[0], err)
 			}
+			if format == formatJUnit {
+				return c.saveJUnit("workflow "+args[0], file, drillSuites(d)...)
+			}
 			return c.printDrill(d)
 		},
 	}
@@ -84,7 +87,7 @@ func (c *command) printDrill(d *report.Drill) error {
 		for _, e := range s.Experiments {
 			state, says, rto, rpo := e.Phase, e.Text, "", ""
 			if v := e.Verdict; v != nil {
-				state, says, rto, rpo = string(v.Outcome), v.Message, string(found(v.RecoveryTime)), string(found(v.DataLossWindow))
+				state, says, rto, rpo = string(v.Outcome), v.Message, rtoOf(*v), rpoOf(*v)
 			}
 			row(t, "- "+e.Name, state, took(e.Began, e.Ended), rto, rpo, says)
 		}

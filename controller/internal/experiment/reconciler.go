@@ -144,6 +144,9 @@ func (r *Reconciler) start(ctx context.Context, e *v1alpha1.ChaosExperiment) (ti
 	}
 	began := r.now()
 	plan, no, err := r.planner.plan(ctx, e)
+	if no == nil && err == nil {
+		no, err = r.planner.CheckCanary(ctx, e)
+	}
 	if err != nil {
 		return 0, err
 	}
@@ -152,6 +155,9 @@ func (r *Reconciler) start(ctx context.Context, e *v1alpha1.ChaosExperiment) (ti
 	}
 	if e.Spec.DryRun {
 		return 0, r.dryRunDone(ctx, e, plan)
+	}
+	if e.Spec.Canary != nil && !canaryWriting(e) {
+		return r.awaitCanary(ctx, e)
 	}
 	no, err = r.gate.AdmitExperiment(ctx, e, r.unchanged(plan), func(ctx context.Context) error { return r.record(ctx, e, plan) })
 	if err != nil {
@@ -180,6 +186,9 @@ func (r *Reconciler) rejectOrWait(ctx context.Context, e *v1alpha1.ChaosExperime
 		}
 		patience = max(patience, t)
 	}
+	if patience > 0 && meta.FindStatusCondition(e.Status.Conditions, v1alpha1.CanaryReady) != nil {
+		patience += faults.CanaryStartWithin // the wait for the canary does not use up the starting deadline
+	}
 	waited := r.term.Waited(r.term.WaitingSince(e))
 	if waited >= patience {
 		return 0, r.close(ctx, e, v1alpha1.ExperimentRefused, no)
@@ -198,6 +207,7 @@ func (r *Reconciler) markSuspended(ctx context.Context, e *v1alpha1.ChaosExperim
 	after := e.DeepCopy()
 	after.Status.ObservedGeneration, after.Status.Phase = e.Generation, v1alpha1.ExperimentPending
 	r.requesters.Attribute(ctx, after) // another controller will not know when it begins
+	meta.RemoveStatusCondition(&after.Status.Conditions, v1alpha1.CanaryReady)
 	meta.SetStatusCondition(&after.Status.Conditions, kube.Condition(v1alpha1.TargetsResolved, metav1.ConditionUnknown, e.Generation, lifecycle.ReasonSuspended, "the experiment is suspended: unset spec.suspend to start it"))
 	return r.update(ctx, e, after)
 }
@@ -206,6 +216,7 @@ func (r *Reconciler) markSuspended(ctx context.Context, e *v1alpha1.ChaosExperim
 func (r *Reconciler) close(ctx context.Context, e *v1alpha1.ChaosExperiment, phase v1alpha1.ExperimentPhase, why *kube.Rejection) error {
 	after := e.DeepCopy()
 	after.Status.ObservedGeneration, after.Status.Phase = e.Generation, phase
+	meta.RemoveStatusCondition(&after.Status.Conditions, v1alpha1.CanaryReady)
 	meta.SetStatusCondition(&after.Status.Conditions, kube.Condition(v1alpha1.TargetsResolved, metav1.ConditionFalse, e.Generation, why.Reason, why.Message))
 	if err := r.update(ctx, e, after); err != nil {
 		return err
@@ -249,6 +260,9 @@ func (r *Reconciler) record(ctx context.Context, e *v1alpha1.ChaosExperiment, p 
 	r.requesters.Attribute(ctx, after)
 	for i := range st.Targets {
 		st.Targets[i].FaultUID = lifecycle.FaultUID(e.UID, st.Targets[i].UID)
+	}
+	if e.Spec.Canary != nil {
+		r.setCondition(after, v1alpha1.CanaryReady, metav1.ConditionTrue, "Writing", "the canary has measured its baseline")
 	}
 	st.Deadline = kube.MicroTime(r.now().Add(e.Spec.Duration.Duration + faults.StartAllowance))
 	meta.SetStatusCondition(&st.Conditions, kube.Condition(v1alpha1.TargetsResolved, metav1.ConditionTrue, e.Generation, "Resolved",

@@ -75,11 +75,13 @@ func New(
 
 // Pending reports whether the report of a finished experiment or workflow is still going to be created or stored.
 func (r *Reporter) Pending(o client.Object) bool {
+	var canary time.Duration
 	due := func(ended *metav1.MicroTime) bool {
-		return ended != nil && r.now().Sub(ended.Time) <= report.Watched+reportUntil
+		return ended != nil && r.now().Sub(ended.Time) <= report.Watched+canary+reportUntil
 	}
 	switch o := o.(type) {
 	case *v1alpha1.ChaosExperiment:
+		canary = faults.CanaryResultWithin(o.Spec.Canary)
 		return r.lacksReport(o) && due(o.Status.EndedAt)
 	case *v1alpha1.ChaosWorkflow:
 		return r.incomplete(o.Status.Report, o.Status.ReportURL) &&
@@ -101,11 +103,15 @@ func (r *Reporter) ReportExperiment(ctx context.Context, e *v1alpha1.ChaosExperi
 	}
 	_, _, after := report.Window(e)
 	late := r.now().Sub(e.Status.EndedAt.Add(after))
+	canary := faults.CanaryResultWithin(e.Spec.Canary)
+	canaryLeft := e.Status.EndedAt.Add(canary).Sub(r.now())
 	switch {
 	case late < 0:
 		return -late, nil
-	case late > reportUntil:
+	case late > reportUntil+canary:
 		return 0, nil
+	case lifecycle.CanaryMeasuring(e) && canaryLeft > 0:
+		return canaryLeft, nil // the canary's status update triggers an earlier call
 	case late < agentWait && r.awaitsAgent(e):
 		return agentPoll, nil
 	}
@@ -170,8 +176,9 @@ func (r *Reporter) ReportWorkflow(ctx context.Context, w *v1alpha1.ChaosWorkflow
 			continue
 		}
 		own[e.Name] = e
+		within := faults.VerdictWithin + faults.CanaryResultWithin(e.Spec.Canary)
 		// Of a workflow that was aborted or given up nobody has waited for that.
-		if (e.Status.EndedAt != nil || !lifecycle.Finished(e.Status.Phase)) && lifecycle.Admitted(e) && e.Status.Verdict == nil && late < faults.VerdictWithin {
+		if (e.Status.EndedAt != nil || !lifecycle.Finished(e.Status.Phase)) && lifecycle.Admitted(e) && e.Status.Verdict == nil && late < within {
 			return verdictPoll, nil
 		}
 	}

@@ -126,7 +126,7 @@ func (r *Reconciler) startDue(ctx context.Context, s *v1alpha1.ChaosSchedule, ow
 	s.Status.NextTime = &metav1.Time{Time: next}
 	after := next.Sub(now)
 	waits := kube.Reject(reasonWaiting, "the next run is due at %s", next.Format(time.RFC3339))
-	running := slices.IndexFunc(own, func(x scheduled) bool { return !x.over() })
+	running := slices.IndexFunc(own, func(x scheduled) bool { return !x.over() || r.measuring(x) })
 	switch {
 	case s.Spec.Suspend:
 		return after, kube.Reject(lifecycle.ReasonSuspended, "the schedule is suspended")
@@ -226,6 +226,12 @@ func (x scheduled) over() bool {
 	return lifecycle.Finished(x.experiment.Status.Phase)
 }
 
+// measuring reports whether the canary of a finished run still waits for recovery. The next fault would distort that.
+func (r *Reconciler) measuring(x scheduled) bool {
+	e := x.experiment
+	return e != nil && lifecycle.CanaryMeasuring(e) && e.Status.Verdict == nil && r.reporter.Pending(e)
+}
+
 // String names the run in messages.
 func (x scheduled) String() string {
 	if x.workflow != nil {
@@ -270,14 +276,17 @@ func (r *Reconciler) abortRun(ctx context.Context, x scheduled) string {
 
 // lengthOf returns how long a run may take, for windows and blackouts.
 func (r *Reconciler) lengthOf(ctx context.Context, s *v1alpha1.ChaosSchedule) (sum time.Duration, err error) {
-	if s.Spec.Experiment != nil {
-		return s.Spec.Experiment.Duration.Duration, nil
+	if e := s.Spec.Experiment; e != nil {
+		if e.Canary != nil {
+			sum = faults.CanaryStartWithin
+		}
+		return sum + e.Duration.Duration, nil
 	}
 	if s.Spec.Workflow == nil || len(s.Spec.Windows)+len(s.Spec.Blackouts) == 0 {
 		return 0, nil
 	}
 	w := WorkflowOf(s)
-	lengths := map[string]time.Duration{}
+	lengths, canaries := map[string]time.Duration{}, map[string]time.Duration{}
 	for i := range w.Spec.Experiments {
 		x := &w.Spec.Experiments[i]
 		e, _, err := r.workflows.Experiment(ctx, w, x, "check") // the workflow says what is wrong with it
@@ -285,7 +294,7 @@ func (r *Reconciler) lengthOf(ctx context.Context, s *v1alpha1.ChaosSchedule) (s
 			return 0, err
 		}
 		if e != nil {
-			lengths[x.Name] = e.Spec.Duration.Duration
+			lengths[x.Name], canaries[x.Name] = e.Spec.Duration.Duration, faults.CanaryTime(e.Spec.Canary)
 		}
 	}
 	for i := range w.Spec.Steps {
@@ -303,6 +312,9 @@ func (r *Reconciler) lengthOf(ctx context.Context, s *v1alpha1.ChaosSchedule) (s
 				most += waits
 			}
 			longest = max(longest, most)
+			for _, name := range step.Run {
+				longest = max(longest, most+canaries[name])
+			}
 		}
 		sum += longest
 	}

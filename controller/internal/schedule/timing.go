@@ -84,6 +84,8 @@ func latestStart(s *v1alpha1.ChaosSchedule, now time.Time, length time.Duration)
 		from := b.From.Time
 		if s.Spec.Workflow != nil {
 			from = from.Add(-length) // its last experiment begins late
+		} else if e := s.Spec.Experiment; e != nil && e.Canary != nil {
+			from = from.Add(-faults.CanaryStartWithin)
 		}
 		switch {
 		case !now.Before(from) && now.Before(b.To.Time):

@@ -367,6 +367,16 @@ func shownPhase(e *v1alpha1.ChaosExperiment) string {
 	if v := e.Status.Verdict; e.Status.Phase == v1alpha1.ExperimentRecovered && v != nil && v.Outcome == v1alpha1.OutcomeNotRecovered {
 		return phase + ", but the databases did not recover"
 	}
+	if v := e.Status.Verdict; e.Status.Phase == v1alpha1.ExperimentRecovered && v != nil {
+		switch {
+		case v.SplitBrain:
+			return phase + ", but with a split brain"
+		case v.Canary == v1alpha1.CanaryResultFailed:
+			return phase + ", but an objective was missed"
+		case v.Canary == v1alpha1.CanaryResultUnknown:
+			return phase + ", but the canary's result is unknown"
+		}
+	}
 	c := meta.FindStatusCondition(e.Status.Conditions, v1alpha1.EffectObserved)
 	if e.Status.Phase == v1alpha1.ExperimentRecovered && c != nil && c.Status == metav1.ConditionFalse {
 		phase += ", but " + c.Message

@@ -45,6 +45,7 @@ type Validators struct {
 	Experiments interface {
 		Validator[v1alpha1.ChaosExperiment]
 		ValidateDeferred(context.Context, *v1alpha1.ChaosExperiment) (*kube.Rejection, error)
+		CheckCanary(context.Context, *v1alpha1.ChaosExperiment) (*kube.Rejection, error)
 	}
 	Workflows interface {
 		Validator[v1alpha1.ChaosWorkflow]
@@ -199,11 +200,14 @@ func (h *Handler) experiment(ctx context.Context, q *admissionv1.AdmissionReques
 	if h.fromController(q) {
 		return nil, nil
 	}
-	if no, err := h.authorizeFault(ctx, q, &e.Spec.Fault, e.Spec.Target.Policy); no != nil || err != nil {
+	if no, err := h.authorize(ctx, q, &e.Spec); no != nil || err != nil {
 		return no, err
 	}
 	h.record(q, string(e.UID))
 	no, err := h.validators.Experiments.Validate(ctx, e)
+	if no == nil && err == nil {
+		no, err = h.validators.Experiments.CheckCanary(ctx, e)
+	}
 	if no != nil && (e.Spec.Suspend || no.Busy && e.Spec.StartingDeadline != nil) {
 		no.Transient = true // it is looked at when it may begin, or waits for the others
 	}
@@ -231,14 +235,18 @@ func (h *Handler) validateSchedule(ctx context.Context, q *admissionv1.Admission
 	if s.Spec.Workflow != nil {
 		return h.validateWorkflow(ctx, q, schedule.WorkflowOf(s))
 	}
-	if no, err := h.authorizeFault(ctx, q, &s.Spec.Experiment.Fault, s.Spec.Experiment.Target.Policy); no != nil || err != nil {
+	if no, err := h.authorize(ctx, q, s.Spec.Experiment); no != nil || err != nil {
 		return no, err
 	}
-	return h.validators.Experiments.ValidateDeferred(ctx, &v1alpha1.ChaosExperiment{ObjectMeta: s.ObjectMeta, Spec: *s.Spec.Experiment})
+	e := &v1alpha1.ChaosExperiment{ObjectMeta: s.ObjectMeta, Spec: *s.Spec.Experiment}
+	if no, err := h.validators.Experiments.ValidateDeferred(ctx, e); no != nil || err != nil {
+		return no, err
+	}
+	return h.validators.Experiments.CheckCanary(ctx, e)
 }
 
 func (h *Handler) template(ctx context.Context, q *admissionv1.AdmissionRequest, t *v1alpha1.ChaosTemplate) (*kube.Rejection, error) {
-	if no, err := h.authorizeFault(ctx, q, &t.Spec.Experiment.Fault, ""); no != nil || err != nil {
+	if no, err := h.authorize(ctx, q, new(t.Experiment(""))); no != nil || err != nil {
 		return no, err
 	}
 	return experiment.ValidateFault(t.UID, &t.Spec.Experiment.Fault, t.Spec.Experiment.Duration.Duration), nil
@@ -277,7 +285,7 @@ func (h *Handler) validateWorkflow(ctx context.Context, q *admissionv1.Admission
 		if e == nil {
 			continue // why not is said below
 		}
-		if no, err := h.authorizeFault(ctx, q, &e.Spec.Fault, e.Spec.Target.Policy); no != nil || err != nil {
+		if no, err := h.authorize(ctx, q, &e.Spec); no != nil || err != nil {
 			return no, err
 		}
 	}
@@ -330,6 +338,26 @@ func (h *Handler) policy(ctx context.Context, q *admissionv1.AdmissionRequest, p
 		no.Transient = true
 	}
 	return no, nil
+}
+
+// authorize rejects an experiment that exceeds the user's permissions. A canary sends its login to a Service that the
+// user chooses, so the user must be allowed to read that login.
+func (h *Handler) authorize(
+	ctx context.Context, q *admissionv1.AdmissionRequest, e *v1alpha1.ChaosExperimentSpec,
+) (*kube.Rejection, error) {
+	if c := e.Canary; c != nil {
+		yes, err := h.kube.Allows(ctx, q.UserInfo, authorizationv1.ResourceAttributes{
+			Namespace: q.Namespace, Verb: "get", Resource: "secrets", Name: c.SecretRef.Name,
+		})
+		if err != nil {
+			return nil, err
+		}
+		if !yes {
+			return kube.Reject("NotAllowed", "the canary logs in with Secret %q, and %s has no permission to get it",
+				c.SecretRef.Name, cmp.Or(q.UserInfo.Username, "this user")), nil
+		}
+	}
+	return h.authorizeFault(ctx, q, &e.Fault, e.Target.Policy)
 }
 
 // authorizeFault rejects a fault that exceeds the user's permissions: deleting pods, listing them in another namespace,

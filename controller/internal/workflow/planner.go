@@ -24,6 +24,7 @@ import (
 type Experiments interface {
 	Claim(ctx context.Context, e *v1alpha1.ChaosExperiment) (*disruption.Claim, *kube.Rejection, error)
 	ValidateDeferred(ctx context.Context, e *v1alpha1.ChaosExperiment) (*kube.Rejection, error)
+	CheckCanary(ctx context.Context, e *v1alpha1.ChaosExperiment) (*kube.Rejection, error)
 }
 
 // Planner builds a workflow's experiments from their templates and validates the workflow.
@@ -49,6 +50,11 @@ func (pl *Planner) Validate(ctx context.Context, w *v1alpha1.ChaosWorkflow) (*ku
 		}
 		if no == nil {
 			if no, err = pl.experiments.ValidateDeferred(ctx, e); err != nil {
+				return nil, err
+			}
+		}
+		if no == nil {
+			if no, err = pl.experiments.CheckCanary(ctx, e); err != nil {
 				return nil, err
 			}
 		}
@@ -103,6 +109,9 @@ func (pl *Planner) Experiment(ctx context.Context, w *v1alpha1.ChaosWorkflow, x 
 	if no := checkRights(w, &spec.Fault); no != nil {
 		return nil, no, nil
 	}
+	if no := checkSecretRight(w, spec.Canary); no != nil {
+		return nil, no, nil
+	}
 	e := &v1alpha1.ChaosExperiment{ObjectMeta: metav1.ObjectMeta{Namespace: w.Namespace, Name: name, Labels: reporting.FolderLabels(w)}, Spec: spec}
 	if err := controllerutil.SetControllerReference(w, e, pl.kube.Scheme()); err != nil {
 		return nil, nil, fmt.Errorf("set owner of experiment %q: %w", name, err)
@@ -146,6 +155,15 @@ func checkRights(w *v1alpha1.ChaosWorkflow, f *v1alpha1.Fault) *kube.Rejection {
 		return kube.Reject("NotAllowed", "the fault's peers are pods in namespace %q: add it to rights.listPodsIn in the workflow, which requires permission to list pods there", t.PeerNamespace)
 	}
 	return nil
+}
+
+// checkSecretRight is checkRights for the Secret of a canary, which may be nil.
+func checkSecretRight(w *v1alpha1.ChaosWorkflow, c *v1alpha1.Canary) *kube.Rejection {
+	if c == nil || w.Spec.Rights != nil && slices.Contains(w.Spec.Rights.GetSecrets, c.SecretRef.Name) {
+		return nil
+	}
+	return kube.Reject("NotAllowed", "the canary logs in with Secret %q: add it to rights.getSecrets in the workflow, "+
+		"which requires permission to get it", c.SecretRef.Name)
 }
 
 // stepExperiments builds the experiments of a step and its parallel steps, and returns how long they may wait. It omits

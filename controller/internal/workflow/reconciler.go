@@ -321,7 +321,7 @@ func (r *Reconciler) stepEnd(ctx context.Context, w *v1alpha1.ChaosWorkflow, ste
 				if err := r.kube.Get(ctx, types.NamespacedName{Namespace: w.Namespace, Name: x.Experiments[i].Name}, &e); client.IgnoreNotFound(err) != nil {
 					return by, fmt.Errorf("read experiment %q: %w", x.Experiments[i].Name, err)
 				}
-				lengths[name] = e.Spec.Duration.Duration
+				lengths[name] = e.Spec.Duration.Duration + faults.CanaryTime(e.Spec.Canary)
 			}
 			length, err := lifecycle.StepDuration(s, lengths)
 			if err != nil {

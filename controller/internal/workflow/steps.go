@@ -148,6 +148,8 @@ func (sr *stepRunner) runExperiments(ctx context.Context, w *v1alpha1.ChaosWorkf
 			bad = append(bad, fmt.Sprintf("%s is %s: %s", c.Name, c.Phase, c.Message))
 		case c.Outcome == v1alpha1.OutcomeNotRecovered:
 			unwell = append(unwell, fmt.Sprintf("databases did not recover from %s: %s", c.Name, c.Message))
+		case c.Canary != "" && c.Canary != v1alpha1.CanaryResultPassed:
+			unwell = append(unwell, fmt.Sprintf("%s did not pass: %s", c.Name, c.Message))
 		}
 	}
 	switch {
@@ -225,16 +227,17 @@ func (sr *stepRunner) syncExperiment(ctx context.Context, w *v1alpha1.ChaosWorkf
 
 // recordVerdict records whether the databases recovered. Until that is known, the experiment counts as Recovering.
 func (sr *stepRunner) recordVerdict(w *v1alpha1.ChaosWorkflow, e *v1alpha1.ChaosExperiment, c *v1alpha1.StepExperiment) {
-	ended := e.Status.EndedAt
+	ended, within := e.Status.EndedAt, faults.VerdictWithin+faults.CanaryResultWithin(e.Spec.Canary)
 	switch v := e.Status.Verdict; {
 	case v != nil:
-		c.Outcome = v.Outcome
-		if v.Outcome == v1alpha1.OutcomeNotRecovered {
+		c.Outcome, c.Canary = v.Outcome, faults.CanaryResult(e)
+		if v.Outcome == v1alpha1.OutcomeNotRecovered || c.Canary != "" && c.Canary != v1alpha1.CanaryResultPassed {
 			c.Message = kube.Clip(v.Message)
 		}
-	case !w.Spec.Abort && e.Status.Report == "" && ended != nil && sr.now().Sub(ended.Time) < faults.VerdictWithin:
+	case !w.Spec.Abort && e.Status.Report == "" && ended != nil && sr.now().Sub(ended.Time) < within:
 		c.Phase = v1alpha1.ExperimentRecovering
 	default:
+		c.Canary = faults.CanaryResult(e)
 		c.Message = "the experiment has no verdict, so it is unknown whether the databases recovered"
 	}
 }

@@ -6,6 +6,8 @@ kind: Component
 patches:
 - target: {kind: CustomResourceDefinition, name: chaosexperiments.mooring.dev}
   patch: |-
+    - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/canary/properties/objectives/properties/maxDowntime/x-kubernetes-validations}
+    - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/canary/properties/recoveryTimeout/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/duration/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/fault/properties/clockSkew/properties/offset/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/fault/properties/cpuBurn/properties/cpu/x-kubernetes-validations}
@@ -72,6 +74,8 @@ patches:
 - target: {kind: CustomResourceDefinition, name: chaosschedules.mooring.dev}
   patch: |-
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/blackouts/items/x-kubernetes-validations}
+    - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiment/properties/canary/properties/objectives/properties/maxDowntime/x-kubernetes-validations}
+    - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiment/properties/canary/properties/recoveryTimeout/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiment/properties/duration/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiment/properties/fault/properties/clockSkew/properties/offset/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiment/properties/fault/properties/cpuBurn/properties/cpu/x-kubernetes-validations}
@@ -137,6 +141,8 @@ patches:
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiment/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/startingDeadline/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/windows/items/x-kubernetes-validations}
+    - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/workflow/properties/experiments/items/properties/canary/properties/objectives/properties/maxDowntime/x-kubernetes-validations}
+    - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/workflow/properties/experiments/items/properties/canary/properties/recoveryTimeout/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/workflow/properties/experiments/items/properties/duration/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/workflow/properties/steps/items/properties/approval/properties/timeout/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/workflow/properties/steps/items/properties/parallel/items/properties/pause/x-kubernetes-validations}
@@ -156,6 +162,8 @@ patches:
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/x-kubernetes-validations}
 - target: {kind: CustomResourceDefinition, name: chaostemplates.mooring.dev}
   patch: |-
+    - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiment/properties/canary/properties/objectives/properties/maxDowntime/x-kubernetes-validations}
+    - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiment/properties/canary/properties/recoveryTimeout/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiment/properties/duration/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiment/properties/fault/properties/clockSkew/properties/offset/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiment/properties/fault/properties/cpuBurn/properties/cpu/x-kubernetes-validations}
@@ -218,6 +226,8 @@ patches:
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiment/properties/target/properties/count/x-kubernetes-validations}
 - target: {kind: CustomResourceDefinition, name: chaosworkflows.mooring.dev}
   patch: |-
+    - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiments/items/properties/canary/properties/objectives/properties/maxDowntime/x-kubernetes-validations}
+    - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiments/items/properties/canary/properties/recoveryTimeout/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/experiments/items/properties/duration/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/steps/items/properties/approval/properties/timeout/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/steps/items/properties/parallel/items/properties/pause/x-kubernetes-validations}

@@ -85,6 +85,91 @@ spec:
               experiment:
                 description: experiment describes the fault, its targets and its duration.
                 properties:
+                  canary:
+                    description: canary measures write downtime and lost commits with
+                      a client of its own. Requires the canary component.
+                    properties:
+                      database:
+                        description: database is the database in which the canary
+                          creates its table or collection. Defaults to mooring_canary.
+                        maxLength: 63
+                        pattern: ^[^\x00-\x1f\x7f]*$
+                        type: string
+                      objectives:
+                        description: objectives are limits on what the canary measures.
+                          Missing one fails the experiment.
+                        properties:
+                          maxDowntime:
+                            description: maxDowntime is the longest acceptable write
+                              downtime.
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must not be negative
+                              rule: duration(self) >= duration('0s')
+                          maxLostCommits:
+                            description: maxLostCommits is the highest acceptable
+                              number of acknowledged commits that are lost.
+                            format: int64
+                            minimum: 0
+                            type: integer
+                        type: object
+                      port:
+                        description: port is the port of the Service. Required only
+                          if the Service has several ports.
+                        format: int32
+                        maximum: 65535
+                        minimum: 1
+                        type: integer
+                      recoveryTimeout:
+                        description: |-
+                          recoveryTimeout is how long after the fault the canary waits for writes to succeed and for all instances to
+                          rejoin. Defaults to 5m.
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be from 10s to 1h
+                          rule: duration(self) >= duration('10s') && duration(self)
+                            <= duration('1h')
+                      secretRef:
+                        description: |-
+                          secretRef names a Secret in the same namespace with the keys username and password, and ca.crt if tls is
+                          VerifyCA. The canary needs a Role that allows it to get this Secret.
+                        properties:
+                          name:
+                            description: name is the name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      sentinelMaster:
+                        description: |-
+                          sentinelMaster is the name of the master in Redis Sentinel. If it is set, service leads to the Sentinels, and
+                          the canary asks them for the primary.
+                        maxLength: 128
+                        pattern: ^[-A-Za-z0-9_.]*$
+                        type: string
+                      service:
+                        description: service is the name of the Service, in the same
+                          namespace, through which applications write.
+                        maxLength: 63
+                        minLength: 1
+                        pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                        type: string
+                      tls:
+                        default: Disable
+                        description: |-
+                          tls specifies whether the login uses TLS. VerifyCA verifies the server's certificate against ca.crt in the
+                          Secret.
+                        enum:
+                        - Disable
+                        - VerifyCA
+                        type: string
+                    required:
+                    - secretRef
+                    - service
+                    type: object
                   duration:
                     description: duration is how long the fault lasts on each target,
                       from 1s to 24h.

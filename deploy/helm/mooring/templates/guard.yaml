@@ -105,6 +105,12 @@ spec:
       || authorizer.group('').resource('pods').namespace(dyn(object).spec.fault[f].peerNamespace).check('list').allowed())
     message: peerNamespace requires permission to list pods in that namespace, because the experiment reveals their addresses
     reason: Forbidden
+  - expression: >-
+      !has(object.spec.canary)
+      || authorizer.group('').resource('secrets').namespace(object.metadata.namespace).name(object.spec.canary.secretRef.name).check('get').allowed()
+      || authorizer.group('mooring.dev').resource('chaosexperiments').subresource('status').namespace(object.metadata.namespace).check('patch').allowed()
+    message: a canary requires permission to get its Secret, because it sends the login to a Service that you choose
+    reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -165,6 +171,17 @@ spec:
       !(has(w.rights) && has(w.rights.listPodsIn))
       || w.rights.listPodsIn.all(n, authorizer.group('').resource('pods').namespace(n).check('list').allowed()))
     message: rights.listPodsIn requires permission to list pods in each listed namespace
+    reason: Forbidden
+  - expression: >-
+      !(has(dyn(object).spec.experiment) && has(dyn(object).spec.experiment.canary))
+      || authorizer.group('').resource('secrets').namespace(object.metadata.namespace).name(dyn(object).spec.experiment.canary.secretRef.name).check('get').allowed()
+    message: a canary requires permission to get its Secret, because it sends the login to a Service that you choose
+    reason: Forbidden
+  - expression: >-
+      [has(dyn(object).spec.workflow) ? dyn(object).spec.workflow : dyn(object).spec].all(w,
+      !(has(w.rights) && has(w.rights.getSecrets))
+      || w.rights.getSecrets.all(n, authorizer.group('').resource('secrets').namespace(object.metadata.namespace).name(n).check('get').allowed()))
+    message: rights.getSecrets requires permission to get each listed Secret
     reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

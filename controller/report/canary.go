@@ -1,0 +1,157 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+// writeInterval is the time between two writes of the canary.
+const writeInterval = 100 * time.Millisecond
+
+// Canary is what the canary measured, in the format of the experiment's status, and how that compares with the
+// objectives.
+type Canary struct {
+	// Service is the Service through which the canary wrote.
+	Service string `json:"service"`
+	v1alpha1.CanaryStatus
+	Result     v1alpha1.CanaryResult      `json:"result"`
+	Objectives []v1alpha1.ObjectiveStatus `json:"objectives,omitempty"`
+}
+
+// CanaryOf evaluates the canary of a finished experiment, or returns nil if it has none. A canary that has not
+// completed counts as failed.
+func CanaryOf(e *v1alpha1.ChaosExperiment) *Canary {
+	spec := e.Spec.Canary
+	if spec == nil {
+		return nil
+	}
+	c := &Canary{Service: spec.Service, CanaryStatus: finalStatus(e)}
+	why := inconclusive(e)
+	if o := spec.Objectives; o != nil {
+		if o.MaxDowntime != nil {
+			c.Objectives = append(c.Objectives, c.checkDowntime(*o.MaxDowntime))
+		}
+		if o.MaxLostCommits != nil {
+			c.Objectives = append(c.Objectives, c.checkLostCommits(*o.MaxLostCommits))
+		}
+	}
+	for i := range c.Objectives {
+		if o := &c.Objectives[i]; o.Result == v1alpha1.ObjectiveMet && why != "" {
+			o.Result, o.Message = v1alpha1.ObjectiveUnknown, o.Message+", but "+why
+		}
+	}
+	switch {
+	case c.has(v1alpha1.ObjectiveMissed), c.HasSplitBrain(), c.stillDown():
+		c.Result = v1alpha1.CanaryResultFailed
+	case c.has(v1alpha1.ObjectiveUnknown), c.Downtime == nil, c.LostCommits == nil, why != "":
+		c.Result = v1alpha1.CanaryResultUnknown
+	default:
+		c.Result = v1alpha1.CanaryResultPassed
+	}
+	return c
+}
+
+// finalStatus drops the measurements of a canary that has not completed, because they may be partial.
+func finalStatus(e *v1alpha1.ChaosExperiment) v1alpha1.CanaryStatus {
+	failed := v1alpha1.CanaryStatus{Phase: v1alpha1.CanaryFailed}
+	switch s := e.Status.Canary; {
+	case e.Status.StartedAt == nil:
+		failed.Message = "the fault did not start"
+	case s == nil || s.Phase == v1alpha1.CanaryWriting:
+		failed.Message = "no result arrived in time; check the pods and logs of Deployment mooring-canary"
+	case s.Phase == v1alpha1.CanaryCompleted:
+		return *s.DeepCopy()
+	default:
+		failed.Pod, failed.Message = s.Pod, cmp.Or(s.Message, "it reported no reason")
+	}
+	return failed
+}
+
+// inconclusive explains why good measurements do not show that the databases tolerate the fault, or returns "".
+func inconclusive(e *v1alpha1.ChaosExperiment) string {
+	noHits := func(x v1alpha1.ChaosTargetStatus) bool { return new(targetOf(&x)).missed() }
+	switch {
+	case e.Status.Phase == v1alpha1.ExperimentAborted:
+		return "the experiment was stopped early"
+	case e.Status.Phase != v1alpha1.ExperimentRecovered:
+		return "the experiment did not run as specified"
+	case slices.ContainsFunc(e.Status.Targets, noHits):
+		return "the fault had no hits on a target"
+	}
+	return ""
+}
+
+func (c *Canary) checkDowntime(objective v1alpha1.Duration) v1alpha1.ObjectiveStatus {
+	o := v1alpha1.ObjectiveStatus{Name: v1alpha1.ObjectiveMaxDowntime, Result: v1alpha1.ObjectiveUnknown}
+	limit, err := objective.Parse()
+	switch d := c.Downtime; {
+	case err != nil:
+		o.Message = clip(err.Error())
+	case d == nil:
+		o.Message = fmt.Sprintf("write downtime was not measured (limit %v)", limit)
+	case d.Total.Duration > limit:
+		o.Result = v1alpha1.ObjectiveMissed
+		o.Message = fmt.Sprintf("write downtime of %s exceeds the limit of %v", c.downtime(), limit)
+	case d.Ongoing:
+		o.Message = fmt.Sprintf("writes still failed when the canary stopped after %s (limit %v)", precise(d.Total.Duration), limit)
+	default:
+		o.Result = v1alpha1.ObjectiveMet
+		o.Message = fmt.Sprintf("write downtime of %s is within the limit of %v", c.downtime(), limit)
+	}
+	return o
+}
+
+func (c *Canary) checkLostCommits(limit int64) v1alpha1.ObjectiveStatus {
+	o := v1alpha1.ObjectiveStatus{Name: v1alpha1.ObjectiveMaxLostCommits}
+	switch l := c.LostCommits; {
+	case l == nil:
+		o.Result, o.Message = v1alpha1.ObjectiveUnknown, fmt.Sprintf("lost commits were not measured (limit %d)", limit)
+	case l.Count > limit:
+		o.Result, o.Message = v1alpha1.ObjectiveMissed, fmt.Sprintf("%s lost, above the limit of %d", commits(l.Count), limit)
+	default:
+		o.Result, o.Message = v1alpha1.ObjectiveMet, fmt.Sprintf("%s lost, within the limit of %d", commits(l.Count), limit)
+	}
+	return o
+}
+
+func (c *Canary) has(result v1alpha1.ObjectiveResult) bool {
+	return slices.ContainsFunc(c.Objectives, func(o v1alpha1.ObjectiveStatus) bool { return o.Result == result })
+}
+
+// HasSplitBrain reports whether several instances of a single-primary cluster accepted writes.
+func (c *Canary) HasSplitBrain() bool { return c.SplitBrain != nil && len(c.SplitBrain.Periods) > 0 }
+
+func (c *Canary) stillDown() bool { return c.Downtime != nil && c.Downtime.Ongoing }
+
+// affected reports whether the fault cost the canary time or data.
+func (c *Canary) affected() bool {
+	return c.Downtime != nil && c.Downtime.Total.Duration > 0 || c.LostCommits != nil && c.LostCommits.Count > 0
+}
+
+// lossWindow is how much writing time the lost commits represent. Each stands for one write interval, so a single
+// lost commit is not reported as an RPO of zero.
+func (c *Canary) lossWindow() (window time.Duration, known bool) {
+	switch l := c.LostCommits; {
+	case l == nil || l.Count > 0 && l.Window == nil:
+		return 0, false
+	case l.Count == 0:
+		return 0, true
+	default:
+		return length(*l.Window) + writeInterval, true
+	}
+}
+
+// event returns the first event of a step, or nil.
+func (c *Canary) event(step v1alpha1.FailoverStep) *v1alpha1.FailoverEvent {
+	i := slices.IndexFunc(c.Timeline, func(e v1alpha1.FailoverEvent) bool { return e.Step == step })
+	if i < 0 {
+		return nil
+	}
+	return &c.Timeline[i]
+}
+
+func length(p v1alpha1.Period) time.Duration { return max(0, p.End.Sub(p.Start.Time)) }

@@ -1,0 +1,128 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+// addCanary puts the canary's measurements ahead of what the report inferred from the agents.
+func (r *Report) addCanary(e *v1alpha1.ChaosExperiment) {
+	if r.Canary = CanaryOf(e); r.Canary == nil {
+		return
+	}
+	c := r.Canary
+	// The canary writes to one database cluster, so it cannot give the worst value of several.
+	if len(r.Clusters) == 1 {
+		r.Clusters[0].useMeasurements(c)
+	}
+	for _, o := range r.beside {
+		if o.To.After(r.Began) && o.From.Before(c.lastRecovery(r.Ended)) {
+			r.missing("Cause of the canary's results: experiment %s affected the same database cluster or node", o.Name)
+		}
+	}
+	v := &r.Verdict
+	if c.affected() && v.Outcome != "failed" {
+		v.Clients = Affected
+		// The agents' conclusion stays only if it adds something: a target that did not recover although writes did.
+		if inconclusive(e) == "" && (v.Outcome != "notRecovered" || c.stillDown() || r.recoveredLate()) {
+			v.Outcome, v.Text, v.Recovery = "recovered", "", nil
+		}
+	}
+	switch {
+	case v.Outcome == "failed", c.has(v1alpha1.ObjectiveMissed), c.HasSplitBrain():
+		v.Outcome = "failed"
+	case c.stillDown():
+		v.Outcome = "notRecovered"
+	case c.Phase != v1alpha1.CanaryCompleted, c.Result == v1alpha1.CanaryResultUnknown && v.Outcome != "notRecovered":
+		v.Outcome = "unknown"
+	}
+	v.Text = strings.TrimSpace(c.summary() + " " + v.Text)
+}
+
+// recoveredLate reports whether the canary saw the databases recover after the agents' measurements had ended.
+func (r *Report) recoveredLate() bool {
+	c, judged := r.Canary, r.Ended.Add(BackWithin)
+	if !c.lastRecovery(judged).After(judged) {
+		return false
+	}
+	rejoined, promoted := c.event(v1alpha1.StepRejoined), c.event(v1alpha1.StepPromotion)
+	return !slices.ContainsFunc(r.Targets, func(t Target) bool {
+		back := rejoined != nil && rejoined.Pod == t.Pod || promoted == nil && t.Role == string(Primary)
+		return t.Recovery.State == NotYet && !back
+	})
+}
+
+// lastRecovery returns when writes resumed or the old primary rejoined, or earliest if that is later.
+func (c *Canary) lastRecovery(earliest time.Time) time.Time {
+	for _, e := range c.Timeline {
+		if (e.Step == v1alpha1.StepFirstWrite || e.Step == v1alpha1.StepRejoined) && e.Time.After(earliest) {
+			earliest = e.Time.Time
+		}
+	}
+	return earliest
+}
+
+// useMeasurements replaces the estimates of RTO and RPO with what the canary measured.
+func (cl *Cluster) useMeasurements(c *Canary) {
+	measured := func(d time.Duration, text string) Found {
+		return Found{Seconds: new(d.Seconds()), Resolution: writeInterval.Seconds(), Measured: true, Text: text}
+	}
+	switch {
+	case c.stillDown():
+		cl.RecoveryTime = Found{Text: "writes still failed when the canary stopped after " + precise(c.Downtime.Total.Duration)}
+	case c.Downtime != nil:
+		cl.RecoveryTime = measured(c.Downtime.Total.Duration,
+			fmt.Sprintf("the canary measured a write downtime of %s through Service %s", c.downtime(), c.Service))
+	}
+	if window, known := c.lossWindow(); known {
+		cl.DataLoss = measured(window, "the canary read its writes back and found "+commits(c.LostCommits.Count)+" lost")
+	}
+}
+
+// summary states the canary's result, the most serious finding first.
+func (c *Canary) summary() string {
+	if c.Phase != v1alpha1.CanaryCompleted {
+		return "The canary failed, so write downtime and lost commits are unknown: " + sentenceEnd(c.Message)
+	}
+	var parts []string
+	if c.HasSplitBrain() {
+		parts = append(parts, "Split brain: "+c.splitBrain()+".")
+	}
+	for _, result := range []v1alpha1.ObjectiveResult{v1alpha1.ObjectiveMissed, v1alpha1.ObjectiveUnknown} {
+		for _, o := range c.Objectives {
+			if o.Result == result {
+				state := map[bool]string{true: "was missed", false: "is unknown"}[result == v1alpha1.ObjectiveMissed]
+				parts = append(parts, fmt.Sprintf("Objective %s %s.", o.Name, state))
+			}
+		}
+	}
+	switch d := c.Downtime; {
+	case d == nil:
+		parts = append(parts, "Write downtime is unknown.")
+	case d.Ongoing:
+		parts = append(parts, "Writes still failed when the canary stopped after "+precise(d.Total.Duration)+".")
+	case d.Total.Duration == 0:
+		parts = append(parts, "The canary measured no write downtime.")
+	default:
+		parts = append(parts, "The canary measured "+c.downtime()+" of write downtime.")
+	}
+	switch l := c.LostCommits; {
+	case l == nil:
+		parts = append(parts, "Whether commits were lost is unknown: "+sentenceEnd(cmp.Or(c.Message, "the canary gave no reason")))
+	case l.Count == 0:
+		parts = append(parts, "No acknowledged commit was lost.")
+	default:
+		parts = append(parts, "The database lost "+count(l.Count, "acknowledged commit")+".")
+	}
+	if len(c.Objectives) > 0 && c.Result == v1alpha1.CanaryResultPassed {
+		parts = append(parts, "All objectives were met.")
+	}
+	return strings.Join(parts, " ")
+}
+
+func sentenceEnd(text string) string { return strings.TrimSuffix(clip(text), ".") + "." }
