@@ -53,7 +53,7 @@ func (w *world) ask(o, old client.Object, change ...func(*admissionv1.AdmissionR
 	}
 	w.authorize = func(s authorizationv1.SubjectAccessReviewSpec) bool {
 		a := s.ResourceAttributes
-		require.Contains(w, []string{"delete pods", "list pods", "create chaosexperiments.mooring.dev"}, strings.TrimSuffix(a.Verb+" "+a.Resource+"."+a.Group, "."))
+		require.Contains(w, []string{"delete pods", "list pods", "get secrets", "create chaosexperiments.mooring.dev"}, strings.TrimSuffix(a.Verb+" "+a.Resource+"."+a.Group, "."))
 		return s.User == "root"
 	}
 	out := httptest.NewRecorder()

@@ -154,3 +154,18 @@ func TestAWorkflowTakesTheRightsThatItSpeaksOf(t *testing.T) {
 		require.True(t, may(", list pods/ in web, list pods/ in app", "{listPodsIn: [web, app]}"))
 	}
 }
+
+func TestCanaryRequiresPermissionToGetItsSecret(t *testing.T) {
+	const create, experiment = "create chaosexperiments/", "{fault: {freeze: {}}, canary: {secretRef: {name: login}}}"
+	const prefix = "metadata: {namespace: shop}, spec: "
+	for spec, policy := range map[string]string{
+		experiment:                                "mooring-faults",
+		"{experiment: " + experiment + "}":        "mooring-drills",
+		"{rights: {getSecrets: [a, b]}}":          "mooring-drills",
+		"{workflow: {rights: {getSecrets: [a]}}}": "mooring-drills",
+	} {
+		require.False(t, allows(t, policy, create, "", prefix+spec), spec)
+		require.True(t, allows(t, policy, create+", get secrets/", "", prefix+spec), spec)
+	}
+	require.True(t, allows(t, "mooring-faults", "patch chaosexperiments/status", "", prefix+experiment), "the controller")
+}

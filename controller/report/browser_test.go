@@ -97,3 +97,17 @@ func TestInABrowser(t *testing.T) {
 		require.Greater(t, lines, 1000, "the curves are painted")
 	})
 }
+
+func TestFailoverTimelineInABrowser(t *testing.T) {
+	page := pageOf(t, reportWith(failover(), slowed(0)))
+	for _, width := range []int{1280, 390} {
+		var got struct {
+			Width int       `json:"width"`
+			Steps []float64 `json:"steps"`
+		}
+		browsing.Measure(t, page, width, `({width: d.documentElement.scrollWidth, steps: all(".lanes circle").map(c => box(c).left)})`, &got)
+		require.Equal(t, width, got.Width, "nothing reaches over the edge")
+		require.Len(t, got.Steps, 5)
+		require.IsIncreasing(t, got.Steps)
+	}
+}
