@@ -126,6 +126,12 @@ e2e-current: ## the current profile without the cases of e2e-legacy and two slow
 e2e-legacy: ## the short suite on the legacy profile
 	$(MAKE) e2e PROFILE=legacy E2EFLAGS="-acts networks,files,reload"
 
+failover-test: vm build ## drills on CloudNativePG, Galera and Redis Sentinel with two nodes (E2EFLAGS="-acts NAME"); needs micromamba
+	@$(SETUP) profile current
+	@$(SETUP) operators
+	$(BUILD) ./cmd/e2e ./cmd/e2e/pause
+	bin/e2e -profile failover -memory 3G -timeout 3h $(E2EFLAGS)
+
 ##@ Package
 
 DIST = go run ./cmd/dist
@@ -158,6 +164,7 @@ test-release: ## every slow suite; takes several hours
 	$(MAKE) e2e PROFILE=current
 	$(MAKE) e2e PROFILE=middle
 	$(MAKE) e2e PROFILE=legacy
+	$(MAKE) failover-test
 	$(MAKE) e2e E2EFLAGS="-acts less-memory,cri,quiet-hours,clock,stays-down"
 	$(MAKE) e2e E2EFLAGS="-acts own-cpus -cpus 6"
 	$(MAKE) e2e E2EFLAGS="-outage 10m -timeout 90m"

@@ -145,10 +145,12 @@ var arrows = map[string][]string{
 	"cmd/internal/panels":            {"deploy/monitoring"},
 	"cmd/monitorcheck":               {"bpf", "bpf/kerneltest/dbserver", "cmd/internal/figure", "cmd/internal/lab", "cmd/internal/panels"},
 	"cmd/scale":                      {"agent/agentpb", "chaos", "cmd/e2e/testbed", "cmd/internal/figure", "controller/report", "controller/v1alpha1"},
-	"cmd/e2e":                        {"agent/agentpb", "agent/profile", "agent/state", "bpf/kerneltest/dbserver", "cmd/e2e/node", "cmd/e2e/testbed", "cmd/internal/figure", "cmd/internal/panels", "cmd/internal/release", "controller/report", "controller/v1alpha1", "numa"},
+	"cmd/e2e":                        {"agent/agentpb", "agent/profile", "agent/state", "bpf/kerneltest/dbserver", "cmd/e2e/node", "cmd/e2e/testbed", "cmd/internal/figure", "cmd/internal/panels", "cmd/internal/release", "controller/report", "controller/v1alpha1", "numa", "cmd/e2e/failover", "cmd/e2e/witness"},
 	"cmd/dist":                       {"cmd/internal/release"},
 	"cmd/internal/oci":               {},
 	"cmd/internal/release":           {"cmd/internal/oci"},
+	"cmd/e2e/failover":               {"cmd/e2e/node", "cmd/e2e/testbed", "cmd/e2e/witness", "cmd/internal/figure"},
+	"cmd/e2e/witness":                {},
 	"cmd/e2e/node":                   {"bpf/kerneltest/hits"},
 	"cmd/e2e/pause":                  {},
 	"cmd/e2e/testbed":                {"bpf/kerneltest/dbserver", "cmd/e2e/node", "cmd/internal/oci", "cmd/internal/release"},
@@ -167,8 +169,8 @@ var owners = map[string][]string{
 	"github.com/prometheus/procfs":           {"numa", "agent/pods", "agent/resource"},
 	"github.com/shirou/gopsutil/v3":          {"agent/pods"},
 	"github.com/prometheus/client_golang":    {"exporter", "controller", "controller/internal/experiment", "controller/internal/extender", "controller/internal/nodepool", "controller/internal/reporting", "controller/internal/topology", "controller/internal/webhook"},
-	"k8s.io/client-go":                       {"agent/pods", "cmd/mooringctl/install", "cmd/mooringctl/kube", "cmd/e2e", "cmd/e2e/testbed", "cmd/scale", "cmd/mooring-controller", "controller", "controller/internal/kube", "controller/internal/policy", "controller/internal/web", "controller/internal/webhook", "controller/canary"},
-	"sigs.k8s.io/controller-runtime":         {"cmd/mooring-controller", "cmd/mooringctl/install", "cmd/mooringctl/kube", "cmd/e2e", "cmd/e2e/testbed", "cmd/scale", "controller", "controller/internal/admission", "controller/internal/disruption", "controller/internal/experiment", "controller/internal/fixture", "controller/internal/inventory", "controller/internal/killswitch", "controller/internal/kube", "controller/internal/leader", "controller/internal/nodepool", "controller/internal/policy", "controller/internal/reporting", "controller/internal/resize", "controller/internal/schedule", "controller/internal/topology", "controller/internal/web", "controller/internal/webhook", "controller/internal/workflow", "controller/canary"},
+	"k8s.io/client-go":                       {"agent/pods", "cmd/mooringctl/install", "cmd/mooringctl/kube", "cmd/e2e", "cmd/e2e/testbed", "cmd/scale", "cmd/mooring-controller", "controller", "controller/internal/kube", "controller/internal/policy", "controller/internal/web", "controller/internal/webhook", "controller/canary", "cmd/e2e/failover"},
+	"sigs.k8s.io/controller-runtime":         {"cmd/mooring-controller", "cmd/mooringctl/install", "cmd/mooringctl/kube", "cmd/e2e", "cmd/e2e/testbed", "cmd/scale", "controller", "controller/internal/admission", "controller/internal/disruption", "controller/internal/experiment", "controller/internal/fixture", "controller/internal/inventory", "controller/internal/killswitch", "controller/internal/kube", "controller/internal/leader", "controller/internal/nodepool", "controller/internal/policy", "controller/internal/reporting", "controller/internal/resize", "controller/internal/schedule", "controller/internal/topology", "controller/internal/web", "controller/internal/webhook", "controller/internal/workflow", "controller/canary", "cmd/e2e/failover"},
 	"google.golang.org/grpc":                 {"agent", "agent/agentpb", "agent/cri", "agent/podresources", "cmd/mooringctl", "cmd/bench", "cmd/demo", "cmd/scale", "controller/fleet", "controller/internal/experiment", "controller/internal/inventory", "controller/internal/resize", "agent/internal/nodetest"},
 	"github.com/coreos/go-systemd/v22":       {"agent/service"},
 	"github.com/containerd/nri":              {"agent/cri", "agent/internal/nodetest"},
@@ -176,10 +178,10 @@ var owners = map[string][]string{
 	"k8s.io/kube-scheduler":                  {"controller/internal/extender"},
 	"k8s.io/kubelet":                         {"agent/podresources"},
 	"github.com/godbus/dbus/v5":              {"agent/service"},
-	"github.com/jackc/pgx/v5":                {"agent/active", "controller/canary"},
-	"github.com/go-sql-driver/mysql":         {"agent/active", "cmd/demo", "controller/canary"},
+	"github.com/jackc/pgx/v5":                {"agent/active", "controller/canary", "cmd/e2e/witness"},
+	"github.com/go-sql-driver/mysql":         {"agent/active", "cmd/demo", "controller/canary", "cmd/e2e/witness"},
 	"go.mongodb.org/mongo-driver/v2":         {"agent/active", "controller/canary"},
-	"github.com/gomodule/redigo":             {"controller/canary"},
+	"github.com/gomodule/redigo":             {"controller/canary", "cmd/e2e/witness"},
 	"github.com/xdg-go/scram":                {"agent/active"},
 	"gopkg.in/natefinch/lumberjack.v2":       {"agent/record"},
 	"golang.org/x/time":                      {"agent/record", "controller/internal/policy"},
@@ -198,7 +200,7 @@ var owners = map[string][]string{
 
 // starters may start other programs. Everything else that needs one is wrong. Of what
 // is shipped there is one, for the commands that a node's operator allows.
-var starters = []string{"agent/command", "cmd/vmtest", "cmd/demo", "cmd/bench", "cmd/dist", "bpf/kerneltest", "bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "cmd/e2e", "cmd/e2e/node", "cmd/e2e/testbed", "cmd/internal/lab", "cmd/monitorcheck", "cmd/scale", "controller/browsing"}
+var starters = []string{"agent/command", "cmd/vmtest", "cmd/demo", "cmd/bench", "cmd/dist", "bpf/kerneltest", "bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "cmd/e2e", "cmd/e2e/failover", "cmd/e2e/node", "cmd/e2e/testbed", "cmd/internal/lab", "cmd/monitorcheck", "cmd/scale", "controller/browsing"}
 
 type pkg struct {
 	ImportPath string

@@ -59,7 +59,7 @@ func again(dir string, o options) error {
 	if err := enter(filepath.Join(netnsDir, filepath.Base(dir))); err != nil {
 		return err
 	}
-	args := append([]string{self, "--", attachedCommand, dir, o.command}, o.args...)
+	args := append([]string{self, "-profile", o.profile.Name, "-logs", o.logs, "--", attachedCommand, dir, o.command}, o.args...)
 	return fmt.Errorf("start again in the network namespace: %w", unix.Exec(self, args, os.Environ()))
 }
 
@@ -90,7 +90,12 @@ func attached(ctx context.Context, o options) (int, error) {
 		if err != nil {
 			return 1, err
 		}
-		return 0, testbed.Load(ctx, b, node.NewClient(node.Address))
+		for _, m := range o.profile.Members() {
+			err = errors.Join(err, testbed.Load(ctx, b, node.NewClient(m.Address())))
+		}
+		return 0, err
+	case "drill":
+		return 0, attachedDrills(ctx, dir, o.logs, strings.Join(args, ","))
 	}
 	return 2, fmt.Errorf("no command %q: see e2e -h", o.args[1])
 }

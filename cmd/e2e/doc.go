@@ -6,6 +6,7 @@
 //	bin/e2e -profile legacy # on another kind of node; see node/profile.go
 //	bin/e2e -acts resize,page # these acts alone; -h lists all
 //	bin/e2e -from REV  # an upgrade from that git revision, and back, instead
+//	bin/e2e -profile failover # the failover drills on two nodes; see package failover
 //	bin/e2e check      # the testbed alone: does everything the story uses work?
 //	bin/e2e up         # bring the cluster up and keep it until Ctrl-C
 //	bin/e2e shell      # bash with kubectl and the packaged CLI, for docs/getting-started.md

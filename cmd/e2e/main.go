@@ -8,11 +8,13 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
 	"github.com/mooring-dev/mooring/cmd/e2e/node"
+	"github.com/mooring-dev/mooring/cmd/e2e/witness"
 )
 
 // options is what the command line asks for.
@@ -32,7 +34,7 @@ type options struct {
 	args    []string
 }
 
-const usage = `usage: e2e [flags] [run | up | check | kubectl ARG... | shell [ARG...] | sh SCRIPT | load | env]
+const usage = `usage: e2e [flags] [run | up | check | kubectl ARG... | shell [ARG...] | sh SCRIPT | load | env | drill NAMES]
   run      the whole story (the default)
   up       bring the cluster and the databases up and keep them until Ctrl-C
   check    bring the cluster up and try what the story needs of it: stops, starts, images, tools
@@ -41,6 +43,7 @@ const usage = `usage: e2e [flags] [run | up | check | kubectl ARG... | shell [AR
   sh       run a shell script as root in the guest
   load     import bin/mooring-agent and bin/mooring-controller as images into the running node
   env      print what to set and run to enter the cluster's network namespace
+  drill    run failover drills on a cluster that is up with -profile failover
 flags:
 `
 
@@ -73,7 +76,7 @@ func parse(arguments []string, w io.Writer) (options, error) {
 		fmt.Fprint(w, usage)
 		f.PrintDefaults()
 	}
-	profile := f.String("profile", node.Profiles()[0].Name, "kind of node: current, middle or legacy")
+	profile := f.String("profile", node.Profiles()[0].Name, "kind of node: current, middle or legacy; failover runs the failover drills on two nodes")
 	f.IntVar(&o.cpus, "cpus", 2, "processors of the guest, half of them on each of its two NUMA nodes")
 	f.StringVar(&o.memory, "memory", "2G", "memory of the guest, in M or G")
 	f.DurationVar(&o.limit, "timeout", 0, "time limit; 0 is 2 hours for run and 24 hours for up")
@@ -94,7 +97,7 @@ func parse(arguments []string, w io.Writer) (options, error) {
 	if o.outage != 0 && (o.outage < time.Minute || o.outage > 10*time.Minute) {
 		return options{}, fmt.Errorf("-outage %v is not between 1m and 10m", o.outage)
 	}
-	if _, err := (&stage{from: o.from}).selected(o); err != nil {
+	if err := checkSelection(o); err != nil {
 		return options{}, err
 	}
 	if f.NArg() > 0 {
@@ -120,15 +123,21 @@ func dispatch(ctx context.Context, o options) (int, error) {
 	case insideCommand:
 		return inside(ctx, o)
 	case "node":
-		if len(o.args) != 1 {
-			return 2, errors.New("node wants the folder of its credentials")
+		if len(o.args) != 2 {
+			return 2, errors.New("node wants its number and the folder of its credentials")
 		}
-		return 0, node.Run(ctx, o.profile, o.args[0])
+		member, err := strconv.Atoi(o.args[0])
+		if err != nil {
+			return 2, fmt.Errorf("number of the node: %w", err)
+		}
+		return 0, node.Run(ctx, o.profile, node.Member(member), o.args[1])
+	case "witness":
+		return 0, witness.Serve(ctx)
 	case "observe":
 		return 0, observeFiles(o.args)
 	case "traces":
 		return 0, printTraces()
-	case "kubectl", "shell", "sh", "load", "env":
+	case "kubectl", "shell", "sh", "load", "env", "drill":
 		return attach(ctx, o)
 	case attachedCommand:
 		return attached(ctx, o)

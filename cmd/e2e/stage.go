@@ -59,8 +59,10 @@ func inside(ctx context.Context, o options) (code int, err error) {
 		return 1, fmt.Errorf("separate mounts: %w", err)
 	}
 	s := &stage{begun: time.Now(), logs: o.logs, outage: o.outage, from: o.from, cpus: o.cpus}
-	if s.playing, err = s.selected(o); err != nil {
-		return 2, err
+	if !o.profile.Services {
+		if s.playing, err = s.selected(o); err != nil {
+			return 2, err
+		}
 	}
 	if s.cache, err = testbed.OpenCache(os.Getenv); err != nil {
 		return 1, err
@@ -90,6 +92,9 @@ func inside(ctx context.Context, o options) (code int, err error) {
 	}()
 	if err == nil {
 		err = s.prepareUser()
+	}
+	if err == nil && o.profile.Services {
+		return 0, s.runFailover(ctx, running, o)
 	}
 	if err == nil {
 		var once func() error

@@ -10,7 +10,7 @@ PATH=$PATH:/usr/sbin:/sbin
 usage() {
 	cat <<USAGE
 usage: setup.sh build | vm | kernel VERSION | control | containerd | browser | kube |
-                kubernetes VERSION | node SUITE | profile NAME | servers | engines | drivers | all
+                kubernetes VERSION | node SUITE | profile NAME | operators | servers | engines | drivers | all
   vm              QEMU, the guest's Debian tree and the 6.1 kernel
   kernel VERSION  another kernel: 5.10, 6.1 or 6.12
                   Append arm64 to vm or kernel for an emulated arm64 guest.
@@ -25,6 +25,7 @@ usage: setup.sh build | vm | kernel VERSION | control | containerd | browser | k
                   an older Kubernetes from conda-forge: 1.17, 1.20, 1.24, 1.25, 1.29 or 1.30; needs micromamba
   node SUITE      a Debian tree with systemd and container runtimes, for vmtest -systemd: bookworm or trixie
   profile NAME    everything that one end-to-end profile needs: current, middle or legacy
+  operators       CloudNativePG, CoreDNS and kube-proxy, for the failover test; needs micromamba
   servers         the database servers of Debian 11 and 13, and two servers written in Go
   engines         MySQL and MongoDB from conda-forge; needs micromamba
   drivers         vm, engines, and database drivers for Python, Node.js and Java with their runtimes
@@ -70,7 +71,11 @@ readonly -A kubernetes_releases=([1.17]=1.17.5 [1.20]=1.20.3 [1.24]=1.24.3 [1.25
 readonly kubernetes_programs=(kube-apiserver kube-controller-manager kube-scheduler kubelet kube-proxy kubectl)
 
 # Installed in the trees of Kubernetes nodes. Debian 12 has containerd 1.6, and Debian 13 has 1.7.
-readonly node_packages=(containerd crun dbus iproute2 kmod lvm2 procps runc systemd udev xfsprogs)
+readonly node_packages=(containerd crun dbus iproute2 kmod lvm2 nftables procps runc systemd udev xfsprogs)
+
+# For the failover test.
+readonly cnpg_module=github.com/cloudnative-pg/cloudnative-pg cnpg_version=v1.30.2
+readonly cluster_packages=(coredns=1.8.4 kubernetes-node=1.34.3)
 
 # Unpacked for the tests, a tree for each release. Their names for PostgreSQL bring its version.
 readonly server_suites=(bullseye trixie)
@@ -454,6 +459,22 @@ kubernetes_release() {
 	put "$made" "$cache/kubernetes/$version" "$stamp"
 }
 
+# operators builds CloudNativePG, and copies its CRDs and the programs that Services need.
+operators() {
+	local stamp made=$work/operators
+	stamp=$(stamp_of "$cnpg_module" "$cnpg_version" "${cluster_packages[@]}")
+	! stamp_is "$cache/operators" "$stamp" || return 0
+	command -v micromamba >/dev/null ||
+		refuse "CoreDNS comes from conda-forge, and there is no micromamba in PATH. Install it from https://mamba.readthedocs.io"
+	say "installing CloudNativePG $cnpg_version and ${cluster_packages[*]} into $cache/operators (about 3 minutes)"
+	mkdir -p "$made/bin"
+	conda "$work/conda" "${cluster_packages[@]}"
+	cp -L "$work"/conda/bin/{coredns,kube-proxy} "$made/bin/"
+	GOTOOLCHAIN=local go_install "$made/bin" "$cnpg_module/cmd/manager@$cnpg_version"
+	cat "$(go env GOMODCACHE)/$cnpg_module@$cnpg_version"/config/crd/bases/*.yaml >"$made/cnpg-crds.yaml"
+	put "$made" "$cache/operators" "$stamp"
+}
+
 # node_tree installs the operating system of a Kubernetes node. No service is enabled: the test starts them.
 node_tree() {
 	local suite=$1 stamp options
@@ -645,6 +666,7 @@ kube/1) locked kube ;;
 kubernetes/2) locked kubernetes_release "$2" ;;
 node/2) locked node_tree "$2" ;;
 profile/2) locked profile "$2" ;;
+operators/1) locked operators ;;
 servers/1) locked servers ;;
 engines/1) locked engines ;;
 drivers/1) locked drivers ;;

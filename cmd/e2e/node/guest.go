@@ -26,6 +26,7 @@ const (
 // guest is the node while it lives.
 type guest struct {
 	profile     Profile
+	member      Member
 	credentials string
 	mu          sync.Mutex
 	steps       []Step
@@ -36,15 +37,18 @@ type guest struct {
 
 // Run makes this machine a node and returns when the host says so, which is no
 // error, or when one of the node's services ends by itself. credentials is the
-// folder with ca.crt and kubelet.conf. It must run as root in a guest.
-func Run(ctx context.Context, profile Profile, credentials string) error {
+// folder with ca.crt and the kubeconfig files. It must run as root in a guest.
+func Run(ctx context.Context, profile Profile, member Member, credentials string) error {
 	if os.Getenv("VMTEST") != "1" {
 		return errors.New("this turns a machine into a node: it runs in the guest that e2e starts and nowhere else")
 	}
 	if err := os.Setenv("PATH", filepath.Join(StateDir, "bin")+":"+os.Getenv("PATH")); err != nil {
 		return fmt.Errorf("set PATH: %w", err)
 	}
-	g := &guest{profile: profile, credentials: credentials, ended: make(chan error, 4), halt: make(chan struct{}, 1)}
+	g := &guest{
+		profile: profile, member: member, credentials: credentials,
+		ended: make(chan error, 4), halt: make(chan struct{}, 1),
+	}
 	g.services = map[string]*service{
 		Containerd: newService(Containerd, g.ended, listens("unix", "/run/containerd/containerd.sock")),
 		Kubelet:    newService(Kubelet, g.ended, healthy("http://127.0.0.1:10248/healthz")),
@@ -59,6 +63,7 @@ func Run(ctx context.Context, profile Profile, credentials string) error {
 		{"mounts", g.mounts},
 		{"volumes", g.volumes},
 		{"configuration", g.configure},
+		{"kube-proxy", g.startProxy},
 		{Containerd, g.startContainerd},
 		{Kubelet, g.startKubelet},
 	} {

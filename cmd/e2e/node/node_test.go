@@ -157,13 +157,13 @@ func TestService(t *testing.T) {
 
 func TestRunRefusesAnyOtherMachine(t *testing.T) {
 	t.Setenv("VMTEST", "")
-	require.ErrorContains(t, Run(context.Background(), Profiles()[0], t.TempDir()), "it runs in the guest")
+	require.ErrorContains(t, Run(context.Background(), Profiles()[0], 1, t.TempDir()), "it runs in the guest")
 }
 
 func TestConfigurationOfEachProfile(t *testing.T) {
-	for _, p := range Profiles() {
+	for _, p := range append(Profiles(), Failover()) {
 		t.Run(p.Name, func(t *testing.T) {
-			rendered, err := configuration(p)
+			rendered, err := configuration(p, 1)
 			require.NoError(t, err)
 			require.Contains(t, rendered["/etc/kubernetes/kubelet.yaml"], "cgroupDriver: systemd\n")
 			require.Contains(t, rendered["/etc/containerd/config.toml"], "SystemdCgroup = true")

@@ -23,6 +23,8 @@ type Profile struct {
 	Networks map[string]Network
 	// Volumes lists the pods that keep their data on XFS on a logical volume of their own.
 	Volumes []string
+	// Services adds a second node, kube-proxy and cluster DNS.
+	Services bool
 }
 
 // Network says how a pod is connected. Except for HostNetwork, it is also the name of a runtime handler of
@@ -55,12 +57,27 @@ func Profiles() []Profile {
 	}
 }
 
+// Failover returns the profile of the failover test: two nodes like those of the default profile.
+func Failover() Profile {
+	p := Profiles()[0]
+	p.Name, p.Services = "failover", true
+	return p
+}
+
+// Members returns the nodes of the cluster.
+func (p Profile) Members() []Member {
+	if p.Services {
+		return []Member{1, 2}
+	}
+	return []Member{1}
+}
+
 // FindProfile returns the profile of a name.
 func FindProfile(name string) (Profile, error) {
-	all := Profiles()
+	all := append(Profiles(), Failover())
 	i := slices.IndexFunc(all, func(p Profile) bool { return p.Name == name })
 	if i < 0 {
-		return Profile{}, fmt.Errorf("no profile %q: use current, middle or legacy", name)
+		return Profile{}, fmt.Errorf("no profile %q: use current, middle, legacy or failover", name)
 	}
 	return all[i], nil
 }

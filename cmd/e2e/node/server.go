@@ -18,7 +18,7 @@ import (
 
 // serve starts the server for the host.
 func (g *guest) serve(context.Context) error {
-	l, err := net.Listen("tcp", Address)
+	l, err := net.Listen("tcp", g.member.Address())
 	if err != nil {
 		return fmt.Errorf("listen: %w", err)
 	}

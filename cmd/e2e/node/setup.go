@@ -19,7 +19,8 @@ import (
 var files embed.FS
 
 func (g *guest) network(ctx context.Context) error {
-	if err := unix.Sethostname([]byte(Name)); err != nil {
+	name, ip := g.member.Name(), g.member.IP()
+	if err := unix.Sethostname([]byte(name)); err != nil {
 		return fmt.Errorf("set hostname: %w", err)
 	}
 	if err := writeAll(map[string]string{
@@ -27,18 +28,24 @@ func (g *guest) network(ctx context.Context) error {
 		// The node has two interfaces on one link. Each answers only for its own address.
 		"/proc/sys/net/ipv4/conf/all/arp_ignore":   "1",
 		"/proc/sys/net/ipv4/conf/all/arp_announce": "2",
-		"/etc/hostname": Name + "\n",
-		"/etc/hosts":    "127.0.0.1 localhost\n" + IP + " " + Name + "\n",
+		"/etc/hostname": name + "\n",
+		"/etc/hosts":    "127.0.0.1 localhost\n" + ip + " " + name + "\n",
+		// Without these names, nft lists protocols as numbers, and kube-proxy deletes its own rules as stale.
+		"/etc/protocols": "tcp 6 TCP\nudp 17 UDP\n",
 		// Empty: a look-up is to fail at once instead of waiting for nobody.
 		"/etc/resolv.conf": "",
 	}); err != nil {
 		return err
 	}
-	return sh(ctx,
+	if err := sh(ctx,
 		"modprobe -a veth bridge dm-mod",
-		"ip addr add "+IP+"/24 dev eth0",
+		"ip addr add "+ip+"/24 dev eth0",
 		"ip link set eth0 up",
 		"ip route add default via "+Gateway,
+	); err != nil || g.member != 1 {
+		return err
+	}
+	return sh(ctx,
 		// A macvlan interface cannot reach its parent, so the kubelet's probes need a sibling.
 		"ip link add macvlan0 link eth0 type macvlan mode bridge",
 		"ip addr add "+MacvlanIP+"/24 dev macvlan0",
@@ -90,7 +97,7 @@ func (g *guest) volumes(ctx context.Context) error {
 }
 
 // configuration renders the node's configuration files and returns them by their path.
-func configuration(p Profile) (map[string]string, error) {
+func configuration(p Profile, m Member) (map[string]string, error) {
 	templates, err := template.ParseFS(files, "files/*")
 	if err != nil {
 		return nil, fmt.Errorf("parse configuration: %w", err)
@@ -99,6 +106,10 @@ func configuration(p Profile) (map[string]string, error) {
 	if p.Containerd == "2" {
 		containerd = "containerd-2.toml"
 	}
+	values := struct {
+		Profile
+		Member Member
+	}{p, m}
 	rendered := map[string]string{}
 	for to, from := range map[string]string{
 		"/etc/containerd/config.toml":              containerd,
@@ -109,10 +120,11 @@ func configuration(p Profile) (map[string]string, error) {
 		"/etc/cni/multi-homed/20-macvlan.conflist": "macvlan-second.conflist",
 		"/etc/systemd/system/containerd.service":   "containerd.service",
 		"/etc/systemd/system/kubelet.service":      "kubelet.service",
+		"/etc/systemd/system/kube-proxy.service":   "kube-proxy.service",
 		"/etc/systemd/system/warm.slice":           "warm.slice",
 	} {
 		var text strings.Builder
-		if err := templates.ExecuteTemplate(&text, from, p); err != nil {
+		if err := templates.ExecuteTemplate(&text, from, values); err != nil {
 			return nil, fmt.Errorf("render %s: %w", to, err)
 		}
 		rendered[to] = text.String()
@@ -124,11 +136,11 @@ func configuration(p Profile) (map[string]string, error) {
 var systemWeight = map[int]int{1: 200, 2: 100}
 
 func (g *guest) configure(ctx context.Context) error {
-	content, err := configuration(g.profile)
+	content, err := configuration(g.profile, g.member)
 	if err != nil {
 		return err
 	}
-	for _, name := range []string{"ca.crt", "kubelet.conf"} {
+	for _, name := range []string{"ca.crt", "kubelet.conf", "kube-proxy.conf"} {
 		b, err := os.ReadFile(filepath.Join(g.credentials, name))
 		if err != nil {
 			return fmt.Errorf("read credentials: %w", err)

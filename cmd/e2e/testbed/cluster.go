@@ -8,12 +8,8 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strconv"
-	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/mooring-dev/mooring/cmd/e2e/node"
@@ -56,7 +52,7 @@ type Cluster struct {
 	Control *ControlPlane
 	// Node looks at the node from outside, past the API server.
 	Node *node.Client
-	// Machine is vmtest, which ends with the guest.
+	// Machine is the vmtest of the first node, which ends with the guest.
 	Machine *Process
 	// Config and Client speak to the API server as cluster-admin, Typed for what
 	// is no object: logs, and the subresources of pods.
@@ -74,7 +70,7 @@ type Cluster struct {
 	others   []*Process
 	cancel   context.CancelCauseFunc
 	watching sync.WaitGroup
-	reached  atomic.Bool // the guest has answered
+	guests   []*guest
 	halted   chan struct{}
 }
 
@@ -96,7 +92,7 @@ func Up(ctx context.Context, o Options) (*Cluster, context.Context, error) {
 	}
 	err := together(ctx, cancel,
 		func(ctx context.Context) error { return c.Control.start(ctx, c.track()) },
-		func(ctx context.Context) error { return c.startNode(ctx, c.track()) },
+		func(ctx context.Context) error { return c.startNodes(ctx, c.track()) },
 	)
 	if err != nil {
 		return c, ctx, err
@@ -125,10 +121,10 @@ func (c *Cluster) prepare() error {
 	if err := c.Cache.require(c.Profile); err != nil {
 		return err
 	}
-	if err := makeNetwork(); err != nil {
+	if err := makeNetwork(c.Profile.Members()); err != nil {
 		return err
 	}
-	for _, d := range []string{"control", "guest", "build"} {
+	for _, d := range []string{"control", "build"} {
 		if err := os.MkdirAll(filepath.Join(c.Dir, d), 0o755); err != nil {
 			return fmt.Errorf("make folder of the run: %w", err)
 		}
@@ -184,54 +180,6 @@ func (c *Cluster) Phases() []Phase {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return append([]Phase(nil), c.phases...)
-}
-
-// startNode makes the disk, boots the guest and waits until its kubelet runs.
-func (c *Cluster) startNode(ctx context.Context, note func(string)) error {
-	disk, err := c.builder().make(ctx, note)
-	if err != nil {
-		return err
-	}
-	guest := filepath.Join(c.Dir, "guest")
-	// A copy, for the guest caches what it reads here: nobody is to build
-	// another over it.
-	for from, to := range map[string]string{
-		"/proc/self/exe": "e2e", filepath.Join(c.Dir, "keys", kubeletConfig): kubeletConfig, filepath.Join(c.Dir, "keys", authorityFile): authorityFile,
-	} {
-		if err := c.copyProgram(from, filepath.Join(guest, to)); err != nil {
-			return err
-		}
-	}
-	cmd := exec.Command(filepath.Join(c.Build.Bin, "vmtest"),
-		"-kernel", c.Profile.Kernel, "-systemd", c.Profile.Debian, "-cgroup", strconv.Itoa(c.Profile.Cgroup),
-		"-cpus", strconv.Itoa(c.CPUs), "-memory", c.Memory, "-disk", "2G", "-image", disk, "-tap", tapName,
-		"-timeout", c.Limit.String(), "-hang", hang.String(), "--", "./e2e", "-profile", c.Profile.Name, "node", guest)
-	cmd.Dir = guest
-	cmd.Env = append(os.Environ(), "TMPDIR="+c.Dir)
-	log := filepath.Join(c.Dir, "node.log")
-	if c.Machine, err = c.launcher.Start("the virtual machine", log, cmd, c.cancel); err != nil {
-		return err
-	}
-	if err := poll(ctx, Timeout, "the guest's network", func(ctx context.Context) error {
-		_, err := c.Node.Status(ctx)
-		return err
-	}); err != nil {
-		return err
-	}
-	c.reached.Store(true)
-	note("guest boot")
-	c.watching.Go(func() { c.watch(ctx) })
-	if err := poll(ctx, Timeout, "containerd and the kubelet", func(ctx context.Context) error {
-		s, err := c.Node.Status(ctx)
-		if err == nil && !s.Up() {
-			err = fmt.Errorf("the node came as far as %v", s.Steps)
-		}
-		return err
-	}); err != nil {
-		return err
-	}
-	note("containerd and kubelet")
-	return nil
 }
 
 func (c *Cluster) copyProgram(from, to string) error {
@@ -292,10 +240,9 @@ func scheme() (*runtime.Scheme, error) {
 // the guest's kernel complained of during the whole run.
 func (c *Cluster) Down() error {
 	var errs []error
-	if c.Machine != nil {
-		c.Machine.Expect()
-		close(c.halted)
-		errs = append(errs, c.haltMachine())
+	close(c.halted)
+	for _, g := range c.guests {
+		errs = append(errs, g.halt())
 	}
 	c.mu.Lock()
 	others := c.others
@@ -314,32 +261,6 @@ func (c *Cluster) Down() error {
 		errs = append(errs, c.clients.unmount())
 	}
 	return errors.Join(errs...)
-}
-
-// haltMachine lets the guest end in good order, so that vmtest judges it, and
-// kills it if it does not. One that has ended already was reported before.
-func (c *Cluster) haltMachine() error {
-	select {
-	case <-c.Machine.Done():
-		return nil
-	default:
-	}
-	if !c.reached.Load() {
-		return c.Machine.Stop(10 * time.Second)
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
-	defer cancel()
-	if err := c.Node.Halt(ctx); err != nil {
-		return errors.Join(err, c.Machine.Stop(10*time.Second))
-	}
-	err := c.Machine.Wait(ctx)
-	if ctx.Err() != nil {
-		return errors.Join(fmt.Errorf("the guest did not end within %v", Timeout), c.Machine.Stop(10*time.Second))
-	}
-	if err != nil {
-		return fmt.Errorf("the virtual machine: %w\n%s", err, strings.TrimSpace(tail(c.Machine.Log, 8192)))
-	}
-	return nil
 }
 
 // ResidentMemory is the memory in bytes of the virtual machine and of the

@@ -143,6 +143,11 @@ func (c *Cluster) Eventually(ctx context.Context, what string, ask func(context.
 	return poll(ctx, Timeout, what, ask)
 }
 
+// Eventually is (*Cluster).Eventually for callers that only attach to a cluster.
+func Eventually(ctx context.Context, what string, ask func(context.Context) error) error {
+	return poll(ctx, Timeout, what, ask)
+}
+
 // poll asks until the answer is no error. Its own error names what was waited
 // for and the last answer.
 func poll(ctx context.Context, limit time.Duration, what string, ask func(context.Context) error) error {

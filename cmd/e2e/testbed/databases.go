@@ -59,7 +59,7 @@ func inTree() func(name string) bool {
 		`^usr/share/(apport|bash-completion|bug|doc|doc-base|i18n|info|initramfs-tools|lintian|locale|man|perl.*|rsync|gdb|pixmaps)$|` +
 		`^usr/lib/x86_64-linux-gnu/(libLLVM.*|libz3\..*|libperl.*|perl.*|libapt.*|gconv)$|` +
 		`^usr/lib/postgresql/15/lib/(llvmjit.*|bitcode|pgxs)$|^usr/lib/mysql/plugin/ha_.*|` +
-		`^usr/s?bin/(aria_.*|myisam.*|mysql.*|my_print_.*|innochecksum|replace|resolve.*|perror|perl.*|` +
+		`^usr/s?bin/(aria_.*|myisam.*|mysql.*|innochecksum|replace|resolve.*|perror|perl.*|` +
 		`mariadb-(admin|binlog|check|conv|dump|import|plugin|show|slap|tzinfo.*|upgrade|waitpid)|mariadbd-safe.*)$`)
 	return func(name string) bool { return !dropped.MatchString(name) }
 }
@@ -74,7 +74,7 @@ func databaseKey(c *Cache) (string, error) {
 		}
 		h.Write(b)
 	}
-	fmt.Fprintln(h, "layout 2", databases(), layerOrder())
+	fmt.Fprintln(h, "layout 3", databases(), layerOrder())
 	err := fs.WalkDir(files, ".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err

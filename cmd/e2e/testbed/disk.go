@@ -46,6 +46,9 @@ func (b *builder) nodePrograms() map[string]string {
 	for _, name := range []string{"bridge", "host-local", "loopback", "macvlan"} {
 		list["cni/"+name] = b.cache.Control("usr/lib/cni/" + name)
 	}
+	if p.Services {
+		list["bin/kube-proxy"] = b.cache.operators("bin/kube-proxy")
+	}
 	return list
 }
 
@@ -67,6 +70,13 @@ func (b *builder) make(ctx context.Context, note func(string)) (string, error) {
 		return "", err
 	}
 	note("release artifacts")
+	if b.profile.Services {
+		services, err := b.writeServiceImages()
+		if err != nil {
+			return "", err
+		}
+		archives = append(archives, services)
+	}
 	if err := b.importArchives(ctx, store, append(archives, pause)...); err != nil {
 		return "", err
 	}

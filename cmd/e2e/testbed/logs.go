@@ -48,19 +48,21 @@ func (c *Cluster) SaveLogs(dir string) error {
 	var errs []error
 	files, err := filepath.Glob(filepath.Join(c.Dir, "*", "*.log"))
 	errs = append(errs, err)
-	if c.Machine != nil {
-		files = append(files, c.Machine.Log)
-	}
 	for _, f := range files {
 		errs = append(errs, copyFile(f, filepath.Join(dir, filepath.Base(f))))
 	}
-	if c.Machine == nil {
-		return errors.Join(errs...)
+	for _, g := range c.guests {
+		errs = append(errs, g.saveLogs(filepath.Join(dir, g.member.Name())))
 	}
+	return errors.Join(errs...)
+}
+
+func (g *guest) saveLogs(dir string) error {
+	errs := []error{os.MkdirAll(dir, 0o755), copyFile(g.machine.Log, filepath.Join(dir, "vmtest.log"))}
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
 	for _, name := range nodeLogs() {
-		if b, err := c.Node.ReadFile(ctx, "/var/log/node/"+name); err == nil {
+		if b, err := g.client.ReadFile(ctx, "/var/log/node/"+name); err == nil {
 			errs = append(errs, os.WriteFile(filepath.Join(dir, name+".log"), b, 0o644))
 		}
 	}
@@ -69,7 +71,7 @@ func (c *Cluster) SaveLogs(dir string) error {
 		"journal.log": "journalctl --no-pager",
 		"pods.log":    "cd /var/log/pods && tail -n +1 */*/*.log",
 	} {
-		if r, err := c.Node.Run(ctx, script); err == nil {
+		if r, err := g.client.Run(ctx, script); err == nil {
 			errs = append(errs, os.WriteFile(filepath.Join(dir, name), []byte(r.Stdout+r.Stderr), 0o644))
 		}
 	}

@@ -40,9 +40,19 @@ func (c *Cluster) nodeReady(ctx context.Context) error {
 	if c.Client, err = client.New(c.Config, client.Options{Scheme: s}); err != nil {
 		return fmt.Errorf("make client: %w", err)
 	}
-	if err := poll(ctx, Timeout, "the node to be Ready", func(ctx context.Context) error {
+	for _, m := range c.Profile.Members() {
+		if err := c.memberReady(ctx, m); err != nil {
+			return err
+		}
+	}
+	note("node Ready")
+	return nil
+}
+
+func (c *Cluster) memberReady(ctx context.Context, m node.Member) error {
+	return poll(ctx, Timeout, m.Name()+" to be Ready", func(ctx context.Context) error {
 		var n corev1.Node
-		if err := c.Client.Get(ctx, types.NamespacedName{Name: node.Name}, &n); err != nil {
+		if err := c.Client.Get(ctx, types.NamespacedName{Name: m.Name()}, &n); err != nil {
 			return err
 		}
 		for _, condition := range n.Status.Conditions {
@@ -51,11 +61,7 @@ func (c *Cluster) nodeReady(ctx context.Context) error {
 			}
 		}
 		return fmt.Errorf("its conditions are %v", n.Status.Conditions)
-	}); err != nil {
-		return err
-	}
-	note("node Ready")
-	return nil
+	})
 }
 
 // Objects decodes the documents of a YAML stream.

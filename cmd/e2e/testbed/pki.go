@@ -117,6 +117,7 @@ const (
 	managerConfig    = "controller-manager.conf"
 	schedulerConfig  = "scheduler.conf"
 	kubeletConfig    = "kubelet.conf"
+	proxyConfig      = "kube-proxy.conf"
 	authorityFile    = "ca.crt"
 	serviceKeyFile   = "service-account.key"
 	serverPair       = "apiserver"
@@ -158,7 +159,7 @@ func writeCredentials(dir string) (*Authority, error) {
 		adminConfig:     {Name: "admin", Groups: []string{"system:masters"}},
 		managerConfig:   {Name: "system:kube-controller-manager"},
 		schedulerConfig: {Name: "system:kube-scheduler"},
-		kubeletConfig:   {Name: "system:node:" + node.Name, Groups: []string{"system:nodes"}},
+		proxyConfig:     {Name: "system:kube-proxy"},
 	} {
 		if out[file], err = a.kubeconfig(s); err != nil {
 			return nil, err

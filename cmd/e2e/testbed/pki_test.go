@@ -70,7 +70,7 @@ func TestWriteCredentials(t *testing.T) {
 	t.Run("says who each component is", func(t *testing.T) {
 		for file, name := range map[string]string{
 			adminConfig: "admin", managerConfig: "system:kube-controller-manager",
-			schedulerConfig: "system:kube-scheduler", kubeletConfig: "system:node:node1",
+			schedulerConfig: "system:kube-scheduler", proxyConfig: "system:kube-proxy",
 		} {
 			c, err := clientcmd.BuildConfigFromFlags("", filepath.Join(dir, file))
 			require.NoError(t, err)

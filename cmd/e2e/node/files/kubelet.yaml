@@ -9,6 +9,10 @@ address: 0.0.0.0
 cgroupDriver: systemd
 failSwapOn: false
 resolvConf: ""
+{{- if .Services}}
+clusterDNS: [172.31.0.1]
+clusterDomain: cluster.local
+{{- end}}
 makeIPTablesUtilChains: false
 {{- if eq .Kubernetes "1.24"}}
 featureGates: {LocalStorageCapacityIsolation: false}

@@ -1,0 +1,190 @@
+package failover
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/mooring-dev/mooring/cmd/e2e/node"
+	"github.com/mooring-dev/mooring/cmd/e2e/testbed"
+	"github.com/mooring-dev/mooring/cmd/e2e/witness"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+var cloudNativePG = &database{
+	name:         "orders",
+	pods:         labels.Set{"cnpg.io/cluster": "orders", "cnpg.io/podRole": "instance"},
+	healthy:      func(s *suite, ctx context.Context) error { _, err := s.primary(ctx); return err },
+	provision:    createVolumes,
+	createLogins: (*suite).createPostgreSQLLogins,
+	password:     "choose one",
+	canary:       "--canary orders-rw",
+	witness: witness.Target{
+		Engine: "postgresql", Address: "orders-rw:5432", Username: "witness", Password: "witness", Database: "witness",
+	},
+}
+
+const ordersCluster = "clusters.postgresql.cnpg.io/orders"
+
+// createVolumes creates the directories for the PersistentVolumes in orders.yaml.
+func createVolumes(ctx context.Context) error {
+	const script = "mkdir -p /state/volumes && cd /state/volumes && mkdir -p -m 777 orders-1 orders-2 orders-3"
+	for _, m := range node.Failover().Members() {
+		if _, err := node.NewClient(m.Address()).Must(ctx, script); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// primary returns the primary of a healthy cluster.
+func (s *suite) primary(ctx context.Context) (string, error) {
+	var cluster unstructured.Unstructured
+	cluster.SetAPIVersion("postgresql.cnpg.io/v1")
+	cluster.SetKind("Cluster")
+	if err := s.get(ctx, "orders", &cluster); err != nil {
+		return "", err
+	}
+	status, _ := cluster.Object["status"].(map[string]any)
+	current, _ := status["currentPrimary"].(string)
+	if status["phase"] != "Cluster in healthy state" || status["targetPrimary"] != current {
+		return current, fmt.Errorf("CloudNativePG reports %v, with the target primary %v", status["phase"], status["targetPrimary"])
+	}
+	return current, nil
+}
+
+func (s *suite) psql(ctx context.Context, database, sql string) (string, error) {
+	primary, _ := s.primary(ctx) // the query fails if there is none
+	return s.exec(ctx, primary, sql, "psql -XAtq -v ON_ERROR_STOP=1 "+database)
+}
+
+func (s *suite) createPostgreSQLLogins(ctx context.Context) error {
+	for _, name := range []string{"probes/postgresql.sql", "canary/postgresql.sql"} {
+		script, err := s.shipped(name)
+		if err != nil {
+			return err
+		}
+		if _, err := s.psql(ctx, "postgres", script); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// replicate switches between synchronous and asynchronous replication, and waits until the primary has done so.
+func (s *suite) replicate(ctx context.Context, synchronous bool) error {
+	setting, want := "null", "async,async"
+	if synchronous {
+		setting, want = `{"method":"any","number":1}`, "quorum,quorum"
+	}
+	if err := s.patch(ctx, ordersCluster, `{"spec":{"postgresql":{"synchronous":`+setting+`}}}`); err != nil {
+		return err
+	}
+	return eventually(ctx, "replication to be "+want, func(ctx context.Context) error {
+		got, err := s.psql(ctx, "postgres", "SELECT string_agg(sync_state, ',') FROM pg_stat_replication WHERE state = 'streaming'")
+		if err == nil && got != want {
+			err = fmt.Errorf("it is %q", got)
+		}
+		return err
+	})
+}
+
+// podKill runs the drill of the manual, and restarts the controller in the middle of it.
+func (s *suite) podKill(ctx context.Context) error {
+	if err := s.replicate(ctx, true); err != nil {
+		return err
+	}
+	e, err := s.startWitnessed(ctx, "pod-kill", cloudNativePG, "--template primary-pod-deleted --max-downtime 5m --max-lost-commits 0")
+	if err != nil {
+		return err
+	}
+	if err := s.kubectl(ctx, "delete pod -n "+system+" -l app.kubernetes.io/name=mooring-controller"); err != nil {
+		return err
+	}
+	if err := e.finish(ctx, v1alpha1.ExperimentRecovered); err != nil {
+		return err
+	}
+	r, err := e.results(ctx)
+	if err != nil {
+		return err
+	}
+	r.compareDowntime()
+	r.expectNoLoss()
+	r.expectTimeline()
+	s.check("pod-kill: no split brain", !r.splitBrain())
+	e.expectVerdict(true)
+	rows, err := s.psql(ctx, "mooring_canary", "SELECT count(*) FROM mooring_canary")
+	s.check("pod-kill: the canary removed its data", rows == "0")
+	return err
+}
+
+// partitionAndKill cuts the primary off from its replicas, lets the clients write, and kills it.
+func (s *suite) partitionAndKill(ctx context.Context, title string, synchronous bool) (results, error) {
+	if err := s.replicate(ctx, synchronous); err != nil {
+		return results{}, err
+	}
+	e, err := s.startWitnessed(ctx, title, cloudNativePG, "--template network-split --duration 5m --max-lost-commits 0")
+	if err != nil {
+		return results{}, err
+	}
+	time.Sleep(10 * time.Second)
+	// Not a second experiment: Mooring allows one at a time on a database cluster.
+	if err := s.kubectl(ctx, "delete pod --grace-period=1 -n "+testbed.Namespace+" "+e.Status.Targets[0].Pod); err != nil {
+		return results{}, err
+	}
+	return e.results(ctx)
+}
+
+func (s *suite) asynchronousLoss(ctx context.Context) error {
+	r, err := s.partitionAndKill(ctx, "async-loss", false)
+	if err != nil {
+		return err
+	}
+	r.compareLoss()
+	r.compareDowntime()
+	r.expectVerdict(false)
+	return nil
+}
+
+func (s *suite) synchronousSafety(ctx context.Context) error {
+	r, err := s.partitionAndKill(ctx, "sync-no-loss", true)
+	if err != nil {
+		return err
+	}
+	r.expectNoLoss()
+	r.compareDowntime()
+	s.check("sync-no-loss: unanswered writes are listed separately", r.canary.UnknownWrites != nil && r.canary.UnknownWrites.Count > 0)
+	r.expectVerdict(true)
+	return nil
+}
+
+// scenarios runs the library's templates while the witness provides load.
+func (s *suite) scenarios(ctx context.Context) error {
+	if err := s.replicate(ctx, false); err != nil {
+		return err
+	}
+	for _, template := range []string{"replica-behind --duration 40s", "network-split", "primary-lost"} {
+		if err := s.awaitHealthy(ctx, cloudNativePG); err != nil {
+			return err
+		}
+		e, err := s.startWitnessed(ctx, strings.Fields(template)[0], cloudNativePG, "--template "+template)
+		if err != nil {
+			return err
+		}
+		if err := e.finish(ctx, v1alpha1.ExperimentRecovered); err != nil {
+			return err
+		}
+		r, err := e.results(ctx)
+		if err != nil {
+			return err
+		}
+		s.check(e.title+": no split brain", !r.splitBrain())
+		s.check(e.title+": writes recovered", !r.canary.Downtime.Ongoing)
+		e.expectVerdict(true)
+	}
+	return nil
+}

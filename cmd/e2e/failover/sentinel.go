@@ -1,0 +1,87 @@
+package failover
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/mooring-dev/mooring/cmd/e2e/witness"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+var sentinel = &database{
+	name:         "cache",
+	pods:         labels.Set{"app.kubernetes.io/name": "redis"},
+	healthy:      (*suite).sentinelHealthy,
+	createLogins: (*suite).createRedisLogins,
+	password:     "choose-one",
+	canary:       "--canary cache-sentinel --canary-sentinel-master cache",
+	witness:      witness.Target{Engine: "redis", Address: "cache-sentinel:26379", Database: "cache"},
+}
+
+// sentinelHealthy returns nil once a Sentinel knows its peers and both replicas.
+func (s *suite) sentinelHealthy(ctx context.Context) error {
+	info, err := s.exec(ctx, "cache-sentinel-0", "", "redis-cli -p 26379 info sentinel")
+	if err == nil && !(strings.Contains(info, "status=ok") && strings.Contains(info, "slaves=2,sentinels=3")) {
+		err = fmt.Errorf("the Sentinel reports %s", info)
+	}
+	return err
+}
+
+func (s *suite) createRedisLogins(ctx context.Context) error {
+	config, err := s.shipped("canary/redis.conf")
+	if err != nil {
+		return err
+	}
+	_, canary, _ := strings.Cut(config, "\nuser ")
+	commands := "ACL SETUSER mooring on >choose-one +auth +ping +role +info\nACL SETUSER " + canary
+	for i := range members {
+		if _, err := s.exec(ctx, fmt.Sprint("cache-", i), commands, "redis-cli -e"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *suite) freezeRedisPrimary(ctx context.Context) error {
+	e, err := s.startWitnessed(ctx, "sentinel", sentinel, "--role primary --fault freeze --duration 1m")
+	if err != nil {
+		return err
+	}
+	if err := e.finish(ctx, v1alpha1.ExperimentRecovered); err != nil {
+		return err
+	}
+	r, err := e.results(ctx)
+	if err != nil {
+		return err
+	}
+	r.compareDowntime()
+	r.expectTimeline()
+	// The thawed primary accepts writes until a Sentinel demotes it, so the verdict depends on timing.
+	e.expectVerdict(!r.splitBrain())
+	return nil
+}
+
+// promoteSecondPrimary promotes a replica behind Sentinel's back, during a harmless fault on that replica.
+func (s *suite) promoteSecondPrimary(ctx context.Context) error {
+	e, err := s.startWitnessed(ctx, "two-primaries", sentinel, "--role replica --fault net-delay --set delay=1ms --duration 30s")
+	if err != nil {
+		return err
+	}
+	promoted := e.Status.Targets[0].Pod
+	if _, err := s.exec(ctx, promoted, "", "redis-cli -e replicaof no one"); err != nil {
+		return err
+	}
+	r, err := e.results(ctx)
+	if err != nil {
+		return err
+	}
+	s.check("two-primaries: the promoted replica is reported as a second primary",
+		r.splitBrain() && slices.Contains(r.canary.SplitBrain.Periods[0].Pods, promoted))
+	r.expectNoLoss()
+	e.expectVerdict(false)
+	return nil
+}
