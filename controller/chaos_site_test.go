@@ -198,3 +198,13 @@ func TestSiteDrillIsAllOrNothing(t *testing.T) {
 		require.Empty(t, w.agents.inForce())
 	})
 }
+
+func TestReplicationPeersIncludeTheServicesOfTheCluster(t *testing.T) {
+	w := newZonedWorld(t, "a", "a", "b", "")
+	w.webPod("n3", "10.1.3.7")
+	w.experiment(func(e *v1alpha1.ChaosExperiment) {
+		e.Spec.Target = v1alpha1.ChaosTarget{Policy: "pg", Pods: []string{"pg-2"}}
+		e.Spec.Fault = v1alpha1.Fault{NetworkPartition: &v1alpha1.NetworkPartition{NetworkTraffic: v1alpha1.NetworkTraffic{Replication: true}}}
+	})
+	require.Equal(t, map[string][]string{"pg-2": {"10.1.0.5", "10.1.1.5", "10.96.0.1", "10.96.0.2"}}, w.activePeers())
+}

@@ -54,11 +54,7 @@ func (pl *Planner) peersOf(ctx context.Context, e *v1alpha1.ChaosExperiment, m i
 	case t.Replication && e.Spec.Fault.NetworkBandwidth != nil && onlySends(m, own):
 		return nil, kube.Reject("WrongEnd", "networkBandwidth limits incoming traffic, and primary %q receives only replication acknowledgements: target a replica", m.Pod.Name), nil
 	default:
-		for _, o := range own {
-			if o.Cluster == m.Cluster && o.Pod.UID != m.Pod.UID && (t.PeerRole == "" || o.Role == t.PeerRole) {
-				out = append(out, kube.AllPodIPs(o.Pod)...)
-			}
-		}
+		out, err = pl.instanceAddresses(ctx, m, own, t.PeerRole)
 	}
 	if no != nil || err != nil {
 		return nil, no, err

@@ -10,6 +10,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
+	"github.com/mooring-dev/mooring/controller/internal/kube"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
 // listServices reads the Services of a namespace. A network fault needs them because it runs inside the target's pod,
@@ -20,6 +22,42 @@ func (pl *Planner) listServices(ctx context.Context, namespace string) ([]corev1
 		return nil, fmt.Errorf("list services of namespace %q: %w", namespace, err)
 	}
 	return list.Items, nil
+}
+
+// instanceAddresses returns the addresses of the other instances of a member's database cluster that have a role,
+// or any role if it is empty. It includes the Services that lead only to them or to the member, because some
+// replicas, such as those of CloudNativePG, connect to the primary through one.
+func (pl *Planner) instanceAddresses(
+	ctx context.Context, m inventory.Member, own []inventory.Member, role v1alpha1.Role,
+) (addresses []string, err error) {
+	involved := map[string]bool{m.Pod.Name: true}
+	for _, o := range own {
+		if o.Cluster == m.Cluster && o.Pod.UID != m.Pod.UID && (role == "" || o.Role == role) {
+			involved[o.Pod.Name] = true
+			addresses = append(addresses, kube.AllPodIPs(o.Pod)...)
+		}
+	}
+	if len(addresses) == 0 {
+		return nil, nil
+	}
+	var list corev1.PodList
+	if err := pl.kube.List(ctx, &list, client.InNamespace(m.Pod.Namespace), kube.NoCopy); err != nil {
+		return nil, fmt.Errorf("list pods: %w", err)
+	}
+	var pods []*corev1.Pod
+	for i := range list.Items {
+		if !kube.PodTerminated(&list.Items[i]) {
+			pods = append(pods, &list.Items[i])
+		}
+	}
+	services, err := pl.listServices(ctx, m.Pod.Namespace)
+	for i := range services {
+		backends := selectedBy(&services[i], pods)
+		if len(backends) > 0 && !slices.ContainsFunc(backends, func(pod *corev1.Pod) bool { return !involved[pod.Name] }) {
+			addresses = append(addresses, clusterIPs(&services[i])...)
+		}
+	}
+	return addresses, err
 }
 
 // clusterIPs returns the addresses of a Service. A headless Service has none.
