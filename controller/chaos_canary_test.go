@@ -198,7 +198,7 @@ func TestCanaryRequiresPermissionToGetItsSecret(t *testing.T) {
 		s.Experiments[0].Canary = testCanary()
 	})
 	o, _ := w.march()
-	requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "NotAllowed", "rights.getSecrets")
+	requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed", "rights.getSecrets")
 }
 
 func TestScheduleWaitsForThePreviousCanary(t *testing.T) {
@@ -213,4 +213,20 @@ func TestScheduleWaitsForThePreviousCanary(t *testing.T) {
 	w.canaryReports(own[0].Name, lostCommits(0))
 	_, own, _ = w.drill()
 	require.Len(t, own, 2)
+}
+
+func TestFaultWaitsForAnEarlierCanary(t *testing.T) {
+	w := canaryWorld(t)
+	w.experiment(withCanary)
+	w.runWithCanary("lag")
+	w.experiment(func(e *v1alpha1.ChaosExperiment) {
+		e.Name, e.UID, e.Spec.StartingDeadline = "next", "next", new(v1alpha1.Duration("1h"))
+	})
+	w.fresh()
+	w.chaos("next")
+	requireCondition(t, w.born()["next"].Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "ClusterBusy")
+
+	w.canaryReports("lag", lostCommits(0))
+	w.chaos("next")
+	require.Equal(t, v1alpha1.ExperimentActive, w.born()["next"].Status.Phase)
 }

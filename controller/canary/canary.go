@@ -141,8 +141,10 @@ func (c *canary) latest(name types.NamespacedName, uid types.UID) *v1alpha1.Chao
 	return nil
 }
 
+// wantsCanary requires the CanaryReady condition, because an experiment that waits in the queue is Pending too.
 func wantsCanary(e *v1alpha1.ChaosExperiment) bool {
 	return e.Spec.Canary != nil && e.Status.Canary == nil && e.Status.Phase == v1alpha1.ExperimentPending &&
+		meta.FindStatusCondition(e.Status.Conditions, v1alpha1.CanaryReady) != nil &&
 		!e.Spec.Suspend && !e.Spec.DryRun && !e.Spec.Abort && e.DeletionTimestamp == nil
 }
 

@@ -155,8 +155,10 @@ func (h *history) addSplit(s span, pods ...string) {
 
 // overview is the state of all instances at one time.
 type overview struct {
-	writable, current []string
-	allProbed         bool
+	writable, current       []string
+	allProbed, multiPrimary bool
+	// undecided is true if there was a split brain, and an instance does not answer.
+	undecided bool
 	// errs has the error of each instance whose last probe failed.
 	errs map[string]error
 }
@@ -164,12 +166,15 @@ type overview struct {
 func (h *history) overview(now time.Duration) overview {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	o := overview{allProbed: true, errs: map[string]error{}}
+	o := overview{allProbed: true, multiPrimary: h.multiPrimary, errs: map[string]error{}}
 	for pod, s := range h.instances {
 		o.allProbed = o.allProbed && s.probed
 		fresh := now-s.answered < maxSilence
 		if s.writable && fresh && !h.multiPrimary {
 			o.writable = append(o.writable, pod)
+		}
+		if len(h.splits) > 0 && (!fresh || s.err != nil) {
+			o.undecided = true
 		}
 		if s.current && fresh {
 			o.current = append(o.current, pod)

@@ -51,6 +51,7 @@ func newDrill(t *testing.T, engine v1alpha1.Engine, instances, port, servicePort
 	d.experiment.Spec.Fault = v1alpha1.Fault{ProcessKill: &v1alpha1.ProcessKill{}}
 	d.experiment.Spec.Canary = &v1alpha1.Canary{Service: "rw", SecretRef: v1alpha1.SecretReference{Name: "login"}}
 	d.experiment.Status.Phase = v1alpha1.ExperimentPending
+	d.experiment.Status.Conditions = []metav1.Condition{{Type: v1alpha1.CanaryReady, Status: metav1.ConditionFalse}}
 	d.secret = &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "login"},
 		Data:       map[string][]byte{"username": []byte("mooring_canary"), "password": []byte("choose one")},
@@ -124,6 +125,10 @@ func (d *drill) begin() {
 	}
 	d.run()
 	d.await(v1alpha1.CanaryWriting)
+	d.startFault()
+}
+
+func (d *drill) startFault() {
 	d.setStatus(func(s *v1alpha1.ChaosExperimentStatus) {
 		s.Phase, s.StartedAt = v1alpha1.ExperimentActive, new(metav1.NowMicro())
 		s.Targets = []v1alpha1.ChaosTargetStatus{{Pod: "pg-0", FaultUID: "fault"}}
@@ -188,4 +193,11 @@ func steps(timeline []v1alpha1.FailoverEvent) (all []string) {
 		all = append(all, strings.TrimSpace(string(e.Step)+" "+e.Pod))
 	}
 	return all
+}
+
+func TestCanaryWaitsUntilTheExperimentLeavesTheQueue(t *testing.T) {
+	e := newDrill(t, "postgresql", 1, 1, 1).experiment
+	require.True(t, wantsCanary(e))
+	e.Status.Conditions = nil
+	require.False(t, wantsCanary(e))
 }

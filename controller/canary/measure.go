@@ -73,6 +73,7 @@ func (r *run) measure(ctx context.Context) (*v1alpha1.CanaryStatus, error) {
 		return nil, err
 	}
 	if obstacle != "" {
+		status.Unrecovered = true
 		addNote(status, "%s after the fault, %s", recoveryTimeout, obstacle)
 	}
 	stopWriter()
@@ -199,7 +200,9 @@ func (m *measurement) awaitFault(ctx context.Context) error {
 		return e.Spec.Suspend && isWriting(e) && !lifecycle.Admitted(e) && !lifecycle.Finished(e.Status.Phase)
 	}
 	return m.poll(ctx, func(e *v1alpha1.ChaosExperiment) (bool, error) {
-		if e.Status.StartedAt != nil && !started {
+		if e.Status.StartedAt == nil {
+			m.healthy = max(m.healthy, m.countHealthy(m.history.overview(m.ledger.now())))
+		} else if !started {
 			m.fault.start, started = local(e.Status.StartedAt.Time), true
 		}
 		switch {
@@ -251,9 +254,15 @@ func (m *measurement) readBack(ctx context.Context) ([]bool, error) {
 	fence := int64(m.ledger.progress().attempts)
 	var result []bool
 	err := retry(ctx, m.timing.finish, func(ctx context.Context) error {
-		writable := m.history.overview(m.ledger.now()).writable
-		if len(writable) > 1 {
+		o := m.history.overview(m.ledger.now())
+		writable := o.writable
+		switch {
+		case len(writable) > 1:
 			return deniedf("%s all accept writes, so it is open whose data remains", strings.Join(writable, ", "))
+		case o.undecided:
+			return errors.New("after a split brain, an instance does not answer, so it is open whose data remains")
+		case len(writable) == 0 && !o.multiPrimary:
+			return errors.New("no instance accepts a direct write, so the primary is unknown")
 		}
 		return m.route.use(ctx, func(s session) error {
 			fence++

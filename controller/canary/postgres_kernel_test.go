@@ -79,7 +79,11 @@ func TestPostgresLosesNoSynchronousCommit(t *testing.T) {
 
 func TestPostgresCanaryWaitsForTheOldPrimaryAndForTheAPIServer(t *testing.T) {
 	p := postgresPair(t, 2)
-	p.begin()
+	p.create()
+	p.run()
+	p.await(v1alpha1.CanaryWriting)
+	p.awaitWrites(p.replica, 30) // the canary must have seen both instances with current data
+	p.startFault()
 	p.away.Store(true)
 	require.NoError(t, p.primary.Stop())
 	p.endFault()

@@ -74,6 +74,7 @@ func finalStatus(e *v1alpha1.ChaosExperiment) v1alpha1.CanaryStatus {
 // inconclusive explains why good measurements do not show that the databases tolerate the fault, or returns "".
 func inconclusive(e *v1alpha1.ChaosExperiment) string {
 	noHits := func(x v1alpha1.ChaosTargetStatus) bool { return new(targetOf(&x)).missed() }
+	otherCluster := func(x v1alpha1.ChaosTargetStatus) bool { return x.Cluster != e.Status.Targets[0].Cluster }
 	switch {
 	case e.Status.Phase == v1alpha1.ExperimentAborted:
 		return "the experiment was stopped early"
@@ -81,6 +82,10 @@ func inconclusive(e *v1alpha1.ChaosExperiment) string {
 		return "the experiment did not run as specified"
 	case slices.ContainsFunc(e.Status.Targets, noHits):
 		return "the fault had no hits on a target"
+	case slices.ContainsFunc(e.Status.Targets, otherCluster):
+		return "the canary measured only one of the targeted database clusters"
+	case e.Status.Canary != nil && e.Status.Canary.Unrecovered:
+		return "the database had not fully recovered when the canary stopped"
 	}
 	return ""
 }

@@ -144,3 +144,17 @@ func TestStoredReportShowsTheCanary(t *testing.T) {
 		require.Contains(t, texts, want)
 	}
 }
+
+func TestPartialMeasurementsDoNotPass(t *testing.T) {
+	require.Equal(t, v1alpha1.CanaryResultPassed, CanaryOf(failover()).Result)
+
+	e := failover()
+	e.Status.Canary.Unrecovered = true
+	require.Equal(t, v1alpha1.CanaryResultUnknown, CanaryOf(e).Result)
+
+	e = failover()
+	other := e.Status.Targets[0]
+	other.Cluster = "other"
+	e.Status.Targets = append(e.Status.Targets, other)
+	require.Equal(t, v1alpha1.CanaryResultUnknown, CanaryOf(e).Result)
+}

@@ -119,6 +119,9 @@ func (c *Canary) summary() string {
 	default:
 		parts = append(parts, "The database lost "+count(l.Count, "acknowledged commit")+".")
 	}
+	if c.Unrecovered && c.LostCommits != nil {
+		parts = append(parts, "The database had not fully recovered: "+sentenceEnd(c.Message))
+	}
 	if len(c.Objectives) > 0 && c.Result == v1alpha1.CanaryResultPassed {
 		parts = append(parts, "All objectives were met.")
 	}

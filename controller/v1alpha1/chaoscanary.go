@@ -73,7 +73,8 @@ const (
 	CanaryFailed CanaryPhase = "Failed"
 )
 
-// CanaryStatus is what the canary measured. All times come from the canary's clock. A missing result is unknown.
+// CanaryStatus is what the canary measured. A missing result is unknown. The time of the fault comes from the
+// target's node, and all other times from the canary's.
 type CanaryStatus struct {
 	// phase is the lifecycle phase of the canary.
 	// +required
@@ -86,6 +87,10 @@ type CanaryStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	Pod string `json:"pod,omitempty"`
+	// unrecovered is true if the database had not fully recovered within recoveryTimeout. The results may then be
+	// incomplete.
+	// +optional
+	Unrecovered bool `json:"unrecovered,omitempty"`
 	// acknowledged is the number of commits that the database acknowledged.
 	// +optional
 	Acknowledged int64 `json:"acknowledged,omitempty"`

@@ -1,5 +1,5 @@
-# Lets the canary get one Secret by name. Create one Role in each namespace with drills. Everyone who
-# can create experiments in that namespace can then have the canary log in with this Secret.
+# Lets the canary get one Secret by name. Create one Role in each namespace with drills. The user who
+# creates an experiment also needs permission to get the Secret.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

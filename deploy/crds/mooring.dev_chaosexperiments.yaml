@@ -3420,6 +3420,11 @@ spec:
                     required:
                     - count
                     type: object
+                  unrecovered:
+                    description: |-
+                      unrecovered is true if the database had not fully recovered within recoveryTimeout. The results may then be
+                      incomplete.
+                    type: boolean
                 required:
                 - phase
                 type: object

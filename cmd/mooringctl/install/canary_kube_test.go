@@ -72,7 +72,8 @@ func TestRealAPIServerWithTheCanary(t *testing.T) {
 			metadata: {namespace: shop, name: `+name+`}, spec: {target: {policy: orders, cluster: other}, duration: 5s,
 			fault: {processKill: {}}, canary: {service: rw, secretRef: {name: orders-canary}}}}`)}
 		require.NoError(t, s.client.Create(t.Context(), e))
-		pending := client.RawPatch(types.MergePatchType, []byte(`{"status": {"phase": "Pending"}}`))
+		pending := client.RawPatch(types.MergePatchType, []byte(`{"status": {"phase": "Pending", "conditions": [{"type": "CanaryReady",
+			"status": "False", "reason": "Starting", "message": "", "lastTransitionTime": "2026-01-01T00:00:00Z"}]}}`))
 		require.NoError(t, s.client.Status().Patch(t.Context(), e, pending))
 		eventually(t, "the canary reports", func() bool {
 			require.NoError(t, s.client.Get(t.Context(), client.ObjectKeyFromObject(e), e))

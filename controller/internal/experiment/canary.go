@@ -16,6 +16,7 @@ import (
 
 	"github.com/mooring-dev/mooring/controller/faults"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
+	"github.com/mooring-dev/mooring/controller/internal/lifecycle"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -63,6 +64,28 @@ func (pl *Planner) checkCanaryService(ctx context.Context, namespace string, c *
 	case c.Port == 0 && len(s.Spec.Ports) > 1:
 		return kube.Reject("CanaryService", "Service %q has %d ports: choose one with spec.canary.port or --canary-port",
 			c.Service, len(s.Spec.Ports)), nil
+	}
+	return nil, nil
+}
+
+// checkNoMeasurement keeps a fault out of a database cluster in which the canary of a finished experiment is still
+// measuring. That canary would attribute the new downtime to its own fault.
+func (r *Reconciler) checkNoMeasurement(ctx context.Context, e *v1alpha1.ChaosExperiment, p *resolution) (*kube.Rejection, error) {
+	var list v1alpha1.ChaosExperimentList
+	if err := r.kube.List(ctx, &list, client.InNamespace(e.Namespace), kube.NoCopy); err != nil {
+		return nil, fmt.Errorf("list experiments: %w", err)
+	}
+	targeted := func(t v1alpha1.ChaosTargetStatus) bool {
+		return slices.ContainsFunc(p.targets, func(own v1alpha1.ChaosTargetStatus) bool { return own.Cluster == t.Cluster })
+	}
+	for i := range list.Items {
+		o := &list.Items[i]
+		if lifecycle.CanaryMeasuring(o) && lifecycle.Finished(o.Status.Phase) && o.Status.EndedAt != nil &&
+			r.now().Sub(o.Status.EndedAt.Time) < faults.CanaryResultWithin(o.Spec.Canary) &&
+			o.Spec.Target.Policy == e.Spec.Target.Policy && slices.ContainsFunc(o.Status.Targets, targeted) {
+			return kube.RejectBusy("ClusterBusy", "the canary of experiment %q is still measuring this database cluster: "+
+				"wait until it finishes", o.Name), nil
+		}
 	}
 	return nil, nil
 }

@@ -147,6 +147,9 @@ func (r *Reconciler) start(ctx context.Context, e *v1alpha1.ChaosExperiment) (ti
 	if no == nil && err == nil {
 		no, err = r.planner.CheckCanary(ctx, e)
 	}
+	if no == nil && err == nil {
+		no, err = r.checkNoMeasurement(ctx, e, plan)
+	}
 	if err != nil {
 		return 0, err
 	}
