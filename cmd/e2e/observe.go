@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/mooring-dev/mooring/cmd/e2e/node"
 )
 
 // seen is one value of a file and when it was first read.
@@ -74,7 +76,7 @@ func (s *stage) observe(ctx context.Context, limit time.Duration, ready string, 
 	if err != nil {
 		return nil, err
 	}
-	r, err := s.Node.Exec(ctx, append([]string{filepath.Join(s.Dir, "guest", "e2e"), "observe", limit.String(), ready}, files...)...)
+	r, err := s.Node.Exec(ctx, append([]string{filepath.Join(s.Dir, node.Name, "e2e"), "observe", limit.String(), ready}, files...)...)
 	if err != nil {
 		return nil, err
 	}

@@ -15,6 +15,8 @@ import (
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
+
+	"github.com/mooring-dev/mooring/cmd/e2e/node"
 )
 
 // printTraces runs in the guest: it prints everything on the node that Mooring
@@ -179,7 +181,7 @@ func programs(add func(kind, what string)) error {
 // traces is what printTraces finds, with the settings of the databases'
 // cgroups; their sizes are not among them, for those were asked for.
 func (s *stage) traces(ctx context.Context) ([]string, error) {
-	out, err := s.Node.Must(ctx, filepath.Join(s.Dir, "guest", "e2e")+" traces")
+	out, err := s.Node.Must(ctx, filepath.Join(s.Dir, node.Name, "e2e")+" traces")
 	if err != nil {
 		return nil, err
 	}
