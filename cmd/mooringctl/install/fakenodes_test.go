@@ -106,12 +106,12 @@ func (n *fakeNodes) sync(ctx context.Context) error {
 	var errs []error
 	wanted := map[string]bool{}
 	// run returns the number of pods that a workload wants and that are ready.
-	run := func(workload metav1.Object, template corev1.PodTemplateSpec) (want, ready int32) {
+	run := func(workload metav1.Object, template corev1.PodTemplateSpec, nodes []string) (want, ready int32) {
 		if template.Spec.NodeSelector[stoppedLabel] != "" {
 			return 0, 0
 		}
 		rival := map[string]string{agentName: cleanupName, cleanupName: agentName}[workload.GetName()]
-		for _, node := range nodeNames {
+		for _, node := range nodes {
 			if node == n.down {
 				continue
 			}
@@ -127,10 +127,10 @@ func (n *fakeNodes) sync(ctx context.Context) error {
 				ready++
 			}
 		}
-		return int32(len(nodeNames)), ready
+		return int32(len(nodes)), ready
 	}
 	for _, d := range daemonSets.Items {
-		want, ready := run(&d, d.Spec.Template)
+		want, ready := run(&d, d.Spec.Template, nodeNames)
 		status := appsv1.DaemonSetStatus{
 			ObservedGeneration: d.Generation, DesiredNumberScheduled: want, CurrentNumberScheduled: want,
 			UpdatedNumberScheduled: want, NumberReady: ready, NumberAvailable: ready,
@@ -141,7 +141,7 @@ func (n *fakeNodes) sync(ctx context.Context) error {
 		}
 	}
 	for _, d := range deployments.Items {
-		want, ready := run(&d, d.Spec.Template)
+		want, ready := run(&d, d.Spec.Template, nodeNames[:min(len(nodeNames), int(*d.Spec.Replicas))])
 		status := appsv1.DeploymentStatus{
 			ObservedGeneration: d.Generation, Replicas: want, UpdatedReplicas: want,
 			ReadyReplicas: ready, AvailableReplicas: ready,
