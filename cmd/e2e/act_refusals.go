@@ -97,7 +97,7 @@ func (s *stage) refusedBySchema(ctx context.Context) error {
 				"apiVersion": v1alpha1.GroupVersion().String(), "kind": kind,
 				"metadata": map[string]any{"name": cmp.Or(x.Name, "x"), "namespace": "shop"}, "spec": x.Spec,
 			}}
-			err := s.Client.Create(ctx, o, client.DryRunAll, client.FieldValidation(metav1.FieldValidationStrict))
+			err := s.Client.Create(ctx, o.DeepCopy(), client.DryRunAll, client.FieldValidation(metav1.FieldValidationStrict))
 			// Before Kubernetes 1.25, the API server drops unknown fields, and only kubectl rejects them.
 			if s.Profile.Kubernetes == "1.24" && (err == nil || !strings.Contains(err.Error(), x.Says)) {
 				err = s.validateWithKubectl(ctx, o)
