@@ -121,7 +121,8 @@ func (s *stage) validateWithKubectl(ctx context.Context, o *unstructured.Unstruc
 		return err
 	}
 	if out, err := s.dryRun(ctx, string(text)); err != nil {
-		return errors.New(out)
+		// kubectl prints `(PARENT): unknown field "NAME"`, where the API server prints PARENT.NAME.
+		return errors.New(out + "\n" + strings.ReplaceAll(out, `): unknown field "`, "."))
 	}
 	return nil
 }
