@@ -47,6 +47,8 @@ type Operator struct {
 	OnResize ResizeEffect
 	// ResizeThrough says how to resize through the operator. It completes the sentence "To resize it, ...".
 	ResizeThrough string
+	// Template replaces ResizeThrough where one patch can do that.
+	Template Template
 }
 
 // Server recognizes the pods of one engine.

@@ -72,7 +72,9 @@ func TestEveryRowIsReachableAndComplete(t *testing.T) {
 			require.Equal(t, op.Name, found.Name, "an earlier row hides %v", s.Labels)
 			require.Equal(t, s.Engine, engine)
 		}
-		require.Equal(t, op.OnResize != ResizeIgnored, op.ResizeThrough != "", op.Name)
+		require.True(t, op.OnResize == ResizeIgnored || op.ResizeThrough != "", op.Name)
+		require.Equal(t, strings.Contains(op.Name, "chart"), op.ResizeThrough == "" && op.Template == Template{},
+			"%s: only the StatefulSet of a chart can be patched directly", op.Name)
 		require.True(t, op.OnResize == ResizeIgnored || len(op.Owners) > 0, "%s: OnResize goes by owners", op.Name)
 	}
 }

@@ -31,6 +31,7 @@ var table = []Operator{
 		ClusterLabels: []string{"cnpg.io/cluster"},
 		RoleLabel:     "cnpg.io/instanceRole",
 		TLS:           TLSOffered,
+		Template:      Template{"clusters.postgresql.cnpg.io", "cnpg.io/cluster", "spec.resources"},
 	},
 	{
 		Name:          "Zalando Postgres Operator",
@@ -39,6 +40,7 @@ var table = []Operator{
 		ClusterLabels: []string{"cluster-name"},
 		RoleLabel:     "spilo-role",
 		TLS:           TLSOffered,
+		Template:      Template{"postgresqls.acid.zalan.do", "cluster-name", "spec.resources"},
 	},
 	{
 		Name: "Crunchy PGO and Percona Operator for PostgreSQL",
@@ -49,6 +51,7 @@ var table = []Operator{
 		ClusterLabels: []string{"postgres-operator.crunchydata.com/cluster"},
 		RoleLabel:     "postgres-operator.crunchydata.com/role",
 		TLS:           TLSRequired,
+		ResizeThrough: "change the resources of its set in spec.instances of the PostgresCluster or PerconaPGCluster",
 	},
 	{
 		Name:          "Percona Operator for XtraDB Cluster",
@@ -57,6 +60,7 @@ var table = []Operator{
 		TLS:           TLSOffered,
 		ClusterLabels: []string{instance},
 		Topology:      MultiPrimary,
+		Template:      Template{"perconaxtradbclusters.pxc.percona.com", instance, "spec.pxc.resources"},
 	},
 	{
 		Name: "Percona Operator for MySQL",
@@ -70,6 +74,7 @@ var table = []Operator{
 		RoleLabel:     "mysql.percona.com/primary",
 		PrimaryValue:  "true",
 		TLS:           TLSOffered,
+		Template:      Template{"perconaservermysqls.ps.percona.com", instance, "spec.mysql.resources"},
 	},
 	{
 		Name: "Oracle MySQL Operator",
@@ -82,6 +87,7 @@ var table = []Operator{
 		NonVoters:     Labels{"mysql.oracle.com/instance-type": "read-replica"},
 		RoleLabel:     "mysql.oracle.com/cluster-role",
 		TLS:           TLSOffered,
+		ResizeThrough: "change the resources of the container mysql in the podSpec of the InnoDBCluster",
 	},
 	{
 		Name:          "mariadb-operator",
@@ -89,6 +95,7 @@ var table = []Operator{
 		Containers:    []string{"mariadb"},
 		ClusterLabels: []string{instance},
 		RoleLabel:     "k8s.mariadb.com/role",
+		Template:      Template{"mariadbs.k8s.mariadb.com", instance, "spec.resources"},
 	},
 	{
 		Name:            "Vitess Operator",
@@ -123,6 +130,7 @@ var table = []Operator{
 		Containers:    []string{"tidb", "tikv"},
 		ClusterLabels: []string{instance, component},
 		Topology:      Sharded,
+		ResizeThrough: "change limits and requests in spec.tikv or spec.tidb of the TidbCluster",
 	},
 	{
 		Name:          "ob-operator",
@@ -172,6 +180,7 @@ var table = []Operator{
 		Containers:    []string{"mongod", "mongod-arbiter", "mongod-hidden", "mongod-nv"},
 		ClusterLabels: []string{instance, "app.kubernetes.io/replset"},
 		NonVoters:     Labels{component: "nonVoting"},
+		ResizeThrough: "change the resources of its replica set in the PerconaServerMongoDB",
 	},
 	{
 		Name:          "Spotahome Redis Operator",
@@ -179,6 +188,7 @@ var table = []Operator{
 		Containers:    []string{"redis"},
 		ClusterLabels: []string{name},
 		RoleLabel:     "redisfailovers-role",
+		Template:      Template{"redisfailovers.databases.spotahome.com", name, "spec.redis.resources"},
 	},
 	{
 		Name:            "OpsTree Redis Operator (cluster)",
@@ -187,6 +197,7 @@ var table = []Operator{
 		Topology:        Sharded,
 		RoleLabel:       "redis-role",
 		StaticRoleLabel: "role",
+		ResizeThrough:   "change spec.kubernetesConfig.resources of the RedisCluster",
 	},
 	{
 		Name: "OpsTree Redis Operator (replication, standalone)",
@@ -197,6 +208,7 @@ var table = []Operator{
 		ClusterLabels:   []string{"app"},
 		RoleLabel:       "redis-role",
 		StaticRoleLabel: "role",
+		ResizeThrough:   "change spec.kubernetesConfig.resources of the RedisReplication or Redis",
 	},
 	{
 		Name:          "Bitnami postgresql-ha chart",
