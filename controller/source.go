@@ -97,6 +97,7 @@ func (s *source) event(old, new any) {
 		s.owner(o)
 	case *v1alpha1.InstanceResize:
 		s.add.Add(keyOf(kindResize, o))
+		s.owner(o)
 	case *v1alpha1.MooringConfig:
 		s.add.Add(keyOf(kindConfig, o))
 	case *v1alpha1.NodePool:
@@ -112,7 +113,7 @@ func (s *source) event(old, new any) {
 	}
 }
 
-// owner wakes the schedule or workflow that an object belongs to.
+// owner wakes the schedule, workflow or resize that an object belongs to.
 func (s *source) owner(o client.Object) {
 	by := metav1.GetControllerOf(o)
 	if by == nil {
@@ -123,6 +124,8 @@ func (s *source) owner(o client.Object) {
 		s.add.Add(key{kindSchedule, o.GetNamespace(), by.Name})
 	case "ChaosWorkflow":
 		s.add.Add(key{kindWorkflow, o.GetNamespace(), by.Name})
+	case "InstanceResize":
+		s.add.Add(key{kindResize, o.GetNamespace(), by.Name})
 	}
 }
 

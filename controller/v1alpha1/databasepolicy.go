@@ -199,6 +199,10 @@ type ResizeDefaults struct {
 	// approvals, but not fewer.
 	// +optional
 	Approval ResizeApproval `json:"approval,omitempty"`
+	// reapply gives a recreated pod the size that a completed InstanceResize last verified, until the template of
+	// its owner changes. The controller creates an InstanceResize for one pod at a time, replicas first.
+	// +optional
+	Reapply bool `json:"reapply,omitempty"`
 }
 
 // Directory is a directory whose disk usage is measured.

@@ -287,6 +287,17 @@ type ResizeTargetStatus struct {
 	// requested size.
 	// +optional
 	TemplateSize *ResizeResources `json:"templateSize,omitempty"`
+	// ownerPatch is the kubectl command that sets the requested size in the template of the pod's owner. It is set
+	// with templateSize, if the owner is known.
+	// +optional
+	// +kubebuilder:validation:MaxLength=1024
+	OwnerPatch string `json:"ownerPatch,omitempty"`
+	// ownerUID is the UID of the pod's controller.
+	// +optional
+	OwnerUID string `json:"ownerUID,omitempty"`
+	// revision is the revision of the pod's template, if its owner sets one.
+	// +optional
+	Revision string `json:"revision,omitempty"`
 	// cache is the original size of the server's own cache, if spec.cache is Follow.
 	// +optional
 	Cache *resource.Quantity `json:"cache,omitempty"`

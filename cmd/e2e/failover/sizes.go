@@ -2,13 +2,16 @@ package failover
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 
+	"github.com/mooring-dev/mooring/cmd/e2e/testbed"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -18,7 +21,12 @@ func (s *suite) sizes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	size := pods[0].Spec.Containers[0].Resources.Limits.Memory()
+	size := &resource.Quantity{}
+	for _, p := range pods { // an earlier run may have resized some
+		if limit := p.Spec.Containers[0].Resources.Limits.Memory(); limit.Cmp(*size) > 0 {
+			size = limit
+		}
+	}
 	size.Add(resource.MustParse("64Mi"))
 	old, err := s.primary(ctx)
 	if err != nil {
@@ -60,7 +68,52 @@ func (s *suite) sizes(ctx context.Context) error {
 		return err
 	}
 	s.check("sizes: the resize completes across a switchover", primary == next)
-	return nil
+	return s.reapply(ctx, name, old, size)
+}
+
+// reapply recreates a resized replica, first without and then with the policy's setting.
+func (s *suite) reapply(ctx context.Context, resize, replica string, size *resource.Quantity) error {
+	if err := s.kubectl(ctx, "delete pod -n "+testbed.Namespace+" "+replica); err != nil {
+		return err
+	}
+	var patch string
+	if err := eventually(ctx, "the lost size to be reported", func(ctx context.Context) error {
+		var r v1alpha1.InstanceResize
+		if err := s.get(ctx, resize, &r); err != nil {
+			return err
+		}
+		for _, t := range r.Status.Targets {
+			if t.Pod == replica && t.OwnerPatch != "" {
+				patch = t.OwnerPatch
+				return nil
+			}
+		}
+		return fmt.Errorf("the conditions are %v", r.Status.Conditions)
+	}); err != nil {
+		return err
+	}
+	words := strings.Fields(strings.ReplaceAll(patch, "'", ""))[1:]
+	limit, err := s.show(ctx, append(words, "--dry-run=server", "-o", "jsonpath={.spec.resources.limits.memory}")...)
+	if err != nil {
+		return err
+	}
+	s.check("sizes: the printed patch sets the size in the operator's resource", limit == size.String())
+
+	if err := s.patch(ctx, "databasepolicy/orders", `{"spec":{"resize":{"reapply":true}}}`); err != nil {
+		return err
+	}
+	if err := eventually(ctx, "the size to be reapplied", func(ctx context.Context) error {
+		var r v1alpha1.InstanceResize
+		err := s.get(ctx, resize, &r)
+		if err == nil && !meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ResizeKept) {
+			err = fmt.Errorf("the conditions are %v", r.Status.Conditions)
+		}
+		return err
+	}); err != nil {
+		return err
+	}
+	return errors.Join(s.awaitSizes(ctx, size, members),
+		s.patch(ctx, "databasepolicy/orders", `{"spec":{"resize":null}}`))
 }
 
 // awaitSizes waits until the kubelet reports the memory limit for n instances.

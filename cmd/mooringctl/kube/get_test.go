@@ -124,10 +124,12 @@ func TestGetShowsWhoHasItsTemplatesSizeAgain(t *testing.T) {
 	grow.Status = v1alpha1.InstanceResizeStatus{Phase: v1alpha1.ResizeDone, Targets: []v1alpha1.ResizeTargetStatus{
 		{Pod: "orders-0", State: v1alpha1.TargetVerified, TemplateSize: &v1alpha1.ResizeResources{Memory: new(resource.MustParse("1Gi"))}},
 	}}
+	grow.Status.Targets[0].OwnerPatch = "kubectl patch statefulset orders"
 	c := newCluster(t, interceptor.Funcs{}, append(busy(), grow)...)
 	out, _, err := c.run(t.Context(), "get", "instances")
 	require.NoError(t, err)
 	require.Regexp(t, `orders-0 .*reverted to its pod template's size, memory 1Gi; instanceresize.mooring.dev/past requested memory 2Gi`, out)
+	require.Contains(t, out, "; to make it permanent, run: kubectl patch statefulset orders")
 }
 
 func TestWhoMayNotReadPodsSeesInstancesWithoutTheirSize(t *testing.T) {

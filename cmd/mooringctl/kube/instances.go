@@ -227,6 +227,9 @@ func sizesLost(r *v1alpha1.InstanceResize, lost map[string]string) {
 	for i := range r.Status.Targets {
 		if t := &r.Status.Targets[i]; t.TemplateSize != nil {
 			lost[r.Namespace+"/"+t.Pod] = fmt.Sprintf("reverted to its pod template's size,%s; %s requested%s", sizeText(t.TemplateSize), namesOf(r)[0], sizeText(&r.Spec.Resources))
+			if t.OwnerPatch != "" {
+				lost[r.Namespace+"/"+t.Pod] += "; to make it permanent, run: " + t.OwnerPatch
+			}
 		}
 	}
 }

@@ -12,5 +12,5 @@
 // a user to decide. A deleted resize stops after the current step.
 //
 // A resize changes pods, not their template. driftDetector reports pods that were recreated with the template's
-// size. It does not resize them, because the scheduler has found room only for that size.
+// size. If the policy opts in, reapplier creates an ordinary resize for each of them.
 package resize

@@ -2,6 +2,7 @@ package resize
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/agent/operators"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
@@ -21,15 +23,14 @@ const (
 	reasonTemplateSize = "TemplateSize"
 	// driftInterval is the requeue interval for such a pod, because a later resize may supersede this one.
 	driftInterval = time.Minute
-	// keepSize ends the message of Kept.
-	keepSize = "; Mooring does not resize recreated pods automatically. Create a new resize to restore the size. To make it permanent, set it in the pod template, which restarts the pods"
 )
 
 // driftDetector reports the pods of a finished resize that were recreated with the size in their template.
 type driftDetector struct {
-	kube     *kube.Client
-	observer *observer
-	status   *statusWriter
+	kube      *kube.Client
+	observer  *observer
+	status    *statusWriter
+	reapplier *reapplier
 }
 
 // detect records the pods that were recreated with another size, and returns the requeue interval.
@@ -37,6 +38,8 @@ func (dd *driftDetector) detect(ctx context.Context, z *v1alpha1.InstanceResize)
 	after := z.DeepCopy()
 	var again time.Duration
 	var lost, news []string
+	var recreated []recreation
+	permanent := ""
 	told := "" // older definitions in the cluster leave out the size of a target, but not this
 	if c := meta.FindStatusCondition(z.Status.Conditions, v1alpha1.ResizeKept); c != nil {
 		told = c.Message
@@ -46,15 +49,27 @@ func (dd *driftDetector) detect(ctx context.Context, z *v1alpha1.InstanceResize)
 		if x.State != v1alpha1.TargetVerified {
 			continue
 		}
-		known, err := dd.compare(ctx, z, x)
+		pod, known, err := dd.compare(ctx, z, x)
 		if err != nil {
 			return 0, err
+		}
+		if pod != nil {
+			recreated = append(recreated, recreation{target: x, pod: pod, known: known})
 		}
 		if !known || x.TemplateSize != nil {
 			again = driftInterval
 		}
 		if x.TemplateSize == nil {
+			x.OwnerPatch = ""
 			continue
+		}
+		if known && (x.OwnerPatch == "" || sizeText(x.TemplateSize) != sizeText(z.Status.Targets[i].TemplateSize)) {
+			if x.OwnerPatch, err = dd.ownerPatch(ctx, pod, x.Container, lostSize(z, x)); err != nil {
+				return 0, err
+			}
+		}
+		if permanent == "" {
+			permanent = makePermanent(pod, x)
 		}
 		says := fmt.Sprintf("pod %q %s", x.Pod, lostText(z, x))
 		lost = append(lost, says)
@@ -62,8 +77,13 @@ func (dd *driftDetector) detect(ctx context.Context, z *v1alpha1.InstanceResize)
 			news = append(news, says)
 		}
 	}
+	next, err := dd.reapplier.reconcile(ctx, z, recreated)
+	if err != nil {
+		return 0, err
+	}
 	if len(lost) > 0 {
-		setCondition(after, v1alpha1.ResizeKept, metav1.ConditionFalse, reasonTemplateSize, strings.Join(kube.ClipList(lost, 8), "; ")+keepSize)
+		setCondition(after, v1alpha1.ResizeKept, metav1.ConditionFalse, reasonTemplateSize,
+			strings.Join(kube.ClipList(lost, 8), "; ")+"; "+next+". "+permanent)
 	} else if meta.FindStatusCondition(after.Status.Conditions, v1alpha1.ResizeKept) != nil {
 		setCondition(after, v1alpha1.ResizeKept, metav1.ConditionTrue, "Kept", "no pod has reverted to the size in its template")
 	}
@@ -71,37 +91,81 @@ func (dd *driftDetector) detect(ctx context.Context, z *v1alpha1.InstanceResize)
 		return 0, err
 	}
 	for _, says := range news {
-		dd.kube.Events.Eventf(after, nil, corev1.EventTypeWarning, reasonTemplateSize, "Resize", "%s", kube.Clip(says))
+		dd.kube.Events.Eventf(after, nil, corev1.EventTypeWarning, reasonTemplateSize, "Resize", "%s", kube.Clip(says+". "+permanent))
 	}
 	return again, nil
 }
 
-// compare sets a target's TemplateSize. It returns false while the size of its recreated pod is unknown.
-func (dd *driftDetector) compare(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) (bool, error) {
+// compare sets a target's TemplateSize and returns its pod, if that was recreated. known is false while the size of
+// that pod is unknown.
+func (dd *driftDetector) compare(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus,
+) (recreated *corev1.Pod, known bool, err error) {
 	var pod corev1.Pod
-	err := dd.kube.Get(ctx, types.NamespacedName{Namespace: z.Namespace, Name: x.Pod}, &pod)
+	err = dd.kube.Get(ctx, types.NamespacedName{Namespace: z.Namespace, Name: x.Pod}, &pod)
 	if client.IgnoreNotFound(err) != nil {
-		return false, fmt.Errorf("read pod %q: %w", x.Pod, err)
+		return nil, false, fmt.Errorf("read pod %q: %w", x.Pod, err)
 	}
 	if err != nil || string(pod.UID) == x.UID || kube.PodTerminated(&pod) {
 		x.TemplateSize = nil
-		return true, nil
+		return nil, true, nil
 	}
 	now := dd.observer.kernelSize(&v1alpha1.ResizeTargetStatus{UID: string(pod.UID), Container: x.Container, Node: pod.Spec.NodeName})
 	if now == nil {
-		return false, nil
+		return &pod, false, nil
 	}
 	want := &z.Spec.Resources
 	if !equalSize(effectiveSize(now, want), want) {
 		if want, err = dd.notSuperseded(ctx, z, x); err != nil {
-			return false, err
+			return nil, false, err
 		}
 	}
 	x.TemplateSize = nil
 	if has := effectiveSize(now, want); !equalSize(has, want) {
 		x.TemplateSize = has
 	}
-	return true, nil
+	return &pod, true, nil
+}
+
+// ownerPatch returns the command that sets a size in the template of a pod, or "". As in a resize, a request that
+// equals its limit changes with it.
+func (dd *driftDetector) ownerPatch(
+	ctx context.Context, cached *corev1.Pod, container string, size *v1alpha1.ResizeResources,
+) (string, error) {
+	if operators.TemplatePatch(cached, container, nil) == "" {
+		return "", nil
+	}
+	var pod corev1.Pod // the cache omits containers
+	if err := dd.kube.Live.Get(ctx, client.ObjectKeyFromObject(cached), &pod); client.IgnoreNotFound(err) != nil {
+		return "", fmt.Errorf("read pod %q: %w", cached.Name, err)
+	}
+	c := containerOf(&pod, container)
+	if c == nil {
+		return "", nil
+	}
+	want := corev1.ResourceRequirements{Limits: resourceList(size), Requests: corev1.ResourceList{}}
+	for name, limit := range want.Limits {
+		if request, ok := c.Resources.Requests[name]; ok && request.Equal(c.Resources.Limits[name]) {
+			want.Requests[name] = limit
+		}
+	}
+	resources, err := json.Marshal(want)
+	if patch := operators.TemplatePatch(&pod, container, resources); patch == kube.Clip(patch) {
+		return patch, err
+	}
+	return "", err
+}
+
+// makePermanent says how to change the template of a recreated pod.
+func makePermanent(pod *corev1.Pod, x *v1alpha1.ResizeTargetStatus) string {
+	const change = "To make the size permanent, change the template, which restarts the pods"
+	if x.OwnerPatch != "" {
+		return change + ": " + x.OwnerPatch
+	}
+	if through := operators.Of(pod).ResizeThrough; through != "" {
+		return "To make the size permanent, " + through
+	}
+	return change
 }
 
 // notSuperseded returns the resources of a resize that no later resize has changed on the pod.
@@ -113,6 +177,9 @@ func (dd *driftDetector) notSuperseded(ctx context.Context, z *v1alpha1.Instance
 	want := z.Spec.Resources
 	for i := range all.Items {
 		later := &all.Items[i]
+		if reapplies(later) {
+			continue
+		}
 		for j := range later.Status.Targets {
 			t := &later.Status.Targets[j]
 			if t.Pod != x.Pod || t.State != v1alpha1.TargetVerified || !x.FinishedAt.Before(t.FinishedAt) {
@@ -129,7 +196,8 @@ func (dd *driftDetector) notSuperseded(ctx context.Context, z *v1alpha1.Instance
 	return &want, nil
 }
 
-func lostText(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) string {
+// lostSize returns the requested values of the resources in a target's TemplateSize.
+func lostSize(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) *v1alpha1.ResizeResources {
 	asked := z.Spec.Resources
 	if x.TemplateSize.CPU == nil {
 		asked.CPU = nil
@@ -137,7 +205,12 @@ func lostText(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) string
 	if x.TemplateSize.Memory == nil {
 		asked.Memory = nil
 	}
-	return fmt.Sprintf("was recreated with the size in its template (%s); the resize requested %s", sizeText(x.TemplateSize), sizeText(&asked))
+	return &asked
+}
+
+func lostText(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) string {
+	return fmt.Sprintf("was recreated with the size in its template (%s); the resize requested %s",
+		sizeText(x.TemplateSize), sizeText(lostSize(z, x)))
 }
 
 // LostSizes describes each pod that was recreated without the size that a resize gave it.

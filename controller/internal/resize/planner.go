@@ -134,6 +134,7 @@ func (pl *planner) planTarget(ctx context.Context, z *v1alpha1.InstanceResize, p
 	x := v1alpha1.ResizeTargetStatus{
 		Pod: m.Pod.Name, UID: string(m.Pod.UID), Container: kube.Clip(in.GetContainer()), Node: m.Pod.Spec.NodeName,
 		Role: string(m.Role), State: v1alpha1.TargetPending, Method: methodKubelet,
+		OwnerUID: ownerUID(m.Pod), Revision: operators.Revision(m.Pod),
 	}
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()

@@ -86,6 +86,7 @@ func NewReconciler(
 	r.planner = &planner{kube: c, agents: agents, inventory: inv, observer: r.observer, actuator: r.actuator, capacity: r.capacity, now: now}
 	r.status = &statusWriter{kube: c, agents: agents, requesters: requesters, log: log, now: now}
 	r.drift = &driftDetector{kube: c, observer: r.observer, status: r.status}
+	r.drift.reapplier = &reapplier{kube: c, inventory: inv, planner: r.planner}
 	return r
 }
 
@@ -104,6 +105,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	switch {
 	case z.DeletionTimestamp != nil:
 		return 0, nil
+	case lifecycle.ResizeFinished(z.Status.Phase) && reapplies(&z):
+		return 0, nil // its owner watches the pod
 	case lifecycle.ResizeFinished(z.Status.Phase):
 		return r.drift.detect(ctx, &z)
 	case z.Status.Phase == v1alpha1.ResizeRunning, z.Spec.Abort:

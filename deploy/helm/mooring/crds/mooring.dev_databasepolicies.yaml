@@ -311,6 +311,11 @@ spec:
                     - Primary
                     - Each
                     type: string
+                  reapply:
+                    description: |-
+                      reapply gives a recreated pod the size that a completed InstanceResize last verified, until the template of
+                      its owner changes. The controller creates an InstanceResize for one pod at a time, replicas first.
+                    type: boolean
                   soak:
                     description: |-
                       soak monitors each instance at its new size. If a limit is violated, that instance and all earlier ones are

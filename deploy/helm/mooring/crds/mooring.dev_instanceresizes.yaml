@@ -795,6 +795,15 @@ spec:
                         observedOwner is the kind of the pod's owner, if that owner might restart a resized pod. The first pod of
                         each such kind is observed for one minute before the next pod is resized.
                       type: string
+                    ownerPatch:
+                      description: |-
+                        ownerPatch is the kubectl command that sets the requested size in the template of the pod's owner. It is set
+                        with templateSize, if the owner is known.
+                      maxLength: 1024
+                      type: string
+                    ownerUID:
+                      description: ownerUID is the UID of the pod's controller.
+                      type: string
                     percent:
                       description: percent is the progress of this instance, as a
                         percentage.
@@ -810,6 +819,10 @@ spec:
                         its resize started.
                       format: int32
                       type: integer
+                    revision:
+                      description: revision is the revision of the pod's template,
+                        if its owner sets one.
+                      type: string
                     role:
                       description: role is the role of the instance when its resize
                         started.
