@@ -181,7 +181,7 @@ func TestPostgresOverTLS(t *testing.T) {
 		"WHERE usename = 'mooring_canary'"))
 
 	stranger := &login{tls: verifyCA(x509.NewCertPool())}
-	_, err = openPostgres(t.Context(), stranger, dialer(hostPort(p.primary.Address, int32(p.primary.Port)), func(bool) {}))
+	_, err = openPostgres(t.Context(), stranger, dialer(hostPort(p.primary.Address, int32(p.primary.Port)), ignoreLoginEvents))
 	require.ErrorIs(t, err, errDenied)
 	require.ErrorContains(t, err, "unknown authority")
 }

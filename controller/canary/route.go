@@ -41,7 +41,7 @@ type route struct {
 }
 
 // connect opens a session as an application does. It is a connectFunc.
-func (r *route) connect(ctx context.Context, heard func(bool)) (session, error) {
+func (r *route) connect(ctx context.Context, notify func(loginEvent)) (session, error) {
 	address := r.service
 	var err error
 	if r.headless {
@@ -54,22 +54,22 @@ func (r *route) connect(ctx context.Context, heard func(bool)) (session, error) 
 			return nil, err
 		}
 	}
-	s, err := r.engine.open(ctx, r.login, dialer(address, heard))
+	s, err := r.engine.open(ctx, r.login, dialer(address, notify))
 	other, ok := s.(redirector)
 	if !ok || other.redirect() == "" {
 		return s, err
 	}
 	s.close()
-	heard(false)
+	notify(redirected)
 	if address, err = r.resolve(ctx, other.redirect(), true); err != nil {
 		return nil, err
 	}
-	return r.engine.open(ctx, r.login, dialer(address, heard))
+	return r.engine.open(ctx, r.login, dialer(address, notify))
 }
 
 func (r *route) findMaster(ctx context.Context, sentinel string) (string, error) {
 	trusted := r.listed || r.selectsInstances
-	address, err := askSentinel(ctx, r.login, dialer(sentinel, func(bool) {}), r.sentinelMaster, trusted)
+	address, err := askSentinel(ctx, r.login, dialer(sentinel, ignoreLoginEvents), r.sentinelMaster, trusted)
 	if err != nil {
 		return "", err
 	}
@@ -123,12 +123,12 @@ func (r *route) directAddress(pod *corev1.Pod) string {
 }
 
 func (r *route) connectDirectly(ctx context.Context, address string) (session, error) {
-	return r.engine.open(ctx, r.login, dialer(address, func(bool) {}))
+	return r.engine.open(ctx, r.login, dialer(address, ignoreLoginEvents))
 }
 
 // use calls f with a new session through the Service.
 func (r *route) use(ctx context.Context, f func(session) error) error {
-	s, err := r.connect(ctx, func(bool) {})
+	s, err := r.connect(ctx, ignoreLoginEvents)
 	if err != nil {
 		return fmt.Errorf("log in: %w", err)
 	}
@@ -151,25 +151,26 @@ func containerPort(pod *corev1.Pod, port intstr.IntOrString) int32 {
 	return 0
 }
 
-func dialer(address string, heard func(bool)) dialFunc {
+func dialer(address string, notify func(loginEvent)) dialFunc {
 	return func(ctx context.Context) (net.Conn, error) {
 		conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", address)
 		if err != nil {
 			return nil, err
 		}
-		return &notifyingConn{conn, heard}, nil
+		notify(serverAccepted)
+		return &notifyingConn{conn, notify}, nil
 	}
 }
 
 type notifyingConn struct {
 	net.Conn
-	heard func(bool)
+	notify func(loginEvent)
 }
 
 func (c *notifyingConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if n > 0 {
-		c.heard(true)
+		c.notify(serverSentData)
 	}
 	return n, err
 }

@@ -21,16 +21,29 @@ const (
 	loginTimeout = 20 * time.Second
 	// suspectAfter is the silence after which the writer tries another connection in addition to those it has.
 	suspectAfter = time.Second
+	// loginInterval is the pause after a server has accepted a connection. Each login costs it a process or a
+	// handshake, and ten a second can keep a busy new primary from recovering.
+	loginInterval = time.Second
 	// drainTimeout is how long the last writes can take when the writer stops.
 	drainTimeout = 5 * time.Second
 )
 
-// connectFunc opens a session. It calls heard with true when the server sends data, and with false when it moves on
-// to another server.
-type connectFunc func(ctx context.Context, heard func(bool)) (session, error)
+// A loginEvent is a step in opening a session.
+type loginEvent int
+
+const (
+	serverAccepted loginEvent = iota // the TCP handshake is complete
+	serverSentData
+	redirected // to another server
+)
+
+func ignoreLoginEvents(loginEvent) {}
+
+// connectFunc opens a session and reports its progress.
+type connectFunc func(ctx context.Context, notify func(loginEvent)) (session, error)
 
 // A writer starts one write per interval from a small pool of connections. It does not wait for a connection that
-// hangs, but opens others in the meantime. Timeouts therefore do not add to the measured downtime.
+// hangs, but opens others in the meantime. Its timeouts therefore do not add to the measured downtime.
 type writer struct {
 	connect connectFunc
 	ledger  *ledger
@@ -40,7 +53,7 @@ type writer struct {
 	idle       []session
 	inFlight   map[string]int // by server
 	connecting []*connection
-	// notBefore delays logins after one was denied, which could otherwise lock the account.
+	// notBefore delays the next login. Rapid logins could overload the server or, if denied, lock the account.
 	notBefore time.Duration
 }
 
@@ -144,10 +157,15 @@ func (w *writer) open(ctx context.Context, started time.Duration) {
 	w.connecting = append(w.connecting, c)
 	w.workers.Go(func() {
 		defer cancel()
-		s, err := w.connect(login, func(heard bool) {
-			if heard {
+		s, err := w.connect(login, func(e loginEvent) {
+			switch e {
+			case serverAccepted:
+				w.mu.Lock()
+				defer w.mu.Unlock()
+				w.notBefore = w.ledger.now() + loginInterval
+			case serverSentData:
 				c.heard.Store(int64(w.ledger.now()))
-			} else {
+			case redirected:
 				c.heard.Store(0)
 			}
 		})
@@ -162,7 +180,7 @@ func (w *writer) open(ctx context.Context, started time.Duration) {
 			w.connecting = slices.Delete(w.connecting, i, i+1)
 			w.ledger.connectFailed(started, err)
 			if errors.Is(err, errDenied) {
-				w.notBefore = w.ledger.now() + time.Second
+				w.notBefore = w.ledger.now() + loginInterval
 			}
 		default:
 			w.connecting = slices.Delete(w.connecting, i, i+1)

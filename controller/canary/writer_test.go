@@ -19,7 +19,9 @@ type simulation struct {
 	commit, login time.Duration
 	// brokenWrite and brokenLogin are what the failed server does. A nil brokenWrite means that it never fails.
 	brokenWrite, brokenLogin func(context.Context) error
-	open, maxOpen            atomic.Int32
+	// unreachable means that the failed server accepts no TCP connections.
+	unreachable             bool
+	open, maxOpen, accepted atomic.Int32
 }
 
 const (
@@ -44,10 +46,14 @@ func (s *simulation) broken(name string) bool {
 	return s.brokenWrite != nil && name == "first" && s.ledger.now() >= failsAt
 }
 
-func (s *simulation) connect(ctx context.Context, heard func(bool)) (session, error) {
+func (s *simulation) connect(ctx context.Context, notify func(loginEvent)) (session, error) {
 	name := "first"
 	if s.brokenWrite != nil && s.ledger.now() >= switchesAt {
 		name = "second"
+	}
+	if !s.broken(name) || !s.unreachable {
+		s.accepted.Add(1)
+		notify(serverAccepted)
 	}
 	if s.broken(name) && s.brokenLogin != nil {
 		return nil, s.brokenLogin(ctx)
@@ -56,7 +62,7 @@ func (s *simulation) connect(ctx context.Context, heard func(bool)) (session, er
 		if !sleep(ctx, s.login/4) {
 			return nil, ctx.Err()
 		}
-		heard(true)
+		notify(serverSentData)
 	}
 	s.maxOpen.Store(max(s.maxOpen.Load(), s.open.Add(1)))
 	return simulatedSession{simulation: s, name: name}, nil
@@ -91,8 +97,10 @@ func (s *simulation) measure(t *testing.T) *v1alpha1.CanaryStatus {
 
 func TestTimeoutsDoNotInflateDowntime(t *testing.T) {
 	for name, s := range map[string]*simulation{
-		"killed":                      {brokenWrite: refuse, brokenLogin: refuse},
-		"partitioned or frozen":       {brokenWrite: hang, brokenLogin: hang},
+		"killed":                      {brokenWrite: refuse, brokenLogin: refuse, unreachable: true},
+		"partitioned":                 {brokenWrite: hang, brokenLogin: hang, unreachable: true},
+		"frozen or overloaded":        {brokenWrite: hang, brokenLogin: hang},
+		"starting up":                 {brokenWrite: refuse, brokenLogin: refuse},
 		"commits wait for a standby":  {brokenWrite: hang},
 		"the server became read-only": {brokenWrite: func(context.Context) error { return errRejected }},
 	} {
@@ -102,7 +110,13 @@ func TestTimeoutsDoNotInflateDowntime(t *testing.T) {
 			require.Len(t, downtime.Periods, 1)
 			require.False(t, downtime.Ongoing)
 			require.GreaterOrEqual(t, downtime.Total.Duration, switchesAt-failsAt)
-			require.LessOrEqual(t, downtime.Total.Duration, switchesAt-failsAt+2*interval)
+			resolution, logins := 2*interval, 2
+			if !s.unreachable {
+				resolution += loginInterval
+				logins += int((switchesAt-failsAt)/time.Second) + 1
+			}
+			require.LessOrEqual(t, downtime.Total.Duration, switchesAt-failsAt+resolution)
+			require.LessOrEqual(t, int(s.accepted.Load()), logins, "at most one login a second during the outage")
 		})
 	}
 }

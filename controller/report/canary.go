@@ -12,6 +12,9 @@ import (
 // writeInterval is the time between two writes of the canary.
 const writeInterval = 100 * time.Millisecond
 
+// loginInterval is the time between two attempts while a server accepts connections but cannot commit.
+const loginInterval = time.Second
+
 // Canary is what the canary measured, in the format of the experiment's status, and how that compares with the
 // objectives.
 type Canary struct {

@@ -69,18 +69,18 @@ func (c *Canary) lastRecovery(earliest time.Time) time.Time {
 
 // useMeasurements replaces the estimates of RTO and RPO with what the canary measured.
 func (cl *Cluster) useMeasurements(c *Canary) {
-	measured := func(d time.Duration, text string) Found {
-		return Found{Seconds: new(d.Seconds()), Resolution: writeInterval.Seconds(), Measured: true, Text: text}
+	measured := func(d, resolution time.Duration, text string) Found {
+		return Found{Seconds: new(d.Seconds()), Resolution: resolution.Seconds(), Measured: true, Text: text}
 	}
 	switch {
 	case c.stillDown():
 		cl.RecoveryTime = Found{Text: "writes still failed when the canary stopped after " + precise(c.Downtime.Total.Duration)}
 	case c.Downtime != nil:
-		cl.RecoveryTime = measured(c.Downtime.Total.Duration,
+		cl.RecoveryTime = measured(c.Downtime.Total.Duration, loginInterval,
 			fmt.Sprintf("the canary measured a write downtime of %s through Service %s", c.downtime(), c.Service))
 	}
 	if window, known := c.lossWindow(); known {
-		cl.DataLoss = measured(window, "the canary read its writes back and found "+commits(c.LostCommits.Count)+" lost")
+		cl.DataLoss = measured(window, writeInterval, "the canary read its writes back and found "+commits(c.LostCommits.Count)+" lost")
 	}
 }
 
