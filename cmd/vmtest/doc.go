@@ -8,7 +8,7 @@
 // The path is absolute because go test runs it from the folder of the package.
 //
 // The guest is a Debian kernel and a Debian tree that setup.sh puts into the
-// cache folder. It has two CPUs (-cpus) in two sockets, two NUMA nodes at distance 21,
+// cache folder. By default it has two CPUs (-cpus) in two sockets, two NUMA nodes at distance 21,
 // cgroup v2 with every controller enabled, PSI, BTF, an ext4 disk at /scratch,
 // and no network but lo. -image adds a disk at /state whose image the guest's
 // writes do not reach, and -tap a network interface, down and without address,

@@ -56,7 +56,7 @@ func parseOptions(arguments []string, getenv func(string) string, w io.Writer) (
 	f.StringVar((*string)(&o.arch), "arch", string(amd64), "architecture of the guest and the program: amd64 or arm64")
 	f.StringVar(&o.kernel, "kernel", "",
 		"kernel: 5.10, 6.1, 6.12, a release, or a folder with boot/ and lib/modules/ (default 6.1, on arm64 6.12)")
-	f.IntVar(&o.cpus, "cpus", 2, "processors of the guest, half of them on each of its two NUMA nodes")
+	f.IntVar(&o.cpus, "cpus", 2, "processors of the guest, half of them on each of its two NUMA nodes; 1 for no NUMA")
 	f.Var(&o.memory, "memory", "memory of the guest, in M or G")
 	f.Var(&o.disk, "disk", "size of the ext4 disk at /scratch, in M or G; 0 for none")
 	f.StringVar(&o.image, "image", "", "disk image with an ext4 on it, for /state; the guest's writes do not reach it")
@@ -112,7 +112,7 @@ func (o *options) check() error {
 		return fmt.Errorf("-arch %q: must be amd64 or arm64", o.arch)
 	case o.arch == arm64 && o.accel == "kvm":
 		return errors.New("an arm64 guest can only be emulated: unset VMTEST_ACCEL")
-	case o.cpus < 2 || o.cpus%2 != 0:
+	case o.cpus < 1 || o.cpus > 1 && o.cpus%2 != 0:
 		return fmt.Errorf("-cpus %d: the guest has two NUMA nodes with as many each", o.cpus)
 	case o.memory < 512*mib:
 		return fmt.Errorf("-memory %s: the guest needs 512M at least", &o.memory)

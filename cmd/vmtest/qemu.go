@@ -26,6 +26,24 @@ type devices struct {
 	shares    []share
 }
 
+// topologyArguments returns the CPUs and the memory. Unless there is only one CPU, they are split over two sockets,
+// so that Linux offers the placement of a two-socket server.
+func topologyArguments(o options) []string {
+	half := strconv.FormatInt(int64(o.memory)/2/mib, 10)
+	whole := strconv.FormatInt(int64(o.memory)/2/mib*2, 10)
+	if o.cpus == 1 {
+		return []string{"-smp", "1", "-m", whole + "M"}
+	}
+	return []string{
+		"-smp", fmt.Sprintf("%d,sockets=2,cores=%d,threads=1", o.cpus, o.cpus/2), "-m", whole + "M",
+		"-object", "memory-backend-ram,id=mem0,size=" + half + "M",
+		"-object", "memory-backend-ram,id=mem1,size=" + half + "M",
+		"-numa", fmt.Sprintf("node,nodeid=0,cpus=0-%d,memdev=mem0", o.cpus/2-1),
+		"-numa", fmt.Sprintf("node,nodeid=1,cpus=%d-%d,memdev=mem1", o.cpus/2, o.cpus-1),
+		"-numa", "dist,src=0,dst=1,val=21",
+	}
+}
+
 // qemuArguments returns the arguments for QEMU itself.
 func qemuArguments(o options, d devices) []string {
 	p := o.arch.platform()
@@ -37,20 +55,10 @@ func qemuArguments(o options, d devices) []string {
 	if o.accel == "kvm" {
 		processor, accelerator = "host", "kvm"
 	}
-	half := strconv.FormatInt(int64(o.memory)/2/mib, 10)
-	whole := strconv.FormatInt(int64(o.memory)/2/mib*2, 10)
 	a := []string{
 		"-L", filepath.Join(d.tree, "usr/share/qemu"), "-L", filepath.Join(d.tree, "usr/share/seabios"),
 		"-nodefaults", "-no-user-config", "-display", "none", "-no-reboot",
 		"-machine", p.machine, "-accel", accelerator, "-cpu", processor,
-		// Two sockets, each a NUMA node with half of CPUs and memory: Linux then
-		// offers all the placement that a two-socket server would.
-		"-smp", fmt.Sprintf("%d,sockets=2,cores=%d,threads=1", o.cpus, o.cpus/2), "-m", whole + "M",
-		"-object", "memory-backend-ram,id=mem0,size=" + half + "M",
-		"-object", "memory-backend-ram,id=mem1,size=" + half + "M",
-		"-numa", fmt.Sprintf("node,nodeid=0,cpus=0-%d,memdev=mem0", o.cpus/2-1),
-		"-numa", fmt.Sprintf("node,nodeid=1,cpus=%d-%d,memdev=mem1", o.cpus/2, o.cpus-1),
-		"-numa", "dist,src=0,dst=1,val=21",
 		"-kernel", d.kernel, "-initrd", d.initramfs, "-append", kernelCommandLine(o),
 		"-chardev", "file,id=console,append=on,path=" + escape(d.console), "-serial", "chardev:console",
 		// Sockets and not stdio: QEMU's stdio stops the guest's writes once it
@@ -61,6 +69,7 @@ func qemuArguments(o options, d devices) []string {
 		"-chardev", fmt.Sprintf("socket,id=monitor,fd=%d", monitorDescriptor),
 		"-mon", "chardev=monitor,mode=readline",
 	}
+	a = append(a, topologyArguments(o)...)
 	for _, s := range d.shares {
 		fsdev := "local,id=" + s.Tag + ",path=" + escape(s.host) + ",security_model=none,multidevs=remap"
 		if !s.Writable {

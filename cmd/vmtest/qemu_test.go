@@ -67,3 +67,7 @@ func TestDiskBySerial(t *testing.T) {
 	_, err = diskBySerial(sys, "stat")
 	require.ErrorContains(t, err, `no disk with serial "stat"`)
 }
+
+func TestOneProcessorHasNoNUMANodes(t *testing.T) {
+	require.Equal(t, []string{"-smp", "1", "-m", "1024M"}, topologyArguments(options{memory: gib, cpus: 1}))
+}
