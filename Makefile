@@ -130,7 +130,7 @@ failover-test: vm build ## drills on CloudNativePG, Galera and Redis Sentinel wi
 	@$(SETUP) profile current
 	@$(SETUP) operators
 	$(BUILD) ./cmd/e2e ./cmd/e2e/pause
-	bin/e2e -profile failover -memory 3G -timeout 3h $(E2EFLAGS)
+	bin/e2e -profile failover -cpus 1 -memory 3G -timeout 3h $(E2EFLAGS)
 
 ##@ Package
 

@@ -44,7 +44,7 @@ func (s *stage) runFailover(ctx, running context.Context, o options) error {
 
 func (s *stage) drills(ctx context.Context, b testbed.Build, names string) error {
 	return failover.Run(ctx, failover.Options{
-		Kubeconfig: kubeconfig(s.Dir), Source: b.Source, Reports: s.logs, AgentPatch: agentTuning,
+		Kubeconfig: kubeconfig(s.Dir), Source: b.Source, Reports: s.logs,
 		Figures: &s.figures, Say: s.say,
 		Kubectl: func(ctx context.Context, args ...string) *exec.Cmd {
 			return s.userCommand(ctx, s.packaged("kubectl"), args...)

@@ -93,16 +93,13 @@ func (s *suite) replicate(ctx context.Context, synchronous bool) error {
 	})
 }
 
-// podKill runs the drill of the manual, and restarts the controller in the middle of it.
+// podKill runs the drill of the manual.
 func (s *suite) podKill(ctx context.Context) error {
 	if err := s.replicate(ctx, true); err != nil {
 		return err
 	}
 	e, err := s.startWitnessed(ctx, "pod-kill", cloudNativePG, "--template primary-pod-deleted --max-downtime 5m --max-lost-commits 0")
 	if err != nil {
-		return err
-	}
-	if err := s.kubectl(ctx, "delete pod -n "+system+" -l app.kubernetes.io/name=mooring-controller"); err != nil {
 		return err
 	}
 	if err := e.finish(ctx, v1alpha1.ExperimentRecovered); err != nil {

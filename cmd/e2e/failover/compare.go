@@ -16,6 +16,9 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
+// canaryLoginInterval is the canary's write interval while a server accepts connections but cannot commit.
+const canaryLoginInterval = time.Second
+
 var witnessClient = http.Client{Transport: &http.Transport{Proxy: noProxy}}
 
 // callWitness retries a request until the witness succeeds.
@@ -103,7 +106,7 @@ func (r results) compareDowntime() {
 	r.Figures.AtLeast(r.title+": downtime by the canary", longest.Seconds(), "s", witness.Interval.Seconds())
 	r.Figures.Noted(r.title+": downtime by the witness", "s", outage.Seconds())
 	r.Figures.AtMost(r.title+": difference in downtime", (longest - outage).Abs().Seconds(), "s",
-		(resolution + r.canaryInterval()).Seconds())
+		(resolution + r.canaryInterval() + canaryLoginInterval).Seconds())
 }
 
 // expectNoLoss checks that neither client lost a commit.

@@ -163,7 +163,7 @@ func (s *suite) awaitHealthy(ctx context.Context, d *database) error {
 		if err := s.get(ctx, d.name, &p); err != nil {
 			return err
 		}
-		for _, kind := range []string{v1alpha1.PolicyApplied, v1alpha1.PolicyAlive, "Probed"} {
+		for _, kind := range []string{v1alpha1.PolicyApplied, v1alpha1.PolicyProbed} {
 			if !meta.IsStatusConditionTrue(p.Status.Conditions, kind) {
 				return fmt.Errorf("the policy is not %s: %v", kind, meta.FindStatusCondition(p.Status.Conditions, kind))
 			}

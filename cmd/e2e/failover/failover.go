@@ -2,9 +2,9 @@
 // Sentinel. It uses Mooring as an administrator would, through kubectl, and compares the canary's results with those
 // of an independent client (package witness).
 //
-//	make failover-test                             # all drills
-//	make failover-test E2EFLAGS="-acts galera"     # some of them
-//	bin/e2e -profile failover -memory 3G up        # keep a cluster running, and then:
+//	make failover-test                               # all drills
+//	make failover-test E2EFLAGS="-acts galera"       # some of them
+//	bin/e2e -profile failover -cpus 1 -memory 3G up  # keep a cluster running, and then:
 //	bin/e2e -profile failover drill async-loss
 //
 // The nodes are the zones zone-a (node1) and zone-b (node2). One database cluster runs at a time. Each drill
@@ -37,8 +37,6 @@ type Options struct {
 	Source string
 	// Reports is the directory for the HTML report of each experiment with a canary, or empty.
 	Reports string
-	// AgentPatch is a JSON patch that adapts the agents to emulated nodes.
-	AgentPatch string
 	// Kubectl returns a kubectl command that has the packaged plug-in on its PATH.
 	Kubectl func(ctx context.Context, args ...string) *exec.Cmd
 	Figures *figure.Set
@@ -64,7 +62,7 @@ var drills = []drill{
 	{"sync-no-loss", "a partition and a kill lose no synchronous commit", cloudNativePG, (*suite).synchronousSafety},
 	{"zones", "the minority zone is partitioned, and the majority is protected", cloudNativePG, (*suite).zones},
 	{"schedule", "a schedule comes due", cloudNativePG, (*suite).schedule},
-	{"sizes", "the primary changes during a resize", cloudNativePG, (*suite).sizes},
+	{"sizes", "the primary changes during a resize, and a lost size is reapplied", cloudNativePG, (*suite).sizes},
 	{"scenarios", "the library's lost primary, lagging replica and split network", cloudNativePG, (*suite).scenarios},
 	{"node-loss", "a node is lost during a fault", cloudNativePG, (*suite).nodeLoss},
 	{"galera", "a Galera member is killed", galera, (*suite).killGaleraMember},

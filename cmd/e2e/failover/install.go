@@ -10,12 +10,45 @@ import (
 	"github.com/mooring-dev/mooring/cmd/e2e/testbed"
 )
 
-// The control pods stay on the first node, so that the second can be lost. The canary needs CPU time to measure
-// precisely on a saturated node.
+// Each node has one emulated CPU. The controller stays on the first node, so that the second can be lost. The clients
+// run on the second, which has only one database instance.
 const (
-	onFirstNode = `{"spec":{"replicas":1,"template":{"spec":{"nodeSelector":{"kubernetes.io/hostname":"node1"}}}}}`
-	canaryCPU   = `[{"op":"replace","path":"/spec/template/spec/containers/0/resources/requests/cpu","value":"300m"}]`
+	controllerPatch = `
+spec:
+  replicas: 1
+  template:
+    spec:
+      nodeSelector: {kubernetes.io/hostname: node1}
+      containers:
+      - name: controller
+        livenessProbe: {periodSeconds: 60, timeoutSeconds: 30}
+        readinessProbe: {periodSeconds: 15, timeoutSeconds: 30}`
+	canaryPatch = `
+spec:
+  template:
+    spec:
+      nodeSelector: {kubernetes.io/hostname: node2}
+      containers:
+      - name: canary
+        resources: {requests: {cpu: 200m}}`
+	agentPatch = `
+spec:
+  minReadySeconds: 1
+  template:
+    spec:
+      containers:
+      - name: agent
+        resources: {requests: {cpu: 300m}}
+        startupProbe: {periodSeconds: 10, failureThreshold: 60}
+        livenessProbe: {periodSeconds: 60, timeoutSeconds: 30}
+        readinessProbe: {periodSeconds: 15, timeoutSeconds: 30}`
 )
+
+var workloads = map[string]string{
+	"daemonset/mooring-agent":       agentPatch,
+	"deployment/mooring-controller": controllerPatch,
+	"deployment/mooring-canary":     canaryPatch,
+}
 
 // install installs Mooring with the canary, the scenario library and the witness, unless they are there.
 func (s *suite) install(ctx context.Context) error {
@@ -29,14 +62,13 @@ func (s *suite) install(ctx context.Context) error {
 		// Otherwise the nodes start pods that the patches replace a moment later.
 		"taint --overwrite node node1 node2 installing:NoSchedule",
 		"mooring install --canary --wait=false --registry "+testbed.Registry,
-		"patch deployment mooring-controller -n "+system+" -p "+onFirstNode,
-		"patch deployment mooring-canary -n "+system+" -p "+onFirstNode,
-		"patch deployment mooring-canary -n "+system+" --type=json -p "+canaryCPU,
 	); err != nil {
 		return err
 	}
-	if _, err := s.pipe(ctx, "", "patch", "daemonset", "mooring-agent", "-n", system, "--type=json", "-p", s.AgentPatch); err != nil {
-		return err
+	for workload, patch := range workloads {
+		if _, err := s.pipe(ctx, "", "patch", workload, "-n", system, "-p", patch); err != nil {
+			return err
+		}
 	}
 	if err := s.applyFile(ctx, "witness.yaml"); err != nil {
 		return err
@@ -50,7 +82,7 @@ func (s *suite) install(ctx context.Context) error {
 
 // awaitMooring waits until the agents, the controller and the canary are ready.
 func (s *suite) awaitMooring(ctx context.Context) error {
-	for _, workload := range []string{"daemonset/mooring-agent", "deployment/mooring-controller", "deployment/mooring-canary"} {
+	for workload := range workloads {
 		if err := s.kubectl(ctx, "rollout status -n "+system+" "+timeoutFlag+" "+workload); err != nil {
 			return err
 		}

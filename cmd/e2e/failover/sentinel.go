@@ -46,9 +46,13 @@ func (s *suite) createRedisLogins(ctx context.Context) error {
 	return nil
 }
 
+// freezeRedisPrimary also restarts the controller, because Redis leaves the node enough CPU time for that.
 func (s *suite) freezeRedisPrimary(ctx context.Context) error {
-	e, err := s.startWitnessed(ctx, "sentinel", sentinel, "--role primary --fault freeze --duration 1m")
+	e, err := s.startWitnessed(ctx, "sentinel", sentinel, "--role primary --fault freeze --duration 2m")
 	if err != nil {
+		return err
+	}
+	if err := s.kubectl(ctx, "delete pod -n "+system+" -l app.kubernetes.io/name=mooring-controller"); err != nil {
 		return err
 	}
 	if err := e.finish(ctx, v1alpha1.ExperimentRecovered); err != nil {

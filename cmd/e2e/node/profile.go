@@ -25,6 +25,8 @@ type Profile struct {
 	Volumes []string
 	// Services adds a second node, kube-proxy and cluster DNS.
 	Services bool
+	// KernelParameters are added to the kernel's command line.
+	KernelParameters string
 }
 
 // Network says how a pod is connected. Except for HostNetwork, it is also the name of a runtime handler of
@@ -61,6 +63,8 @@ func Profiles() []Profile {
 func Failover() Profile {
 	p := Profiles()[0]
 	p.Name, p.Services = "failover", true
+	// Preemption and hardening cost emulation time that two nodes do not have.
+	p.KernelParameters = "preempt=none init_on_alloc=0 randomize_kstack_offset=off hardened_usercopy=off"
 	return p
 }
 

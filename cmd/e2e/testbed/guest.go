@@ -83,7 +83,7 @@ func (c *Cluster) boot(m node.Member, disk string) (*Process, error) {
 	cmd := exec.Command(filepath.Join(c.Build.Bin, "vmtest"),
 		"-kernel", c.Profile.Kernel, "-systemd", c.Profile.Debian, "-cgroup", strconv.Itoa(c.Profile.Cgroup),
 		"-cpus", strconv.Itoa(c.CPUs), "-memory", c.Memory, "-disk", "2G", "-image", disk, "-tap", m.Tap(),
-		"-timeout", c.Limit.String(), "-hang", hang.String(),
+		"-cmdline", c.Profile.KernelParameters, "-timeout", c.Limit.String(), "-hang", hang.String(),
 		"--", "./e2e", "-profile", c.Profile.Name, "node", strconv.Itoa(int(m)), dir)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "TMPDIR="+c.Dir)

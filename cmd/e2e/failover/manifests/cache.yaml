@@ -41,8 +41,8 @@ spec:
           exec redis-server --save '' --protected-mode no --dir /tmp --repl-diskless-sync-delay 0 "$@"
         ports: [{containerPort: 6379}]
         resources:
-          requests: {cpu: 100m, memory: 64Mi}
-        readinessProbe: {tcpSocket: {port: 6379}, periodSeconds: 3, timeoutSeconds: 30}
+          requests: {cpu: 50m, memory: 64Mi}
+        readinessProbe: {tcpSocket: {port: 6379}, periodSeconds: 10, timeoutSeconds: 30}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -72,5 +72,5 @@ spec:
           END
           exec redis-server /tmp/sentinel.conf --sentinel --protected-mode no --dir /tmp
         resources:
-          requests: {cpu: 100m, memory: 32Mi}
-        readinessProbe: {tcpSocket: {port: 26379}, periodSeconds: 3, timeoutSeconds: 30}
+          requests: {cpu: 50m, memory: 32Mi}
+        readinessProbe: {tcpSocket: {port: 26379}, periodSeconds: 10, timeoutSeconds: 30}

@@ -45,7 +45,7 @@ spec:
             --wsrep-cluster-address="gcomm://$peers"
         ports: [{containerPort: 3306}]
         resources:
-          requests: {cpu: 200m, memory: 256Mi}
-        readinessProbe: {tcpSocket: {port: 3306}, periodSeconds: 3, timeoutSeconds: 30}
+          requests: {cpu: 150m, memory: 256Mi}
+        readinessProbe: {tcpSocket: {port: 3306}, periodSeconds: 10, timeoutSeconds: 30}
         volumeMounts: [{name: data, mountPath: /var/lib/mysql}]
       volumes: [{name: data, emptyDir: {}}]

@@ -18,15 +18,21 @@ spec:
       database: witness
       owner: witness
       secret: {name: orders-witness}
-      walSegmentSize: 1
+      walSegmentSize: 4
   postgresql:
-    parameters: {shared_buffers: 32MB, jit: "off", wal_sender_timeout: 1min, wal_receiver_timeout: 1min}
-  # The emulated nodes are slow.
+    parameters:
+      shared_buffers: 32MB
+      jit: "off"
+      autovacuum: "off"
+      wal_sender_timeout: 30s
+      wal_receiver_timeout: 30s
+  # Each probe starts pg_isready and a backend, which takes an emulated node about a second.
   probes:
-    startup: {periodSeconds: 3, timeoutSeconds: 30}
-    readiness: {periodSeconds: 3, timeoutSeconds: 30}
+    startup: {periodSeconds: 10, timeoutSeconds: 30}
+    readiness: {periodSeconds: 20, timeoutSeconds: 20, failureThreshold: 2}
     liveness:
-      timeoutSeconds: 30
+      periodSeconds: 120
+      timeoutSeconds: 60
       isolationCheck: {connectionTimeout: 10000, requestTimeout: 10000}
   storage: {size: 1Gi, storageClass: local}
 ---

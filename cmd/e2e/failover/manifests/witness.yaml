@@ -11,7 +11,7 @@ kind: Pod
 metadata: {name: witness}
 spec:
   # On the canary's node, so that their clocks agree.
-  nodeName: node1
+  nodeName: node2
   serviceAccountName: witness
   automountServiceAccountToken: false
   containers:
@@ -19,4 +19,4 @@ spec:
     image: mooring.local/witness:1
     args: [witness]
     resources:
-      requests: {cpu: 300m}
+      requests: {cpu: 200m}
