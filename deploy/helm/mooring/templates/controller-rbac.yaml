@@ -44,6 +44,10 @@ rules:
 - apiGroups: [mooring.dev]
   resources: [chaosexperiments/finalizers, chaosschedules/finalizers, chaosworkflows/finalizers]
   verbs: [update]
+# For policies that reapply sizes to recreated pods.
+- apiGroups: [mooring.dev]
+  resources: [instanceresizes]
+  verbs: [create, delete]
 # Which pods a policy matches and where they are; which agents there are.
 - apiGroups: [""]
   resources: [pods]
