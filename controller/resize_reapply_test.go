@@ -140,6 +140,19 @@ func TestReapplyUsesTheLastSizeOfEachResource(t *testing.T) {
 	}
 }
 
+func TestReapplyRemembersTheTemplateSizeOfAPodThatWasResizedAgain(t *testing.T) {
+	w := newReapplyWorld(t, func(*corev1.Pod) {})
+	w.recreate(1)
+	w.settle("grow")
+	w.newResize(func(z *v1alpha1.InstanceResize) {
+		z.Name, z.UID, z.Spec.Resources.Memory = "later", "ssssssss", new(resource.MustParse("3Gi"))
+	})
+	w.finish("later")
+	w.recreate(1)
+	w.settle("grow", "later")
+	require.Equal(t, "3Gi/3Gi", w.memory(1))
+}
+
 func TestReapplyLeavesAPodAlone(t *testing.T) {
 	const changed = "its owner or its template has changed"
 	ownedByUnknown := func(p *corev1.Pod) {

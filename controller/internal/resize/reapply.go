@@ -170,7 +170,7 @@ func (re *reapplier) prune(
 ) error {
 	for i := range all {
 		attempt := &all[i]
-		if !metav1.IsControlledBy(attempt, z) || lifecycle.ResizeInProgress(attempt) {
+		if !metav1.IsControlledBy(attempt, z) || lifecycle.ResizeInProgress(attempt) || recordsOriginalSize(attempt, all) {
 			continue
 		}
 		keep := due
@@ -187,6 +187,18 @@ func (re *reapplier) prune(
 		}
 	}
 	return nil
+}
+
+// recordsOriginalSize reports whether a user has resized a pod after an attempt, which originalSize then needs.
+func recordsOriginalSize(attempt *v1alpha1.InstanceResize, all []v1alpha1.InstanceResize) bool {
+	targets := attempt.Status.Targets
+	if attempt.Status.Phase != v1alpha1.ResizeDone || len(targets) == 0 {
+		return false
+	}
+	samePod := func(t v1alpha1.ResizeTargetStatus) bool { return t.UID == targets[0].UID }
+	return slices.ContainsFunc(all, func(z v1alpha1.InstanceResize) bool {
+		return !reapplies(&z) && slices.ContainsFunc(z.Status.Targets, samePod)
+	})
 }
 
 // start creates the attempt for a pod as soon as it passes a dry run, and describes its state.
