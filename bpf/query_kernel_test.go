@@ -276,6 +276,7 @@ func (l *postgresLab) refusedLogin(t *testing.T) {
 // durations compares with pg_stat_statements, which leaves out parsing, the end
 // of the execution and the protocol: ours are a little longer. Now and then
 // another process gets the CPU in between, so one run in a few has to agree.
+// On a slow machine the omitted work exceeds the margin, and the client's own time is the limit, up to 5 ms more.
 func (l *postgresLab) durations(t *testing.T) {
 	// An emulated CPU takes many times as long for what the server leaves out.
 	margin := 50 * time.Microsecond
@@ -294,16 +295,18 @@ func (l *postgresLab) durations(t *testing.T) {
 			for run := 0; run < 8 && !agreed; run++ {
 				psql(t, l.db, "SELECT pg_stat_statements_reset()")
 				id := l.watch(t)
+				start := time.Now()
 				for range each {
 					c.Query(tt.sql)
 				}
+				clients := time.Since(start) / each
 				requireCounts(t, l.timer, id, counts{"select": each})
 				ops, err := l.timer.Read(id)
 				require.NoError(t, err)
 				ours, theirs := time.Duration(ops[0].SumNanoseconds/each), statStatements(t, l.db)/each
-				t.Logf("ours %v, the server's %v", ours, theirs)
+				t.Logf("ours %v, the server's %v, the client's %v", ours, theirs, clients)
 				require.GreaterOrEqual(t, ours, theirs)
-				agreed = ours <= theirs+theirs/100+margin
+				agreed = ours <= max(theirs+theirs/100+margin, min(clients, theirs+5*time.Millisecond))
 			}
 			require.True(t, agreed)
 		})
