@@ -162,7 +162,10 @@ func (w *writer) open(ctx context.Context, started time.Duration) {
 			case serverAccepted:
 				w.mu.Lock()
 				defer w.mu.Unlock()
-				w.notBefore = w.ledger.now() + loginInterval
+				// The PostgreSQL driver also dials after the login, to cancel a statement.
+				if slices.Contains(w.connecting, c) {
+					w.notBefore = w.ledger.now() + loginInterval
+				}
 			case serverSentData:
 				c.heard.Store(int64(w.ledger.now()))
 			case redirected:
