@@ -154,7 +154,7 @@ func TestReapplyRemembersTheTemplateSizeOfAPodThatWasResizedAgain(t *testing.T) 
 }
 
 func TestReapplyLeavesAPodAlone(t *testing.T) {
-	const changed = "its owner or its template has changed"
+	const changed = "its owner, template or limits have changed"
 	ownedByUnknown := func(p *corev1.Pod) {
 		p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "example.com/v1", Kind: "Database", Name: "pg"}}
 	}
@@ -171,8 +171,8 @@ func TestReapplyLeavesAPodAlone(t *testing.T) {
 			template: ownedByStatefulSet, want: changed,
 			change: func(p *corev1.Pod) { p.OwnerReferences[0].UID = "second" },
 		},
-		"new limit without revisions": {
-			template: func(*corev1.Pod) {}, want: changed,
+		"new limit in the same revision": {
+			template: ownedByStatefulSet, want: changed,
 			change: func(p *corev1.Pod) {
 				p.Spec.Containers[0].Resources.Limits[corev1.ResourceMemory] = resource.MustParse("4Gi")
 			},
@@ -241,6 +241,35 @@ func TestReapplyNeedsANewApprovalAndCanBeTurnedOff(t *testing.T) {
 	w.settle("grow")
 	require.Empty(t, w.attempts())
 	require.Empty(t, w.kubelets.order)
+}
+
+func TestReapplyDoesNotOverwriteANewerSize(t *testing.T) {
+	w := newReapplyWorld(t, ownedByStatefulSet, func(z *v1alpha1.InstanceResize) {
+		z.Spec.Approval, z.Spec.Approved = v1alpha1.ApprovalPrimary, []string{"pg-0"}
+	})
+	w.recreate(0)
+	w.settle("grow")
+	w.newResize(func(z *v1alpha1.InstanceResize) {
+		z.Name, z.UID, z.Spec.Resources.Memory = "later", "ssssssss", new(resource.MustParse("3Gi"))
+	})
+	w.finish("later")
+	attempt := w.attempts()[0]
+	attempt.Spec.Approved = []string{"pg-0"}
+	require.NoError(t, w.kube.Update(t.Context(), &attempt))
+	w.settle() // before the original resize can prune it
+	require.Equal(t, v1alpha1.ResizeRefused, w.attempts()[0].Status.Phase)
+	require.Equal(t, "3Gi/3Gi", w.memory(0))
+}
+
+func TestReapplyResizesAReplicaWhileThePrimaryAwaitsApproval(t *testing.T) {
+	w := newReapplyWorld(t, ownedByStatefulSet, func(z *v1alpha1.InstanceResize) {
+		z.Spec.Approval, z.Spec.Approved = v1alpha1.ApprovalPrimary, []string{"pg-0"}
+	})
+	w.recreate(0)
+	w.settle("grow")
+	w.recreate(1)
+	w.settle("grow")
+	require.Equal(t, []string{"pg-1"}, w.kubelets.order)
 }
 
 func TestLostSizeShowsThePatchToTheOwner(t *testing.T) {

@@ -226,7 +226,10 @@ func (c *command) operations(ctx context.Context, s *session) (doing map[string]
 func sizesLost(r *v1alpha1.InstanceResize, lost map[string]string) {
 	for i := range r.Status.Targets {
 		if t := &r.Status.Targets[i]; t.TemplateSize != nil {
-			lost[r.Namespace+"/"+t.Pod] = fmt.Sprintf("reverted to its pod template's size,%s; %s requested%s", sizeText(t.TemplateSize), namesOf(r)[0], sizeText(&r.Spec.Resources))
+			if lost[r.Namespace+"/"+t.Pod] != "" { // CPU and memory can come from different resizes
+				lost[r.Namespace+"/"+t.Pod] += "; "
+			}
+			lost[r.Namespace+"/"+t.Pod] += fmt.Sprintf("reverted to its pod template's size,%s; %s requested%s", sizeText(t.TemplateSize), namesOf(r)[0], sizeText(&r.Spec.Resources))
 			if t.OwnerPatch != "" {
 				lost[r.Namespace+"/"+t.Pod] += "; to make it permanent, run: " + t.OwnerPatch
 			}

@@ -94,20 +94,18 @@ func (re *reapplier) due(
 		return nil, "the size is not reapplied, because the resize did not complete", nil
 	}
 	for _, r := range recreated {
-		if r.known && r.target.TemplateSize == nil {
+		attempt := find(all, attemptName(z, r.pod))
+		if r.known && r.target.TemplateSize == nil || !r.known && attempt != nil && attempt.Status.Phase == v1alpha1.ResizeDone {
 			continue
 		}
 		i := slices.IndexFunc(members, func(m inventory.Member) bool { return m.Pod.UID == r.pod.UID })
-		effect, _, _ := operators.OnResize(r.pod)
 		var obstacle string
 		switch {
 		case i < 0 || !inventory.InTarget(members[i], t.Cluster, t.Role, t.Pods):
 			obstacle = "it does not match the target of the resize"
-		case r.target.Method == methodKubelet && effect != operators.ResizeIgnored:
-			obstacle = "its owner might recreate it after every resize"
 		// An attempt changes the size from which a change of the template is inferred.
-		case r.known && find(all, attemptName(z, r.pod)) == nil && templateChanged(r, all):
-			obstacle = "its owner or its template has changed"
+		case r.known && attempt == nil && templateChanged(r, all):
+			obstacle = "its owner, template or limits have changed"
 		default:
 			r.role = members[i].Role
 			due = append(due, r)
@@ -121,15 +119,15 @@ func (re *reapplier) due(
 	return due, why, nil
 }
 
-// templateChanged compares a recreated pod with its predecessor, because the controller cannot read owners. Without
-// revisions, only a change of the resized limits is detected.
+// templateChanged compares a recreated pod with its predecessor, because the controller cannot read owners. Limits
+// that differ from the original ones count as a change, whoever set them.
 func templateChanged(r recreation, all []v1alpha1.InstanceResize) bool {
 	x := r.target
 	if x.OwnerUID != "" && x.OwnerUID != ownerUID(r.pod) {
 		return true
 	}
-	if x.Revision != "" {
-		return x.Revision != operators.Revision(r.pod)
+	if x.Revision != "" && x.Revision != operators.Revision(r.pod) {
+		return true
 	}
 	for name, has := range resourceList(x.TemplateSize) {
 		if original, ok := originalSize(x, name, all); !ok || !sameLimit(name, has, original) {
@@ -164,7 +162,7 @@ func sameLimit(name corev1.ResourceName, cgroup, spec resource.Quantity) bool {
 	return sameMemory(cgroup.Value(), spec.Value())
 }
 
-// prune deletes the attempts for pods that are gone, and those that are no longer due and have changed nothing.
+// prune deletes the attempts for pods that are gone, and those that are not next and have changed nothing.
 func (re *reapplier) prune(
 	ctx context.Context, z *v1alpha1.InstanceResize, recreated, due []recreation, all []v1alpha1.InstanceResize,
 ) error {
@@ -173,7 +171,7 @@ func (re *reapplier) prune(
 		if !metav1.IsControlledBy(attempt, z) || lifecycle.ResizeInProgress(attempt) || recordsOriginalSize(attempt, all) {
 			continue
 		}
-		keep := due
+		keep := due[:min(1, len(due))] // a waiting primary yields to a replica
 		if lifecycle.ResizeFinished(attempt.Status.Phase) {
 			keep = recreated
 		}
@@ -223,17 +221,43 @@ func (re *reapplier) start(
 		}
 	}
 	attempt := newAttempt(z, r)
-	_, no, err := re.planner.plan(ctx, attempt.DeepCopy())
+	targets, no, err := re.planner.plan(ctx, attempt.DeepCopy())
+	effect, _, _ := operators.OnResize(r.pod)
 	switch {
 	case err != nil:
 		return "", err
 	case no != nil:
 		return waits + "the dry run fails: " + no.Message, nil
+	case targets[0].Method == methodKubelet && effect != operators.ResizeIgnored:
+		return fmt.Sprintf("the size of pod %q is not reapplied, because its owner might recreate it after every resize", r.pod.Name), nil
 	}
 	if err := re.kube.Create(ctx, attempt); client.IgnoreAlreadyExists(err) != nil {
 		return waits + "the resize cannot be created: " + err.Error(), nil
 	}
 	return started, nil
+}
+
+// checkSuperseded rejects an attempt if a user has resized its pod while it waited. It reads from the API server,
+// because the cache may not have seen that resize finish.
+func (re *reapplier) checkSuperseded(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus,
+) (*kube.Rejection, error) {
+	if !reapplies(z) {
+		return nil, nil
+	}
+	var all v1alpha1.InstanceResizeList
+	if err := re.kube.Live.List(ctx, &all, client.InNamespace(z.Namespace)); err != nil {
+		return nil, fmt.Errorf("list resizes: %w", err)
+	}
+	resized := func(t v1alpha1.ResizeTargetStatus) bool { return t.UID == x.UID && t.State == v1alpha1.TargetVerified }
+	for _, other := range all.Items {
+		mine, theirs := z.Spec.Resources, other.Spec.Resources
+		overlap := mine.CPU != nil && theirs.CPU != nil || mine.Memory != nil && theirs.Memory != nil
+		if overlap && !reapplies(&other) && slices.ContainsFunc(other.Status.Targets, resized) {
+			return kube.Reject("Changed", "InstanceResize %q has given pod %q a newer size", other.Name, x.Pod), nil
+		}
+	}
+	return nil, nil
 }
 
 // newAttempt keeps the guards and approval mode of z. Approvals and aboveRed were granted for z alone.

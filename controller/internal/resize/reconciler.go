@@ -220,6 +220,11 @@ func (r *Reconciler) step(ctx context.Context, z *v1alpha1.InstanceResize) (time
 		return r.fail(ctx, z, i, no)
 	}
 	if to == v1alpha1.TargetResizing {
+		if no, err := r.drift.reapplier.checkSuperseded(ctx, z, x); err != nil {
+			return 0, err
+		} else if no != nil {
+			return 0, r.reject(ctx, z, z.Status.Targets, no)
+		}
 		no = r.prepareTarget(ctx, z, x, pod)
 		setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonRunning, fmt.Sprintf("%q is being resized", x.Pod))
 	} else {
