@@ -71,6 +71,7 @@ type Reconciler struct {
 	capacity   *capacity
 	status     *statusWriter
 	drift      *driftDetector
+	reapplier  *reapplier
 	now        func() time.Time
 }
 
@@ -85,8 +86,8 @@ func NewReconciler(
 	r.actuator = &actuator{kube: c, agents: agents, observer: r.observer, capacity: r.capacity, log: log}
 	r.planner = &planner{kube: c, agents: agents, inventory: inv, observer: r.observer, actuator: r.actuator, capacity: r.capacity, now: now}
 	r.status = &statusWriter{kube: c, agents: agents, requesters: requesters, log: log, now: now}
-	r.drift = &driftDetector{kube: c, observer: r.observer, status: r.status}
-	r.drift.reapplier = &reapplier{kube: c, inventory: inv, planner: r.planner}
+	r.reapplier = &reapplier{kube: c, inventory: inv, planner: r.planner}
+	r.drift = &driftDetector{kube: c, observer: r.observer, status: r.status, reapplier: r.reapplier}
 	return r
 }
 
@@ -220,7 +221,7 @@ func (r *Reconciler) step(ctx context.Context, z *v1alpha1.InstanceResize) (time
 		return r.fail(ctx, z, i, no)
 	}
 	if to == v1alpha1.TargetResizing {
-		if no, err := r.drift.reapplier.checkSuperseded(ctx, z, x); err != nil {
+		if no, err := r.reapplier.checkSuperseded(ctx, z, x); err != nil {
 			return 0, err
 		} else if no != nil {
 			return 0, r.reject(ctx, z, z.Status.Targets, no)

@@ -1,0 +1,55 @@
+package resize
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/agent/operators"
+	"github.com/mooring-dev/mooring/controller/internal/kube"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+// ownerPatch returns the command that sets a size in the template of a pod, or "". As in a resize, a request that
+// equals its limit changes with it.
+func ownerPatch(
+	ctx context.Context, live client.Reader, cached *corev1.Pod, container string, size *v1alpha1.ResizeResources,
+) (string, error) {
+	if operators.TemplatePatch(cached, container, nil) == "" {
+		return "", nil
+	}
+	var pod corev1.Pod // the cache omits containers
+	if err := live.Get(ctx, client.ObjectKeyFromObject(cached), &pod); client.IgnoreNotFound(err) != nil {
+		return "", fmt.Errorf("read pod %q: %w", cached.Name, err)
+	}
+	c := containerOf(&pod, container)
+	if c == nil {
+		return "", nil
+	}
+	want := corev1.ResourceRequirements{Limits: resourceList(size), Requests: corev1.ResourceList{}}
+	for name, limit := range want.Limits {
+		if request, ok := c.Resources.Requests[name]; ok && request.Equal(c.Resources.Limits[name]) {
+			want.Requests[name] = limit
+		}
+	}
+	resources, err := json.Marshal(want)
+	if patch := operators.TemplatePatch(&pod, container, resources); patch == kube.Clip(patch) {
+		return patch, err
+	}
+	return "", err
+}
+
+// makePermanent says how to change the template of a recreated pod.
+func makePermanent(pod *corev1.Pod, x *v1alpha1.ResizeTargetStatus) string {
+	const change = "To make the size permanent, change the template, which restarts the pods"
+	if x.OwnerPatch != "" {
+		return change + ": " + x.OwnerPatch
+	}
+	if through := operators.Of(pod).ResizeThrough; through != "" {
+		return "To make the size permanent, " + through
+	}
+	return change
+}
