@@ -68,7 +68,8 @@ func controllerAlerts() []Rule {
 			"Run `kubectl -n {{ $labels.namespace }} describe instanceresizes`; the Kept condition lists the "+
 				"pods and both sizes. Resize them again with `kubectl mooring resize -n {{ $labels.namespace }} "+
 				"--policy {{ $labels.policy }} --pods POD,POD --cpu CPU --memory MEMORY --watch`. Reapplying the old "+
-				"manifest has no effect. To make the size permanent, update the pod template in a maintenance "+
-				"window, because that restarts the pods. If the template is correct, delete the old InstanceResize."),
+				"manifest has no effect. To restore sizes automatically, set `spec.resize.reapply` in the policy. "+
+				"To make the size permanent, update the pod template in a maintenance window, because that restarts "+
+				"the pods; for known owners, the condition has the patch. If the template is correct, delete the old InstanceResize."),
 	}
 }

@@ -719,9 +719,10 @@ groups:
         the Kept condition lists the pods and both sizes. Resize them again with `kubectl
         mooring resize -n {{ $labels.namespace }} --policy {{ $labels.policy }} --pods
         POD,POD --cpu CPU --memory MEMORY --watch`. Reapplying the old manifest has
-        no effect. To make the size permanent, update the pod template in a maintenance
-        window, because that restarts the pods. If the template is correct, delete
-        the old InstanceResize.
+        no effect. To restore sizes automatically, set `spec.resize.reapply` in the
+        policy. To make the size permanent, update the pod template in a maintenance
+        window, because that restarts the pods; for known owners, the condition has
+        the patch. If the template is correct, delete the old InstanceResize.
       summary: '{{ $value }} instances of policy {{ $labels.namespace }}/{{ $labels.policy
         }} reverted to their template size'
     expr: max by (namespace, policy) (mooring_controller_lost_sizes) > 0
