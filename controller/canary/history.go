@@ -24,6 +24,8 @@ const (
 	// markedDown and markedPrimary are changes of a pod's readiness or role label.
 	markedDown
 	markedPrimary
+	// reportedDown means that a Sentinel considers the primary to be down. It names no pod.
+	reportedDown
 )
 
 type event struct {

@@ -33,7 +33,13 @@ type measurement struct {
 	healthy int
 	// pods has the name of every instance that was seen.
 	pods  map[string]bool
-	fault span
+	fault injection
+}
+
+// An injection is when a fault was active, and on which pods.
+type injection struct {
+	span
+	targets []string
 }
 
 // measure writes until the database has recovered from the fault, and returns the status Completed.
@@ -215,6 +221,9 @@ func (m *measurement) awaitFault(ctx context.Context) error {
 		case !slices.ContainsFunc(e.Status.Targets, func(t v1alpha1.ChaosTargetStatus) bool { return m.pods[t.Pod] }):
 			return false, fmt.Errorf("the fault hit no instance of the database cluster behind Service %q: "+
 				"set spec.target.cluster", e.Spec.Canary.Service)
+		}
+		for _, t := range e.Status.Targets {
+			m.fault.targets = append(m.fault.targets, t.Pod)
 		}
 		m.fault.end = m.ledger.now()
 		if e.Status.EndedAt != nil {

@@ -37,6 +37,9 @@ type prober struct {
 
 // run observes until ctx ends.
 func (o *observer) run(ctx context.Context) {
+	if o.route.sentinelMaster != "" {
+		defer background(ctx, o.followSentinel)()
+	}
 	probers := map[string]prober{}
 	previous := map[string]inventory.Member{}
 	for ctx.Err() == nil {
@@ -70,6 +73,19 @@ func (o *observer) run(ctx context.Context) {
 	}
 }
 
+// followSentinel records when a Sentinel notices the loss of the primary. Without that, the timeline only lacks a step.
+func (o *observer) followSentinel(ctx context.Context) {
+	for ctx.Err() == nil {
+		err := o.route.watchSentinel(ctx, func() {
+			o.history.record(event{kind: reportedDown, at: o.ledger.now(), detail: "a Sentinel reported the primary as down"})
+		})
+		if errors.Is(err, errDenied) {
+			return
+		}
+		sleep(ctx, loginInterval)
+	}
+}
+
 // recordChange ignores the deletion of a pod, which can be the fault rather than the cluster's reaction to it.
 func (o *observer) recordChange(before, after inventory.Member) {
 	e := event{kind: markedDown, at: o.ledger.now(), pod: after.Pod.Name}
@@ -100,16 +116,14 @@ func hasReadyCondition(pod *corev1.Pod) bool {
 // probe follows one instance until ctx ends.
 func (o *observer) probe(ctx context.Context, pod, address string) {
 	for {
+		nextLogin := o.ledger.now() + loginInterval
 		err := o.probeSession(ctx, pod, address)
 		if ctx.Err() != nil {
 			return
 		}
 		down := errors.Is(err, errNotServing) || o.refusalIsDown && errors.Is(err, syscall.ECONNREFUSED)
 		o.history.failed(pod, o.ledger.now(), err, down)
-		if errors.Is(err, errDenied) {
-			sleep(ctx, time.Second)
-		}
-		sleep(ctx, probeInterval)
+		sleep(ctx, max(probeInterval, nextLogin-o.ledger.now()))
 	}
 }
 

@@ -4,9 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"math/bits"
-	"net"
 	"strings"
 
 	"github.com/gomodule/redigo/redis"
@@ -43,42 +41,6 @@ func openRedis(ctx context.Context, l *login, dial dialFunc) (session, error) {
 		return nil, err
 	}
 	return s, nil
-}
-
-// askSentinel returns the address of a master. It sends a password only if the Sentinel requires one and is trusted.
-func askSentinel(ctx context.Context, l *login, dial dialFunc, master string, trusted bool) (string, error) {
-	s, err := dialRedis(ctx, l, dial)
-	if err != nil {
-		return "", err
-	}
-	defer s.close()
-	ask := func() ([]string, error) {
-		return redis.Strings(s.do(ctx, "SENTINEL", "get-master-addr-by-name", master))
-	}
-	address, err := ask()
-	if redisCode(err) == "NOAUTH" {
-		switch {
-		case !trusted:
-			return "", deniedf("the Sentinel requires a password: list its Service in the Secret's annotation %s",
-				servicesAnnotation)
-		case l.sentinelPassword != "":
-			err = s.authenticate(ctx, "", l.sentinelPassword)
-		default:
-			err = s.authenticate(ctx, l.username, l.password)
-		}
-		if err == nil {
-			address, err = ask()
-		}
-	}
-	switch {
-	case errors.Is(err, redis.ErrNil):
-		return "", deniedf("the Sentinel knows no master %q: check spec.canary.sentinelMaster", master)
-	case err != nil:
-		return "", fmt.Errorf("query the Sentinel: %w", err)
-	case len(address) != 2:
-		return "", errors.New("the Sentinel's reply is not an address")
-	}
-	return net.JoinHostPort(address[0], address[1]), nil
 }
 
 func (s *redisSession) authenticate(ctx context.Context, username, password string) (err error) {

@@ -86,7 +86,7 @@ func TestRedisFailoverBySentinel(t *testing.T) {
 	p.awaitWrites(p.replica, 5)
 	p.endFault()
 	status := p.await(v1alpha1.CanaryCompleted)
-	require.Equal(t, []string{"Fault", "Promotion pg-1", "FirstWrite"}, steps(status.Timeline))
+	require.Equal(t, []string{"Fault", "Detection pg-0", "Promotion pg-1", "FirstWrite"}, steps(status.Timeline))
 	require.NotNil(t, status.LostCommits, status.Message)
 	require.Equal(t, "0", query(t, p.replica, "DBSIZE"))
 }

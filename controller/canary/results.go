@@ -16,7 +16,7 @@ const maxUnknownWrites = 32
 
 // summarize fills in the results. present is indexed by number, and nil if the writes could not be read back. The
 // writer and the observer must have stopped.
-func summarize(status *v1alpha1.CanaryStatus, l *ledger, h *history, fault span, present []bool) {
+func summarize(status *v1alpha1.CanaryStatus, l *ledger, h *history, fault injection, present []bool) {
 	outages, blind := l.outages()
 	// What happened up to an outage before the fault, such as another experiment's failover, is not a result.
 	var from time.Duration
@@ -30,9 +30,9 @@ func summarize(status *v1alpha1.CanaryStatus, l *ledger, h *history, fault span,
 		status.Downtime = l.downtime(outages)
 	}
 	l.countWrites(status, from, present)
-	status.Latency = l.latency(from, fault)
+	status.Latency = l.latency(from, fault.span)
 	if !h.multiPrimary {
-		if status.SplitBrain = h.splitBrain(l, fault); status.SplitBrain == nil {
+		if status.SplitBrain = h.splitBrain(l, fault.span); status.SplitBrain == nil {
 			addNote(status, "split brain is unknown, because no instance accepted a direct write: "+
 				"allow the canary to connect to the pods")
 		}

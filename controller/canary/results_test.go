@@ -25,7 +25,7 @@ func script(periods []span, outcomes ...outcome) *ledger {
 
 func results(l *ledger, present []bool) *v1alpha1.CanaryStatus {
 	status := &v1alpha1.CanaryStatus{}
-	summarize(status, l, newHistory(), span{10 * second, 20 * second}, present)
+	summarize(status, l, newHistory(), injection{span: span{10 * second, 20 * second}}, present)
 	return status
 }
 
@@ -106,6 +106,20 @@ func TestTheTimelineLeavesOutALabelThatFollowsThePromotion(t *testing.T) {
 			{becameWritable, 14 * second, "new", "b"}, {caughtUpAsReplica, 25 * second, "old", ""},
 		}
 		outages, _ := l.outages()
-		require.Equal(t, want, steps(timeline(l, h, span{10 * second, 11 * second}, outages)))
+		require.Equal(t, want, steps(timeline(l, h, injection{span: span{10 * second, 11 * second}}, outages)))
 	}
+}
+
+func TestTheTargetOfAMultiPrimaryClusterRejoins(t *testing.T) {
+	l := script([]span{{0, 10 * second}, {15 * second, 30 * second}}, acknowledged, acknowledged)
+	h := newHistory()
+	h.multiPrimary = true
+	h.events = []event{
+		{becameWritable, second, "survivor", "a"}, {becameWritable, second, "target", "b"},
+		{caughtUpAsPrimary, 15 * second, "survivor", ""}, {caughtUpAsPrimary, 25 * second, "target", ""},
+	}
+	fault := injection{span{10 * second, 11 * second}, []string{"target"}}
+	outages, _ := l.outages()
+	require.Equal(t, []string{"Fault", "FirstWrite", "Rejoined target"}, steps(timeline(l, h, fault, outages)))
+	require.Equal(t, []string{"Fault", "Rejoined target"}, steps(timeline(l, h, fault, nil)))
 }

@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"slices"
-	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -44,15 +43,14 @@ type route struct {
 func (r *route) connect(ctx context.Context, notify func(loginEvent)) (session, error) {
 	address := r.service
 	var err error
-	if r.headless {
-		if address, err = r.resolve(ctx, address, r.sentinelMaster == ""); err != nil {
-			return nil, err
-		}
+	switch {
+	case r.sentinelMaster != "":
+		address, err = r.findMaster(ctx)
+	case r.headless:
+		address, err = r.resolve(ctx, address, true)
 	}
-	if r.sentinelMaster != "" {
-		if address, err = r.findMaster(ctx, address); err != nil {
-			return nil, err
-		}
+	if err != nil {
+		return nil, err
 	}
 	s, err := r.engine.open(ctx, r.login, dialer(address, notify))
 	other, ok := s.(redirector)
@@ -65,23 +63,6 @@ func (r *route) connect(ctx context.Context, notify func(loginEvent)) (session, 
 		return nil, err
 	}
 	return r.engine.open(ctx, r.login, dialer(address, notify))
-}
-
-func (r *route) findMaster(ctx context.Context, sentinel string) (string, error) {
-	trusted := r.listed || r.selectsInstances
-	address, err := askSentinel(ctx, r.login, dialer(sentinel, ignoreLoginEvents), r.sentinelMaster, trusted)
-	if err != nil {
-		return "", err
-	}
-	_, text, _ := net.SplitHostPort(address)
-	port, err := strconv.ParseUint(text, 10, 16)
-	if err != nil {
-		return "", fmt.Errorf("the Sentinel announces the invalid address %q", address)
-	}
-	if address, err = r.resolve(ctx, address, true); err == nil {
-		r.announcedPort.Store(int32(port))
-	}
-	return address, err
 }
 
 // resolve picks one address of HOST:PORT. If it is for a login, the address must be that of an instance.

@@ -1,6 +1,7 @@
 package canary
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -8,7 +9,7 @@ import (
 )
 
 // timeline returns the steps for which there is evidence. outages are those that ended after the fault started.
-func timeline(l *ledger, h *history, fault span, outages []outage) (steps []v1alpha1.FailoverEvent) {
+func timeline(l *ledger, h *history, fault injection, outages []outage) (steps []v1alpha1.FailoverEvent) {
 	add := func(step v1alpha1.FailoverStep, at time.Duration, pod, evidence string) {
 		steps = append(steps, v1alpha1.FailoverEvent{Step: step, Time: l.time(at), Pod: pod, Evidence: evidence})
 	}
@@ -31,7 +32,7 @@ func timeline(l *ledger, h *history, fault span, outages []outage) (steps []v1al
 	promotion, promoted := first(fault.start, func(e event) bool {
 		return e.kind == becameWritable && old != "" && e.pod != old
 	})
-	if !promoted && len(outages) == 0 {
+	if !promoted && len(outages) == 0 && !h.multiPrimary {
 		return steps
 	}
 
@@ -58,18 +59,24 @@ func timeline(l *ledger, h *history, fault span, outages []outage) (steps []v1al
 	}
 
 	detection, detected := first(fault.start, func(e event) bool {
-		return old != "" && (e.kind == markedDown && e.pod == old || e.kind == markedPrimary && e.pod != old)
+		return old != "" && (e.kind == markedDown && e.pod == old || e.kind == markedPrimary && e.pod != old ||
+			e.kind == reportedDown)
 	})
 	// A label that changes after the failover does not say when the loss was noticed.
 	if detected && (promoted && detection.at <= promotion.at || !promoted && (firstWrite == 0 || detection.at < firstWrite)) {
-		add(v1alpha1.StepDetection, detection.at, detection.pod, detection.detail)
+		add(v1alpha1.StepDetection, detection.at, cmp.Or(detection.pod, old), detection.detail)
+	}
+	if h.multiPrimary && len(fault.targets) == 1 {
+		old = fault.targets[0] // every member is a primary
 	}
 	rejoin, rejoined := first(max(lostAt, fault.start), func(e event) bool {
 		return e.pod == old && (e.kind == caughtUpAsReplica || e.kind == caughtUpAsPrimary && !promoted)
 	})
 	if rejoined {
 		evidence := "the instance had current data as a replica"
-		if rejoin.kind == caughtUpAsPrimary {
+		if h.multiPrimary {
+			evidence = "the instance had current data again"
+		} else if rejoin.kind == caughtUpAsPrimary {
 			evidence = "the instance had current data and was still the primary"
 		}
 		add(v1alpha1.StepRejoined, rejoin.at, old, evidence)

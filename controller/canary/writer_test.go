@@ -87,7 +87,7 @@ func (s *simulation) measure(t *testing.T) *v1alpha1.CanaryStatus {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		write(ctx, s.connect, s.ledger)
-		summarize(status, s.ledger, newHistory(), span{failsAt, switchesAt}, nil)
+		summarize(status, s.ledger, newHistory(), injection{span: span{failsAt, switchesAt}}, nil)
 	})
 	require.Zero(t, s.open.Load())
 	require.LessOrEqual(t, s.maxOpen.Load(), int32(maxWritesInFlight))
