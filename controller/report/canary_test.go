@@ -121,7 +121,10 @@ func TestOnlyALaterRejoinOverridesATargetThatHadNotRecovered(t *testing.T) {
 	e := failover()
 	require.Equal(t, v1alpha1.OutcomeNotRecovered, reportWith(e, slowed(99)).Status().Outcome)
 	e.Status.Canary.Timeline[4].Time = afterNoon(200_000)
-	require.Equal(t, v1alpha1.OutcomeRecovered, reportWith(e, slowed(99)).Status().Outcome)
+	r := reportWith(e, slowed(99))
+	require.Equal(t, v1alpha1.OutcomeRecovered, r.Status().Outcome)
+	require.Equal(t, Recovery{Recovered, 200 - r.Lasted}, r.Targets[0].Recovery)
+	require.NotContains(t, pageOf(t, r), "had not recovered")
 	e.Status.Canary.Timeline[4].Pod = "orders-3"
 	require.Equal(t, v1alpha1.OutcomeNotRecovered, reportWith(e, slowed(99)).Status().Outcome)
 }

@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -12,10 +11,10 @@ import (
 
 // addCanary puts the canary's measurements ahead of what the report inferred from the agents.
 func (r *Report) addCanary(e *v1alpha1.ChaosExperiment) {
-	if r.Canary = CanaryOf(e); r.Canary == nil {
+	c := r.Canary
+	if c == nil {
 		return
 	}
-	c := r.Canary
 	// The canary writes to one database cluster, so it cannot give the worst value of several.
 	if len(r.Clusters) == 1 {
 		r.Clusters[0].useMeasurements(c)
@@ -29,7 +28,7 @@ func (r *Report) addCanary(e *v1alpha1.ChaosExperiment) {
 	if c.affected() && v.Outcome != "failed" {
 		v.Clients = Affected
 		// The agents' conclusion stays only if it adds something: a target that did not recover although writes did.
-		if inconclusive(e) == "" && (v.Outcome != "notRecovered" || c.stillDown() || r.recoveredLate()) {
+		if inconclusive(e) == "" && (v.Outcome != "notRecovered" || c.stillDown()) {
 			v.Outcome, v.Text, v.Recovery = "recovered", "", nil
 		}
 	}
@@ -44,17 +43,16 @@ func (r *Report) addCanary(e *v1alpha1.ChaosExperiment) {
 	v.Text = strings.TrimSpace(c.summary() + " " + v.Text)
 }
 
-// recoveredLate reports whether the canary saw the databases recover after the agents' measurements had ended.
-func (r *Report) recoveredLate() bool {
-	c, judged := r.Canary, r.Ended.Add(BackWithin)
-	if !c.lastRecovery(judged).After(judged) {
-		return false
+// lateRecovery returns when the canary saw a target recover, if that was too late for the agents to judge it.
+func (r *Report) lateRecovery(t *Target) (Recovery, bool) {
+	c := r.Canary
+	if c == nil {
+		return Recovery{}, false
 	}
 	rejoined, promoted := c.event(v1alpha1.StepRejoined), c.event(v1alpha1.StepPromotion)
-	return !slices.ContainsFunc(r.Targets, func(t Target) bool {
-		back := rejoined != nil && rejoined.Pod == t.Pod || promoted == nil && t.Role == string(Primary)
-		return t.Recovery.State == NotYet && !back
-	})
+	stayedPrimary := promoted == nil && t.Role == string(Primary) && c.SplitBrain != nil
+	took := c.lastRecovery(r.Ended).Sub(r.Ended)
+	return Recovery{Recovered, round(took.Seconds())}, took > BackWithin && (rejoined != nil && rejoined.Pod == t.Pod || stayedPrimary)
 }
 
 // lastRecovery returns when writes resumed or the old primary rejoined, or earliest if that is later.

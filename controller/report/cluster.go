@@ -60,7 +60,8 @@ type Found struct {
 	// Seconds is absent where it is not known.
 	Seconds    *float64 `json:"seconds,omitempty"`
 	Resolution float64  `json:"resolutionSeconds,omitempty"`
-	// Measured is true if the canary measured Seconds. It is then neither a bound nor an estimate.
+	// Measured is true if the canary measured Seconds. It is then neither a bound nor an estimate, and
+	// Resolution is the interval between the canary's attempts.
 	Measured bool `json:"measured,omitempty"`
 	// Text says what that rests on, or why it is not known.
 	Text string `json:"text"`

@@ -97,6 +97,9 @@ func (t *Target) measure(r *Report, m *Memory) {
 	t.During = average(slices.DeleteFunc(slices.Clone(rest), func(s Step) bool { return !in(s) }))
 	t.After = average(slices.DeleteFunc(slices.Clone(rest), in))
 	t.Recovery = t.recovered(r, m, normalOf(before), rest)
+	if late, seen := r.lateRecovery(t); seen && t.Recovery.State == NotYet {
+		t.Recovery, t.NotBack = late, ""
+	}
 	if o := r.cutShort(); o != nil && t.Recovery.State == NotYet {
 		t.Recovery, t.NotBack = Recovery{State: Unknown}, ""
 		r.missing("Recovery of %s: experiment %s affected its database cluster before recovery could be measured", t.Pod, o.Name)

@@ -194,7 +194,7 @@ func New(e *v1alpha1.ChaosExperiment, now time.Time, beside []Other, remember fu
 	r := &Report{
 		Version: version, Namespace: e.Namespace, Name: e.Name, UID: string(e.UID), Made: now.UTC().Truncate(time.Second),
 		Plan: planOf(e), Scenario: e.Spec.Scenario.DeepCopy(), Phase: string(e.Status.Phase), Hits: e.Status.Hits,
-		Began: timeOf(e.Status.StartedAt), Ended: timeOf(e.Status.EndedAt), beside: beside,
+		Began: timeOf(e.Status.StartedAt), Ended: timeOf(e.Status.EndedAt), beside: beside, Canary: CanaryOf(e),
 	}
 	from, to, _ := Window(e)
 	if !from.IsZero() {
