@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,7 +29,7 @@ func (r *Report) addCanary(e *v1alpha1.ChaosExperiment) {
 	if c.affected() && v.Outcome != "failed" {
 		v.Clients = Affected
 		// The agents' conclusion stays only if it adds something: a target that did not recover although writes did.
-		if inconclusive(e) == "" && (v.Outcome != "notRecovered" || c.stillDown()) {
+		if inconclusive(e) == "" && (v.Outcome != "notRecovered" || c.stillDown() || r.recoveredLate()) {
 			v.Outcome, v.Text, v.Recovery = "recovered", "", nil
 		}
 	}
@@ -43,6 +44,12 @@ func (r *Report) addCanary(e *v1alpha1.ChaosExperiment) {
 	v.Text = strings.TrimSpace(c.summary() + " " + v.Text)
 }
 
+// recoveredLate reports whether all targets recovered, and the canary saw a primary after the agents had stopped looking.
+func (r *Report) recoveredLate() bool {
+	return r.Canary.lastRecovery(r.Ended).Sub(r.Ended) > BackWithin &&
+		!slices.ContainsFunc(r.Targets, func(t Target) bool { return t.Recovery.State == NotYet })
+}
+
 // lateRecovery returns when the canary saw a target recover, if that was too late for the agents to judge it.
 func (r *Report) lateRecovery(t *Target) (Recovery, bool) {
 	c := r.Canary
@@ -52,7 +59,8 @@ func (r *Report) lateRecovery(t *Target) (Recovery, bool) {
 	rejoined, promoted := c.event(v1alpha1.StepRejoined), c.event(v1alpha1.StepPromotion)
 	stayedPrimary := promoted == nil && t.Role == string(Primary) && c.SplitBrain != nil
 	took := c.lastRecovery(r.Ended).Sub(r.Ended)
-	return Recovery{Recovered, round(took.Seconds())}, took > BackWithin && (rejoined != nil && rejoined.Pod == t.Pod || stayedPrimary)
+	back := stayedPrimary || rejoined != nil && rejoined.Pod == t.Pod
+	return Recovery{Recovered, round(took.Seconds())}, back && took > BackWithin
 }
 
 // lastRecovery returns when writes resumed or the old primary rejoined, or earliest if that is later.

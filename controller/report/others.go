@@ -38,11 +38,12 @@ func (r *Report) quiet(s *Step) bool {
 	return true
 }
 
-// cutShort returns an experiment by which databases had less time to come back than they may take,
-// nil where there is none.
+// cutShort returns an experiment that can be the reason why a target had not recovered, or nil. That is one that
+// started after this one had ended, or one that left the databases less than BackWithin to recover.
 func (r *Report) cutShort() *Other {
+	end := r.at(r.To)
 	for i, o := range r.beside {
-		if end := r.at(r.To); o.From.Before(end) && o.To.After(r.Ended) && o.To.Add(BackWithin).After(end) {
+		if o.From.Before(end) && o.To.After(r.Ended) && (o.From.After(r.Ended) || o.To.Add(BackWithin).After(end)) {
 			return &r.beside[i]
 		}
 	}

@@ -39,7 +39,7 @@ func TestWhatOthersBrokeIsNotNormal(t *testing.T) {
 		"one until it began":            {broken(span{-200, 0}, span{0, 60}), []Other{other(-200, 0)}, Recovered, ""},
 		"others all the time":           {broken(span{-600, 60}), []Other{other(-900, -300), other(-280, -20)}, Unknown, "Baseline of orders-1"},
 		"one as soon as it was over":    {broken(span{0, 140}), []Other{other(65, 130)}, Unknown, "Recovery of orders-1: experiment first"},
-		"one that left it time":         {broken(span{0, 140}), []Other{other(62, 70)}, NotYet, ""},
+		"a later one that was brief":    {broken(span{0, 140}), []Other{other(62, 70)}, Unknown, "Recovery of orders-1: experiment first"},
 		"one side by side":              {broken(span{0, 140}), []Other{other(0, 61)}, NotYet, ""},
 		"one that it did not suffer by": {broken(span{0, 60}), []Other{other(70, 140)}, Recovered, ""},
 	} {
