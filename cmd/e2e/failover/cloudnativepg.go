@@ -164,7 +164,9 @@ func (s *suite) scenarios(ctx context.Context) error {
 	if err := s.replicate(ctx, false); err != nil {
 		return err
 	}
-	for _, template := range []string{"replica-behind --duration 40s", "network-split", "primary-lost"} {
+	// In emulation, the canary's own load triples the latency, so replica-behind keeps only its guard on errors.
+	templates := []string{"replica-behind --duration 40s --guard max-errors=1%", "network-split", "primary-lost"}
+	for _, template := range templates {
 		if err := s.awaitHealthy(ctx, cloudNativePG); err != nil {
 			return err
 		}

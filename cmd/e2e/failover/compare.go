@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -134,15 +135,15 @@ func (r results) compareLoss() {
 
 // expectTimeline checks that the canary observed every step of a failover.
 func (r results) expectTimeline() {
-	seen := map[v1alpha1.FailoverStep]bool{}
-	for _, event := range r.canary.Timeline {
-		seen[event.Step] = true
-	}
 	for _, step := range []v1alpha1.FailoverStep{
 		v1alpha1.StepFault, v1alpha1.StepDetection, v1alpha1.StepPromotion, v1alpha1.StepFirstWrite, v1alpha1.StepRejoined,
 	} {
-		r.check(r.title+": the timeline has "+string(step), seen[step])
+		r.check(r.title+": the timeline has "+string(step), r.observed(step))
 	}
+}
+
+func (r results) observed(step v1alpha1.FailoverStep) bool {
+	return slices.ContainsFunc(r.canary.Timeline, func(e v1alpha1.FailoverEvent) bool { return e.Step == step })
 }
 
 func (r results) splitBrain() bool {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/mooring-dev/mooring/cmd/e2e/testbed"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -22,26 +23,28 @@ type experiment struct {
 
 // start creates an experiment on d with flags of "kubectl mooring chaos run" and waits until its fault has started.
 func (s *suite) start(ctx context.Context, title string, d *database, flags string) (*experiment, error) {
-	e := &experiment{suite: s, title: title}
-	command := "chaos run --policy " + d.name + " " + flags
 	// After a failover, the probes need a moment to agree with the labels, and guards need a baseline.
-	if err := eventually(ctx, "a dry run to succeed", func(ctx context.Context) error {
-		return s.kubectl(ctx, "mooring "+command+" --dry-run -n "+testbed.Namespace)
-	}); err != nil {
-		return nil, err
+	const attempts, pause = 12, 10 * time.Second
+	for attempt := 1; ; attempt++ {
+		out, err := s.mooring(ctx, "chaos run --policy "+d.name+" "+flags+" -o name")
+		if err != nil {
+			return nil, err
+		}
+		e := &experiment{suite: s, title: title}
+		e.Name = out[strings.LastIndexByte(out, '/')+1:]
+		if err := e.await(ctx, "to start", func() bool { return e.Status.StartedAt != nil || e.over() }); err != nil {
+			return nil, err
+		}
+		if e.Status.StartedAt != nil {
+			return e, nil
+		}
+		err = fmt.Errorf("experiment %s is %s: %v", e.Name, e.Status.Phase, e.Status.Conditions)
+		if e.Status.Phase != v1alpha1.ExperimentRefused || attempt == attempts {
+			return nil, err
+		}
+		s.Say("%v", err)
+		time.Sleep(pause)
 	}
-	out, err := s.mooring(ctx, command+" -o name")
-	if err != nil {
-		return nil, err
-	}
-	e.Name = out[strings.LastIndexByte(out, '/')+1:]
-	if err := e.await(ctx, "to start", func() bool { return e.Status.StartedAt != nil || e.over() }); err != nil {
-		return nil, err
-	}
-	if e.Status.StartedAt == nil {
-		return nil, fmt.Errorf("experiment %s is %s: %v", e.Name, e.Status.Phase, e.Status.Conditions)
-	}
-	return e, nil
 }
 
 // await reads the experiment until done returns true.
@@ -98,12 +101,7 @@ func (e *experiment) expectVerdict(passes bool) {
 		if err := e.await(ctx, "to have a verdict", func() bool { return e.Status.Verdict != nil }); err != nil {
 			return err
 		}
-		_, err := e.mooring(ctx, "chaos report "+e.Name)
-		if e.Spec.Canary == nil {
-			e.check(e.title+": the verdict is not a failure", passes == (err == nil &&
-				e.Status.Verdict.Outcome != v1alpha1.OutcomeFailed && e.Status.Verdict.Outcome != v1alpha1.OutcomeNotRecovered))
-			return nil
-		}
+		_, _ = e.mooring(ctx, "chaos report "+e.Name) // for the log
 		junit, err := e.pipe(ctx, "", "mooring", "chaos", "report", e.Name, "-n", testbed.Namespace, "-o", "junit")
 		e.check(fmt.Sprintf("%s: JUnit and the exit status say passed=%t", e.title, passes),
 			strings.Contains(junit, "<testsuite") && strings.Contains(junit, "<failure") != passes && (err == nil) == passes)

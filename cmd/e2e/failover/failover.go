@@ -18,6 +18,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/go-logr/logr"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -96,7 +97,7 @@ func Check(list string) error {
 	return err
 }
 
-// Run installs Mooring and runs the listed drills. It stops at the first that cannot continue.
+// Run installs Mooring and runs the listed drills. After a failure, it continues with the next drill.
 func Run(ctx context.Context, o Options, list string) error {
 	chosen, err := choose(list)
 	if err != nil {
@@ -109,21 +110,35 @@ func Run(ctx context.Context, o Options, list string) error {
 	if err := s.install(ctx); err != nil {
 		return fmt.Errorf("install Mooring: %w", err)
 	}
+	var errs []error
+	var broken *database
 	for i, d := range chosen {
+		if d.database == broken {
+			errs = append(errs, fmt.Errorf("drill %s did not run, because %s is not healthy", d.name, broken.name))
+			continue
+		}
 		fmt.Printf("\n== %s\n", d.title)
+		start := time.Now()
 		err := s.prepare(ctx, d.database)
-		if err == nil {
+		if err != nil {
+			broken = d.database
+		} else {
 			err = d.run(s, ctx)
 		}
-		if last := i+1 == len(chosen); err == nil && (last || chosen[i+1].database != d.database) {
-			err = s.checkVerdicts(ctx)
+		if i+1 == len(chosen) || chosen[i+1].database != d.database || broken == d.database {
+			err = errors.Join(err, s.checkVerdicts(ctx))
 		}
+		s.Figures.Noted(d.name+": duration of the drill", "s", time.Since(start).Seconds())
 		if err != nil {
+			s.Say("drill %s failed: %v", d.name, err)
 			_, _ = s.show(ctx, "get", "pods,chaos,instanceresizes", "-A", "-o", "wide") // only to explain err
-			return fmt.Errorf("drill %s: %w", d.name, err)
+			errs = append(errs, fmt.Errorf("drill %s: %w", d.name, err))
+		}
+		if ctx.Err() != nil {
+			break
 		}
 	}
-	return nil
+	return errors.Join(errs...)
 }
 
 func (s *suite) checkVerdicts(ctx context.Context) error {

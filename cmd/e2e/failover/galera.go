@@ -62,6 +62,7 @@ func (s *suite) killGaleraMember(ctx context.Context) error {
 	}
 	r.expectNoLoss()
 	s.check("galera: several writable members are not a split brain", !r.splitBrain())
+	s.check("galera: the timeline has Rejoined", r.observed(v1alpha1.StepRejoined))
 	e.expectVerdict(true)
 	return s.awaitHealthy(ctx, galera)
 }

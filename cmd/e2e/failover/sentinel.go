@@ -48,7 +48,7 @@ func (s *suite) createRedisLogins(ctx context.Context) error {
 
 // freezeRedisPrimary also restarts the controller, because Redis leaves the node enough CPU time for that.
 func (s *suite) freezeRedisPrimary(ctx context.Context) error {
-	e, err := s.startWitnessed(ctx, "sentinel", sentinel, "--role primary --fault freeze --duration 2m")
+	e, err := s.startWitnessed(ctx, "sentinel", sentinel, "--role primary --fault freeze --duration 45s --continue")
 	if err != nil {
 		return err
 	}

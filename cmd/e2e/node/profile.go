@@ -64,7 +64,7 @@ func Failover() Profile {
 	p := Profiles()[0]
 	p.Name, p.Services = "failover", true
 	// Preemption and hardening cost emulation time that two nodes do not have.
-	p.KernelParameters = "preempt=none init_on_alloc=0 randomize_kstack_offset=off hardened_usercopy=off"
+	p.KernelParameters = "preempt=none mitigations=off clearcpuid=smap,pku init_on_alloc=0 randomize_kstack_offset=off hardened_usercopy=off"
 	return p
 }
 

@@ -66,7 +66,8 @@ spec:
         - |
           until primary=$(getent hosts cache-0.cache); do sleep 2; done
           cat >/tmp/sentinel.conf <<END
-          sentinel monitor cache ${primary%% *} 6379 2
+          # With a quorum of three, the Sentinel that the canary follows always notices a failure before the promotion.
+          sentinel monitor cache ${primary%% *} 6379 3
           sentinel down-after-milliseconds cache 10000
           sentinel failover-timeout cache 15000
           END
