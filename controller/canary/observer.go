@@ -121,7 +121,11 @@ func (o *observer) probe(ctx context.Context, pod, address string) {
 		if ctx.Err() != nil {
 			return
 		}
-		down := errors.Is(err, errNotServing) || o.refusalIsDown && errors.Is(err, syscall.ECONNREFUSED)
+		refused := errors.Is(err, syscall.ECONNREFUSED)
+		if refused {
+			nextLogin = 0 // a refused connection costs the server nothing
+		}
+		down := errors.Is(err, errNotServing) || o.refusalIsDown && refused
 		o.history.failed(pod, o.ledger.now(), err, down)
 		sleep(ctx, max(probeInterval, nextLogin-o.ledger.now()))
 	}

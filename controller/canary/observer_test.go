@@ -2,6 +2,7 @@ package canary
 
 import (
 	"context"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -9,18 +10,20 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestAnInstanceThatRejectsLoginsGetsOneASecond(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		logins := 0
-		starting := engine{open: func(context.Context, *login, dialFunc) (session, error) {
-			logins++
-			return nil, errNotServing
-		}}
-		o := &observer{route: &route{engine: starting}, ledger: newLedger(), history: newHistory()}
-		o.history.add("orders-1", 0)
-		ctx, cancel := context.WithTimeout(t.Context(), 9500*time.Millisecond)
-		defer cancel()
-		o.probe(ctx, "orders-1", "")
-		require.InDelta(t, 10, logins, 1)
-	})
+func TestOnlyRejectedLoginsAreLimitedToOneASecond(t *testing.T) {
+	for failure, want := range map[error]int{errNotServing: 10, syscall.ECONNREFUSED: 38} {
+		synctest.Test(t, func(t *testing.T) {
+			logins := 0
+			failing := engine{open: func(context.Context, *login, dialFunc) (session, error) {
+				logins++
+				return nil, failure
+			}}
+			o := &observer{route: &route{engine: failing}, ledger: newLedger(), history: newHistory()}
+			o.history.add("orders-1", 0)
+			ctx, cancel := context.WithTimeout(t.Context(), 9500*time.Millisecond)
+			defer cancel()
+			o.probe(ctx, "orders-1", "")
+			require.InEpsilon(t, want, logins, 0.2, failure)
+		})
+	}
 }
