@@ -125,6 +125,9 @@ func TestOnlyALaterRejoinOverridesATargetThatHadNotRecovered(t *testing.T) {
 	require.Equal(t, v1alpha1.OutcomeRecovered, r.Status().Outcome)
 	require.Equal(t, Recovery{Recovered, 200 - r.Lasted}, r.Targets[0].Recovery)
 	require.NotContains(t, pageOf(t, r), "had not recovered")
+	e.Status.Canary.Unrecovered = true
+	require.Equal(t, v1alpha1.OutcomeNotRecovered, reportWith(e, slowed(99)).Status().Outcome, "it failed again")
+	e.Status.Canary.Unrecovered = false
 	e.Status.Canary.Timeline[4].Pod = "orders-3"
 	require.Equal(t, v1alpha1.OutcomeNotRecovered, reportWith(e, slowed(99)).Status().Outcome)
 }
@@ -141,7 +144,7 @@ func TestStoredReportShowsTheCanary(t *testing.T) {
 	require.NotContains(t, elements, "script")
 	for _, want := range []string{
 		"Write downtime (RTO)\n18.4 s\n", "Lost commits (RPO)\n12\n", "window of 1.2 s, 12:00:00.100 to 12:00:01.200 UTC",
-		"Split brain\ndetected\n", "orders-1: <script>x</script>\n+11.0 s", "Old primary rejoined", "(first 2 of 3)",
+		"Split brain\ndetected\n", "orders-1: <script>x</script>\n+11.0 s", "Instance rejoined", "(first 2 of 3)",
 		"63\n12:00:01.300\nnot committed", "Before the fault\n50\n2 ms\n7 ms\n9 ms", "18.4 s (measured)",
 	} {
 		require.Contains(t, texts, want)

@@ -16,7 +16,7 @@ const clockMillis = "15:04:05.000"
 // stepTitles are the display names of the steps of a failover.
 var stepTitles = map[v1alpha1.FailoverStep]string{
 	v1alpha1.StepFault: "Fault", v1alpha1.StepDetection: "Detection", v1alpha1.StepPromotion: "Promotion",
-	v1alpha1.StepFirstWrite: "First successful write", v1alpha1.StepRejoined: "Old primary rejoined",
+	v1alpha1.StepFirstWrite: "First successful write", v1alpha1.StepRejoined: "Instance rejoined",
 }
 
 // A Section is a titled table of plain text. Cells may contain any characters.

@@ -53,7 +53,7 @@ func (r *Report) recoveredLate() bool {
 // lateRecovery returns when the canary saw a target recover, if that was too late for the agents to judge it.
 func (r *Report) lateRecovery(t *Target) (Recovery, bool) {
 	c := r.Canary
-	if c == nil {
+	if !r.conclusive {
 		return Recovery{}, false
 	}
 	rejoined, promoted := c.event(v1alpha1.StepRejoined), c.event(v1alpha1.StepPromotion)

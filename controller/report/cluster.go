@@ -164,14 +164,14 @@ func (r *Report) conclude() {
 }
 
 // leaderless names a database cluster that had a primary and had none for a while when the report
-// was made, "" where there is no such, or another experiment may have done that.
+// was made, "" where there is no such.
 func (r *Report) leaderless() string {
 	has := func(m Member) bool {
 		n := len(m.Roles)
 		return n == 0 || m.Roles[n-1].Role == Primary || m.Roles[n-1].Role == Untold || r.To-m.Roles[n-1].At < longStep.Seconds()
 	}
 	for i := range r.Clusters {
-		if c := &r.Clusters[i]; c.told() && !slices.ContainsFunc(c.Members, has) && r.cutShort() == nil {
+		if c := &r.Clusters[i]; c.told() && !slices.ContainsFunc(c.Members, has) {
 			return c.Name
 		}
 	}

@@ -66,3 +66,16 @@ func TestAReportReachesBackPastOthers(t *testing.T) {
 	require.Equal(t, noon.Add(-2*time.Minute), Reach(e, []Other{{"long ago", noon.Add(-time.Hour), noon.Add(-50 * time.Minute)}, {"later", noon.Add(time.Minute), noon.Add(2 * time.Minute)}}))
 	require.Equal(t, noon.Add(-10*time.Minute), Reach(e, []Other{{"before", noon.Add(-4 * time.Minute), noon.Add(-150 * time.Second)}}))
 }
+
+func TestAMissingPrimaryAfterALaterExperimentIsUnknown(t *testing.T) {
+	e := experiment()
+	e.Status.Targets = e.Status.Targets[:1]
+	e.Status.Targets[0].Role = "primary"
+	demoted := went(100, 0, 0, 0, -900, Primary, 8, Replica)
+	outcome := func(beside ...Other) string {
+		remember := func(*v1alpha1.ChaosTargetStatus) Memory { return demoted }
+		return New(e, noon.Add(3*time.Minute), beside, remember).Verdict.Outcome
+	}
+	require.Equal(t, "notRecovered", outcome())
+	require.Equal(t, "unknown", outcome(Other{"next", noon.Add(62 * time.Second), noon.Add(70 * time.Second)}))
+}

@@ -70,6 +70,8 @@ type Report struct {
 	Missing []string `json:"missing,omitempty"`
 
 	beside []Other
+	// conclusive means that the canary measured all targets until they had recovered.
+	conclusive bool
 	// impacts are those on the clients of each target, followed by those of the other members.
 	impacts []clientImpact
 }
@@ -196,6 +198,7 @@ func New(e *v1alpha1.ChaosExperiment, now time.Time, beside []Other, remember fu
 		Plan: planOf(e), Scenario: e.Spec.Scenario.DeepCopy(), Phase: string(e.Status.Phase), Hits: e.Status.Hits,
 		Began: timeOf(e.Status.StartedAt), Ended: timeOf(e.Status.EndedAt), beside: beside, Canary: CanaryOf(e),
 	}
+	r.conclusive = r.Canary != nil && !r.Canary.stillDown() && inconclusive(e) == ""
 	from, to, _ := Window(e)
 	if !from.IsZero() {
 		r.Lasted, r.From, r.To = r.Ended.Sub(r.Began).Seconds(), from.Sub(r.Began).Seconds(), to.Sub(r.Began).Seconds()

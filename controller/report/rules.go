@@ -304,6 +304,9 @@ func verdict(e *v1alpha1.ChaosExperiment, r *Report) Verdict {
 	switch n := len(r.Targets); {
 	case count[NotYet] > 0:
 		v = Verdict{Outcome: "notRecovered", Text: fmt.Sprintf("%d of %d targets had not recovered when the report was created.", count[NotYet], n)}
+	case leaderless != "" && r.cutShort() != nil:
+		v = Verdict{Outcome: "unknown", Text: fmt.Sprintf("Database cluster %s had no primary when the report was created, "+
+			"but experiment %s may be the cause.", clip(leaderless), r.cutShort().Name)}
 	case leaderless != "":
 		v = Verdict{Outcome: "notRecovered", Text: fmt.Sprintf("Database cluster %s had no primary when the report was created.", clip(leaderless))}
 	case missed == n:

@@ -235,7 +235,7 @@ const (
 	StepPromotion FailoverStep = "Promotion"
 	// StepFirstWrite is the first acknowledged write through the Service after the downtime.
 	StepFirstWrite FailoverStep = "FirstWrite"
-	// StepRejoined is when the old primary served current data again.
+	// StepRejoined is when the old primary, or the target in a multi-primary cluster, served current data again.
 	StepRejoined FailoverStep = "Rejoined"
 )
 
