@@ -65,9 +65,12 @@ spec:
         - -c
         - |
           until primary=$(getent hosts cache-0.cache); do sleep 2; done
+          # The first Sentinel waits for all three, so the one that the canary follows notices a failure before the
+          # promotion. The others vote but never reach their quorum, so an election cannot end in a split vote.
+          quorum=4
+          [ "$HOSTNAME" != cache-sentinel-0 ] || quorum=3
           cat >/tmp/sentinel.conf <<END
-          # With a quorum of three, the Sentinel that the canary follows always notices a failure before the promotion.
-          sentinel monitor cache ${primary%% *} 6379 3
+          sentinel monitor cache ${primary%% *} 6379 $quorum
           sentinel down-after-milliseconds cache 10000
           sentinel failover-timeout cache 15000
           END
