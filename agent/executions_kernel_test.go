@@ -10,9 +10,11 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/cgroup"
@@ -38,6 +40,7 @@ func serve(t *testing.T, number int, engine state.Engine, start func(context.Con
 	tool(t, "ip netns add "+pod)
 	t.Cleanup(func() { tool(t, "ip netns del "+pod) })
 	tool(t, fmt.Sprintf("ip link add %s type veth peer name eth0 netns %s", name, pod))
+	t.Cleanup(func() { tool(t, "ip link del "+name) }) // the namespace can outlive its name
 	tool(t, fmt.Sprintf("ip addr add 10.76.%d.1/30 dev %s", number, name))
 	tool(t, fmt.Sprintf("ip -n %s addr add 10.76.%d.2/30 dev eth0", pod, number))
 	tool(t, fmt.Sprintf("ip link set %s up", name))
@@ -63,7 +66,8 @@ func serve(t *testing.T, number int, engine state.Engine, start func(context.Con
 // TestWhatWasPreparedBeforeIsSlowedToo has clients that execute by name or number what
 // they prepared before the fault.
 func TestWhatWasPreparedBeforeIsSlowedToo(t *testing.T) {
-	const delay = time.Second
+	// Nothing renews the lease during a statement, so it must outlast a slow machine.
+	const delay, lease = time.Second, 10 * time.Minute
 	for number, c := range []struct {
 		engine  state.Engine
 		start   func(context.Context, dbserver.Options) (*dbserver.Server, error)
@@ -78,29 +82,34 @@ func TestWhatWasPreparedBeforeIsSlowedToo(t *testing.T) {
 			chosenOne, other := c.client(t, fmt.Sprintf("%s:7000", s.server.Address))
 			require.NoError(t, chosenOne())
 			require.NoError(t, other())
+			require.EventuallyWithT(t, func(t *assert.CollectT) {
+				require.NoError(t, chosenOne())
+				known, err := s.probe.Executions("a", func(text string) bool { return strings.Contains(text, "+") })
+				require.NoError(t, err)
+				require.NotEmpty(t, known, "the agent has read the text of the statement")
+			}, 2*time.Minute, 100*time.Millisecond)
 			h := fault.NewHandlers(s.host, cgroup.Files{}, nil, nil, s.probe, s.log).Of(change.Net)
 			defer func() { require.NoError(t, h.(io.Closer).Close()) }()
 			set := func(edit func(*change.NetRule)) change.Change {
 				r := change.NetRule{
-					Namespace: namespaceOf(t, s.pid), Deadline: s.bootTime() + time.Minute,
+					Namespace: namespaceOf(t, s.pid), Deadline: s.bootTime() + lease,
 					Statement: "select ? + a from t where a = ?", Protocol: string(c.engine.Wire()), Server: "a",
 				}
 				edit(&r)
-				fault := change.Change{Class: change.Net, Net: &r}
-				require.NoError(t, h.Prepare(&fault))
-				require.NoError(t, h.Apply(fault))
-				return fault
+				applied := change.Change{Class: change.Net, Net: &r}
+				require.NoError(t, h.Prepare(&applied))
+				require.NoError(t, h.Apply(applied))
+				require.NoError(t, h.(fault.Renewer).Renew(lease))
+				return applied
 			}
 			took := func(f func() error) time.Duration {
 				begun := time.Now()
 				require.NoError(t, f())
-				require.NoError(t, h.(fault.Renewer).Renew(bpf.Lease))
 				return time.Since(begun)
 			}
 
 			fault := set(func(r *change.NetRule) { r.Delay = delay })
-			// The digest is known once the agent has read the text.
-			require.Eventually(t, func() bool { return took(chosenOne) >= delay }, 45*time.Second, 10*time.Millisecond)
+			require.GreaterOrEqual(t, took(chosenOne), delay)
 			require.Less(t, timing.Fastest(delay, func() time.Duration { return took(other) }), delay)
 			require.NoError(t, h.Revert(fault))
 			require.Less(t, timing.Fastest(delay, func() time.Duration { return took(chosenOne) }), delay)
