@@ -113,7 +113,7 @@ type TLSDefault int
 const (
 	// TLSUnknown means that TLS is off or depends on the user's configuration.
 	TLSUnknown TLSDefault = iota
-	// TLSOffered means that servers have a certificate, so most clients use TLS.
+	// TLSOffered means that servers have a certificate, so clients can use TLS.
 	TLSOffered
 	// TLSRequired means that servers also reject password logins without TLS, even from their own pod.
 	TLSRequired

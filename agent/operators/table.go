@@ -95,6 +95,7 @@ var table = []Operator{
 		Containers:    []string{"mariadb"},
 		ClusterLabels: []string{instance},
 		RoleLabel:     "k8s.mariadb.com/role",
+		TLS:           TLSOffered,
 		Template:      Template{"mariadbs.k8s.mariadb.com", instance, "spec.resources"},
 	},
 	{
@@ -180,6 +181,7 @@ var table = []Operator{
 		Containers:    []string{"mongod", "mongod-arbiter", "mongod-hidden", "mongod-nv"},
 		ClusterLabels: []string{instance, "app.kubernetes.io/replset"},
 		NonVoters:     Labels{component: "nonVoting"},
+		TLS:           TLSOffered,
 		ResizeThrough: "change the resources of its replica set in the PerconaServerMongoDB",
 	},
 	{

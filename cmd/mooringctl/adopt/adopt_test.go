@@ -49,7 +49,7 @@ func TestPoliciesForOperatorPods(t *testing.T) {
 		},
 		"mariadb-operator before a pod has its role": {
 			[]string{"@name=mariadb,@instance=orders", "@name=mariadb,@instance=orders,k8s.mariadb.com/role=replica"},
-			"orders", "mariadb", "k8s.mariadb.com/role", "@instance=orders,@name=mariadb", false,
+			"orders", "mariadb", "k8s.mariadb.com/role", "@instance=orders,@name=mariadb", true,
 		},
 		"Galera chart": {
 			[]string{"@name=mariadb-galera,@instance=Ledger_1"},
