@@ -59,7 +59,7 @@ func TestAGuardEndsTheFaultWhenAnotherInstanceSuffers(t *testing.T) {
 	require.Empty(t, w.agents.inForce())
 	e = w.lag()
 	require.Equal(t, v1alpha1.ExperimentAborted, e.Status.Phase)
-	requireCondition(t, e.Status.Conditions, v1alpha1.SteadyState, metav1.ConditionFalse, lifecycle.ReasonNotSteady, `pod "pg-0": 1s for 20s (limit: 15ms)`)
+	requireCondition(t, e.Status.Conditions, v1alpha1.SteadyState, metav1.ConditionFalse, lifecycle.ReasonNotSteady, `pod "pg-0": p99 1s for 20s (limit: 15ms)`)
 	requireCondition(t, e.Status.Conditions, v1alpha1.FaultActive, metav1.ConditionFalse, lifecycle.ReasonNotSteady, "by a guard")
 	requireCondition(t, e.Status.Conditions, v1alpha1.RecoveryVerified, metav1.ConditionTrue, "Verified")
 	require.True(t, e.Status.Guards[0].Broken)

@@ -95,7 +95,7 @@ func TestAnInstanceThatIsHeldBackHasItsCPUBack(t *testing.T) {
 	require.Equal(t, v1alpha1.ResizeRolledBack, z.Status.Phase)
 	require.Equal(t, []string{"800m", "640m", "520m", "1"}, k.cpus, "in one step")
 	require.Equal(t, map[string]v1alpha1.ResizeState{"pg-1": "RolledBack", "pg-2": "Pending"}, states(z))
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonNotSteady, `"pg-1" violated a guard at cpu 520m: 40% for 10s (limit: 10%) (throttled)`, "all changes were rolled back")
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonNotSteady, `"pg-1" violated a guard at cpu 520m: throttled 40% for 10s (limit: 10%)`, "all changes were rolled back")
 }
 
 func TestWhoIsHeldBackAlreadyGetsNoLess(t *testing.T) {

@@ -49,7 +49,7 @@ func TestWhatAnInstanceDoesNotBearIsTakenBack(t *testing.T) {
 	}
 	z := w.resizeAll()
 	require.Equal(t, v1alpha1.ResizeRolledBack, z.Status.Phase)
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonNotSteady, `"pg-2" violated a guard at memory 2Gi: 1s for`, "all changes were rolled back")
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonNotSteady, `"pg-2" violated a guard at memory 2Gi: p99 1s for`, "all changes were rolled back")
 	require.Equal(t, []string{"pg-1", "pg-2", "pg-2", "pg-1"}, k.order)
 	require.Equal(t, "1Gi/1Gi", w.memory(1))
 	require.Equal(t, "1Gi/1Gi", w.memory(2))
@@ -98,7 +98,7 @@ func TestLessMemoryIsWatchedForAWhile(t *testing.T) {
 			continue
 		}
 		require.Equal(t, v1alpha1.ResizeRolledBack, z.Status.Phase, "%+v", z.Status)
-		requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonNotSteady, `"pg-1" violated a guard at memory 512Mi: 1s for 30s (limit: 11ms) (p99)`, "all changes were rolled back")
+		requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonNotSteady, `"pg-1" violated a guard at memory 512Mi: p99 1s for 30s (limit: 11ms)`, "all changes were rolled back")
 		require.Equal(t, []string{"pg-1", "pg-1"}, k.order)
 		require.Equal(t, "1Gi/1Gi", w.memory(1))
 	}

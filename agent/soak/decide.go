@@ -54,7 +54,7 @@ type BaselineViolation struct {
 	Default bool
 }
 
-func (v *BaselineViolation) Error() string { return v.Message + " (" + string(v.Figure) + ")" }
+func (v *BaselineViolation) Error() string { return v.Message }
 
 // Guards resolves the user's limits against the baseline. If none applies to the instance, a decrease gets the
 // DefaultLimits. The error is ErrNoBaseline, a *BaselineViolation, or the reason why a limit cannot be monitored.

@@ -36,11 +36,11 @@ func TestPlanGuards(t *testing.T) {
 		"memory decrease without a baseline": {plan: Plan{LowersMemory: true}, err: ErrNoBaseline},
 		"default guard already violated": {
 			plan: Plan{LowersCPU: true}, baseline: baseline(0.5),
-			err: &BaselineViolation{v1alpha1.GuardThrottled, "50% for 10s (limit: 10%)", true},
+			err: &BaselineViolation{v1alpha1.GuardThrottled, "throttled 50% for 10s (limit: 10%)", true},
 		},
 		"user's guard already violated": {
 			plan: Plan{Soak: soakOf("1m", v1alpha1.GuardLimit{MaxP99: "5ms"})}, baseline: baseline(0),
-			err: &BaselineViolation{v1alpha1.GuardP99, "10ms for 10s (limit: 5ms)", false},
+			err: &BaselineViolation{v1alpha1.GuardP99, "p99 10ms for 10s (limit: 5ms)", false},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -60,7 +60,7 @@ func TestDecide(t *testing.T) {
 	healthy := func(n int) []Measured { return steps(noon, slices.Repeat([]Figures{quiet}, n)...) }
 	cpu, memory, long := Plan{LowersCPU: true}, Plan{LowersMemory: true}, Plan{Soak: soakOf("5m")}
 	overlapping := steps(at(-5), slow, quiet)
-	const violation = "200ms for 10s (limit: 50ms) (p99)"
+	const violation = "p99 200ms for 10s (limit: 50ms)"
 	for name, c := range map[string]struct {
 		o                    Observation
 		unguarded, noHistory bool

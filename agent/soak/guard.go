@@ -155,10 +155,8 @@ func Evaluate(s *v1alpha1.GuardStatus, steps []Measured, began, heard, now time.
 			since = steps[i].Start
 		}
 		if out := end.Sub(since); out.Seconds() >= tolerance*window.Seconds() {
-			v.Broken = fmt.Sprintf("%s for %v (limit: %s)", FormatValue(s.Figure, x), out.Round(time.Second), FormatValue(s.Figure, limit))
-			if networkFigure(s.Figure) != "" {
-				v.Broken = string(s.Figure) + " " + v.Broken
-			}
+			v.Broken = fmt.Sprintf("%s %s for %v (limit: %s)",
+				s.Figure, FormatValue(s.Figure, x), out.Round(time.Second), FormatValue(s.Figure, limit))
 			if silent {
 				v.Broken = fmt.Sprintf("no statement was answered for %v", out.Round(time.Second))
 			}

@@ -127,7 +127,7 @@ func TestJudge(t *testing.T) {
 		worst string
 	}{
 		"it goes on":                           {p99, steps(noon, quiet, quiet), at(20), "", "10ms"},
-		"it is slow":                           {p99, steps(noon, quiet, slow), at(20), "200ms for 10s (limit: 50ms)", "200ms"},
+		"it is slow":                           {p99, steps(noon, quiet, slow), at(20), "p99 200ms for 10s (limit: 50ms)", "200ms"},
 		"it was slow before the fault":         {p99, steps(at(-20), slow, slow, quiet), at(10), "", "10ms"},
 		"it was slow for a moment":             {patient, steps(noon, slow, slow, quiet, slow), at(40), "", "200ms"},
 		"it is slow for long":                  {patient, steps(noon, quiet, slow, slow, slow), at(40), "for 30s", "200ms"},
@@ -136,11 +136,11 @@ func TestJudge(t *testing.T) {
 		"it answers nothing, as before":        {idle, steps(noon, halted, halted), at(20), "", ""},
 		"it answers nothing for long, as ever": {idle, steps(noon, halted, halted, halted, halted, halted, halted, halted, halted), at(80), "", ""},
 		"it became a primary":                  {delay, steps(noon, Figures{Lag: 1}, quiet, quiet, quiet, quiet, quiet, quiet, quiet), at(80), "", "1s"},
-		"it answers less":                      {rate, steps(noon, quiet, figures(49, 0.01, 0)), at(20), "49/s for 10s (limit: 50/s)", "49/s"},
+		"it answers less":                      {rate, steps(noon, quiet, figures(49, 0.01, 0)), at(20), "rate 49/s for 10s (limit: 50/s)", "49/s"},
 		"it answers enough":                    {rate, steps(noon, figures(50, 0.01, 0)), at(10), "", "50/s"},
-		"statements fail":                      {failures, steps(noon, figures(100, 0.01, 6)), at(10), "6% for 10s (limit: 5%)", "6%"},
+		"statements fail":                      {failures, steps(noon, figures(100, 0.01, 6)), at(10), "errors 6% for 10s (limit: 5%)", "6%"},
 		"few fail":                             {failures, steps(noon, figures(100, 0.01, 5)), at(10), "", "5%"},
-		"its limit holds it back":              {throttled, steps(noon, Figures{held: 0.2, CPU: 0.6}), at(10), "25% for 10s (limit: 10%)", "25%"},
+		"its limit holds it back":              {throttled, steps(noon, Figures{held: 0.2, CPU: 0.6}), at(10), "throttled 25% for 10s (limit: 10%)", "25%"},
 		"of many processors some wait":         {throttled, steps(noon, Figures{held: 0.2, CPU: 11.8}, Figures{held: 0, CPU: 0}), at(20), "", "1.667%"},
 		"it is behind":                         {delay, steps(noon, Figures{Lag: 6}), at(10), "6s for 10s", "6s"},
 		"nothing is measured yet":              {p99, nil, at(60), "", ""},

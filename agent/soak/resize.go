@@ -1,7 +1,7 @@
 package soak
 
 import (
-	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -90,8 +90,8 @@ func Assess(all []v1alpha1.GuardStatus, steps []Measured, since, now time.Time) 
 			return b, err
 		}
 		g.Worst, g.Broken = Worst(g, v.Worst), v.Broken != ""
-		if g.Broken {
-			broken = append(broken, fmt.Sprintf("%s (%s)", v.Broken, g.Figure))
+		if g.Broken && !slices.Contains(broken, v.Broken) { // an outage violates several guards in the same way
+			broken = append(broken, v.Broken)
 		}
 		if d, err := g.For.Parse(); err == nil {
 			longest = max(longest, d)

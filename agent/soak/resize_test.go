@@ -66,6 +66,17 @@ func TestOnlyWholeStepsTellHowAChangeIsBorne(t *testing.T) {
 	limits := []v1alpha1.GuardStatus{{Figure: v1alpha1.GuardP99, Limit: "50ms", For: "10s"}}
 	b, err := Assess(limits, steps(noon, quiet, slow), noon, noon.Add(20*time.Second))
 	require.NoError(t, err)
-	require.Equal(t, "200ms for 10s (limit: 50ms) (p99)", b.Broken)
+	require.Equal(t, "p99 200ms for 10s (limit: 50ms)", b.Broken)
 	require.True(t, limits[0].Broken)
+}
+
+func TestAssessReportsAnOutageOnce(t *testing.T) {
+	limits := []v1alpha1.GuardStatus{
+		{Figure: v1alpha1.GuardP99, Limit: "50ms", For: "10s", Busy: true},
+		{Figure: v1alpha1.GuardErrors, Limit: "1%", For: "10s", Busy: true},
+	}
+	a, err := Assess(limits, steps(noon, Figures{Rate: 0}), noon, noon.Add(10*time.Second))
+	require.NoError(t, err)
+	require.Equal(t, "no statement was answered for 10s", a.Broken)
+	require.True(t, limits[0].Broken && limits[1].Broken)
 }

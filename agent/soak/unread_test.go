@@ -59,5 +59,5 @@ func TestErrorGuardTriggersWhenTrafficBecomesUnreadable(t *testing.T) {
 
 	v, err = Evaluate(&s, thousandCalls(100, half), noon, noon, noon.Add(MinWindow))
 	require.NoError(t, err)
-	require.Equal(t, "10% for 10s (limit: 5%)", v.Broken, "the visible errors alone exceed the limit")
+	require.Equal(t, "errors 10% for 10s (limit: 5%)", v.Broken, "the visible errors alone exceed the limit")
 }

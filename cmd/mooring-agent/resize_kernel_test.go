@@ -60,7 +60,7 @@ func TestCPUIsTakenAwayInStepsAndGivenBack(t *testing.T) {
 	out, err = resize("300m")
 	require.Error(t, err)
 	// The reason is printed with the rollback if a poll saw it, otherwise with the outcome.
-	require.Contains(t, out, "(throttled)")
+	require.Regexp(t, `throttled [\d.]+% for`, out)
 	require.Contains(t, out, "; rolled back to 1.5 CPUs")
 	require.Equal(t, "150000 100000", limit())
 }

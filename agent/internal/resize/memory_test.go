@@ -98,8 +98,8 @@ func TestLessMemoryIsGivenBackToWhoIsSlowerWithoutIt(t *testing.T) {
 		is     float64
 		says   string
 	}{
-		"it waits for memory": {soak.Waiting + "memory", 0.3, "30% for 30s (limit: 10%) (memoryStall)"},
-		"its statements do":   {soak.P99, 0.05, "(p99)"},
+		"it waits for memory": {soak.Waiting + "memory", 0.3, "memoryStall 30% for 30s (limit: 10%)"},
+		"its statements do":   {soak.P99, 0.05, "p99 50ms for"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCarried(t)

@@ -211,7 +211,7 @@ func TestAnAgentThatDiesDuringAResizeIsFollowedByOneThatGoesOn(t *testing.T) {
 					if needs > 0 {
 						require.Equal(t, v1alpha1.TargetRolledBack, r.State, r.Step)
 						require.Equal(t, []string{"50000 100000\n", "1073741824\n"}, []string{cpu, memory})
-						require.Regexp(t, `^/db/orders violated a guard at 0.32 CPUs, 768Mi: 40% for \d0s \(limit: 10%\) \(throttled\); rolled back to 0.5 CPUs, 1Gi$`, r.Step)
+						require.Regexp(t, `^/db/orders violated a guard at 0.32 CPUs, 768Mi: throttled 40% for \d0s \(limit: 10%\); rolled back to 0.5 CPUs, 1Gi$`, r.Step)
 						return
 					}
 					require.Equal(t, v1alpha1.TargetVerified, r.State, r.Step)
