@@ -172,9 +172,11 @@ func TestAServerThatIsFullOfConnections(t *testing.T) {
 	r := change.LoadRule{Resource: change.Connections, PID: s.PID, Life: s.PID, Count: 100, Deadline: bootTime() + time.Minute}
 	r.Address = netip.AddrPortFrom(netip.MustParseAddr(o.Address), uint16(o.Port))
 	h, fault := begin(t, &r)
-	require.Eventually(t, func() bool { return strings.Contains(ask(), "Too many connections") }, 45*time.Second, 100*time.Millisecond)
+	full := func() bool { return strings.Contains(ask(), "Too many connections") }
+	require.Eventually(t, full, 45*time.Second, 100*time.Millisecond)
 	time.Sleep(4 * time.Second) // the server ends those that do not log in, and gets others
-	require.Contains(t, ask(), "Too many connections")
+	// A client can get in before the fault has replaced a closed connection.
+	require.Eventually(t, full, 45*time.Second, 100*time.Millisecond)
 	hits, err := h.Hits(fault)
 	require.NoError(t, err)
 	require.Positive(t, hits)
