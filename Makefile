@@ -10,13 +10,16 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 
 # Tests and tools use the settings of the shipped programs, or Kubernetes' libraries compile twice.
 export CGO_ENABLED = 0
-export GOFLAGS := $(shell go env GOFLAGS) -trimpath
+# "make lint" runs go vet, so go test need not analyze every dependency again.
+export GOFLAGS := $(shell go env GOFLAGS) -trimpath -vet=off
 export ARCH KERNEL VMS
 # Without gRPC's trace page, the only user of templates, the linker can drop unused methods:
 # a fifth of each binary, and of the memory that it is mapped into.
 TAGS     = grpcnotrace
 LDFLAGS  = -s -w -X main.version=$(VERSION)
-BUILD    = go build -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o bin/
+# The compiler and the analyzers are faster with less garbage collection. Tests keep the default.
+LESS_GC  = GOGC=400 GOMEMLIMIT=6GiB
+BUILD    = $(LESS_GC) go build -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o bin/
 # Programs for an arm64 guest go to bin/arm64.
 GUEST_BIN   = bin$(if $(filter-out amd64,$(ARCH)),/$(ARCH))
 GUEST_BUILD = GOARCH=$(ARCH) go build -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o $(GUEST_BIN)/
@@ -280,10 +283,10 @@ fmt: ## format Go code
 
 lint: ## gofmt, go vet and staticcheck, including tests and code behind build tags
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { gofmt -l $$(git ls-files '*.go'); echo "run make fmt"; exit 1; }
-	go vet -tags $(firstword $(LINT_TAGS)) ./...
-	go vet -tags $(lastword $(LINT_TAGS)) $(V1_PACKAGES)
-	go tool staticcheck -tags $(firstword $(LINT_TAGS)) ./...
-	go tool staticcheck -tags $(lastword $(LINT_TAGS)) $(V1_PACKAGES)
+	$(LESS_GC) go vet -tags $(firstword $(LINT_TAGS)) ./...
+	$(LESS_GC) go vet -tags $(lastword $(LINT_TAGS)) $(V1_PACKAGES)
+	$(LESS_GC) go tool staticcheck -tags $(firstword $(LINT_TAGS)) ./...
+	$(LESS_GC) go tool staticcheck -tags $(lastword $(LINT_TAGS)) $(V1_PACKAGES)
 
 verify: generate lint ## regenerate and check that nothing differs from what is committed
 	@go mod tidy -diff

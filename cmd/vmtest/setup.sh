@@ -398,7 +398,7 @@ conda() {
 
 go_install() {
 	say "building ${2##*/}"
-	CGO_ENABLED=0 GOBIN=$1 go install -trimpath -ldflags '-s -w' "$2"
+	GOGC=400 CGO_ENABLED=0 GOBIN=$1 go install -trimpath -ldflags '-s -w' "$2"
 }
 
 # kube_from_conda takes the programs alone: they need no library but the C library.
