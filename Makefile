@@ -123,8 +123,8 @@ e2e: vm build ## Mooring on a real one-node Kubernetes cluster (PROFILE=current,
 	$(BUILD) ./cmd/e2e ./cmd/e2e/pause
 	bin/e2e -profile $(PROFILE) $(E2EFLAGS)
 
-e2e-current: ## the current profile without the cases of e2e-legacy and two slow ones
-	$(MAKE) e2e PROFILE=current E2EFLAGS="-skip networks,files,reload,verdicts,disk-delay"
+e2e-current: ## the current profile without the cases of e2e-legacy and the slow ones
+	$(MAKE) e2e PROFILE=current E2EFLAGS="-skip networks,files,reload,verdicts,disk-delay,statement,node,drill,upgrade"
 
 e2e-legacy: ## the short suite on the legacy profile
 	$(MAKE) e2e PROFILE=legacy E2EFLAGS="-acts networks,files,reload"
@@ -159,6 +159,7 @@ RELEASED = 4051edf6
 
 test-release: ## every slow suite; takes several hours
 	$(MAKE) test-race matrix install-matrix servers-test drivers-test diagnosis-test monitoring test-crash systemd-test test-crash-v1 soak accuracy fuzz
+	$(MAKE) demo
 	$(MAKE) demo ARCH=arm64 KERNEL=6.12
 	$(MAKE) demo ARCH=arm64 KERNEL=6.1
 	$(MAKE) test-vm ARCH=arm64 KERNEL=6.12

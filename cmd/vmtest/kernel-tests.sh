@@ -13,27 +13,34 @@ readonly vmtest=$PWD/bin/vmtest on_host=$PWD/cmd/vmtest/on-host.sh
 # These packages need real database servers, but no particular kernel.
 readonly host_packages=(./agent/active ./agent/servercache ./controller/canary)
 
-# In "split", these run only on the host, and so not with the fentry probe.
-readonly host_tests=(
-	TestALoginIsFoundAnywhereInAPipeline TestCommandsOfRedisThatReceivesCut TestDetailsOfMariaDB TestDetailsOfPostgres
-	TestHostileClients TestLiteralsMakeNoNewText TestNobodyReadsEvents TestTheBudgetOfEventsHolds
-	TestWhatDriversSendToPostgres TestSessionsInMariaDB TestSessionsInPostgres TestSessionsInRedis
-	TestStatementsOfMariaDB TestTLSSlicesLeaveOtherServersAlone TestTextInsideTLSOfPostgres TestTextInsideTLSOfRedis
+# These tests of other packages also need no particular kernel.
+readonly host_tests=(TestSessionsInMariaDB TestSessionsInPostgres TestSessionsInRedis)
+
+# In "split", the statement tests run on the host with the tracepoint probe. The VM repeats these with the fentry
+# probe: each protocol, TLS, and the cases in which the two probes differ.
+readonly fentry_tests=(
+	TestAChangeWhoseClientIsGoneIsAudited TestCallsOfServers TestMongoAnswers TestOnePortInTwoPods
+	TestStatementsOfPostgres TestStatementsOfRedis TestTextInsideTLSOfMariaDB TestTheNextTimerKnowsWhatWasPrepared
+	TestTheVerifierIsFarFromGivingUp TestWireConversations
 )
 
-# Each of these takes the emulated machine a minute or more. They run in "vm", which "make test-release" includes.
+# Stress tests, and others that are slow in emulation. They run in "vm", which "make test-release" includes.
 readonly slow_tests=(
 	TestADatabaseWithAFullCacheShrinksAndServes TestAFullCacheTakesWhatWasForetold TestCPUIsTakenAwayInStepsAndGivenBack
 	TestHostileClientsOfARunningAgent TestTLSTextIsSampledOverItsBudget
+	TestAFloodOfDistinctTexts TestHangReproducer TestRandomFaultsLeaveNothingBehind
 )
 
 pattern() { (IFS='|' && printf '^(%s)$' "$*"); }
 
 kernel_files() { grep -rlE '^//go:build kernel( \|\| kernelv1)?$' --include='*_test.go' "$@" | sort; }
 
-# tests_in reads file names and prints a -run pattern for their tests. The other tests of the same
+# tests_in reads file names and prints the names of their tests. The other tests of the same
 # packages need only Go, and "make unit" runs them.
-tests_in() { printf '^(%s)$' "$(xargs grep -hoE '^func (Test|Fuzz)[A-Za-z0-9_]+' | cut -c6- | paste -sd '|')"; }
+tests_in() { xargs grep -hoE '^func (Test|Fuzz)[A-Za-z0-9_]+' | cut -c6-; }
+
+# except copies the lines that are not among its arguments.
+except() { grep -vxF -f <(printf '%s\n' "$@"); }
 
 host_is_usable() {
 	[[ -e /sys/kernel/btf/vmlinux ]] && grep -q ' - cgroup2 ' /proc/self/mountinfo && "$on_host" /bin/true 2>/dev/null
@@ -58,12 +65,13 @@ split)
 	if host_is_usable; then
 		echo "== kernel tests on the host: statement probes by tracepoints and system calls, database logins"
 		export MOORING_TEST_MODES=tracepoint
+		mapfile -t portable < <(kernel_files bpf/*_test.go "${host_packages[@]}" | grep -vE 'fault|disciplines|io_' | tests_in)
 		go test -tags kernel -count 1 -p 1 -timeout 20m -exec "$on_host" \
-			-run "$(kernel_files bpf/*_test.go "${host_packages[@]}" | grep -vE 'fault|disciplines|io_' | tests_in)|$(pattern "${host_tests[@]}")" \
-			./bpf ./agent/load "${host_packages[@]}"
-		elsewhere+=("${host_tests[@]}")
+			-run "$(pattern "${portable[@]}" "${host_tests[@]}")" ./bpf ./agent/load "${host_packages[@]}"
+		mapfile -t host_only < <(printf '%s\n' "${portable[@]}" | except "${fentry_tests[@]}")
+		elsewhere+=("${host_only[@]}" "${host_tests[@]}")
 		export MOORING_TEST_MODES=fentry
-		mapfile -t packages < <(printf '%s\n' "${packages[@]}" | grep -vxF -f <(printf '%s\n' "${host_packages[@]}"))
+		mapfile -t packages < <(printf '%s\n' "${packages[@]}" | except "${host_packages[@]}")
 	else
 		echo "== this host lacks BTF, cgroup v2 or namespaces, so all kernel tests run in the virtual machine"
 	fi
@@ -75,12 +83,13 @@ split)
 esac
 
 echo "== kernel tests in the virtual machine, Linux $VMTEST_KERNEL on $VMTEST_ARCH"
+mapfile -t tests < <(kernel_files . | tests_in)
 # An emulated CPU can stall for longer than a fault's lease. Up to three failed tests are therefore
 # rerun once, and the summary names them. No other step of "make test" or CI reruns anything.
 go run -exec "env GOARCH=$VMTEST_ARCH" gotest.tools/gotestsum@v1.13.0 \
 	--format pkgname --rerun-fails=1 --rerun-fails-max-failures=3 \
 	--rerun-fails-run-root-test --jsonfile bin/kernel-tests.json --packages "${packages[*]}" -- \
-	-tags kernel -p "${VMS:-2}" -count 1 -timeout 60m -run "$(kernel_files . | tests_in)" \
+	-tags kernel -p "${VMS:-2}" -count 1 -timeout 60m -run "$(pattern "${tests[@]}")" \
 	-skip "$(pattern "${elsewhere[@]}")" -exec "$vmtest"
 
 # variant runs the tests that need a machine of another shape.
@@ -89,9 +98,9 @@ variant() {
 	echo "== $title"
 	env "$setting" GOARCH="$VMTEST_ARCH" go test -tags "$tags" -count 1 -timeout 20m -exec "$vmtest" -run "^$pattern\$" "$package"
 }
-variant "a node that restarts and powers off" VMTEST_BOOTS=4 kernel,boots TestTheNodeGoesDown ./cmd/mooring-agent
 variant "no BPF LSM" VMTEST_CMDLINE=lsm=lockdown,landlock,yama,apparmor kernel TestIOFaults ./bpf
 if [[ $1 == vm ]]; then
+	variant "a node that restarts and powers off" VMTEST_BOOTS=4 kernel,boots TestTheNodeGoesDown ./cmd/mooring-agent
 	variant "two cores on each NUMA node" VMTEST_CPUS=4 kernel,cores TestCoresOfOnesOwn ./agent
 	variant "one NUMA node" VMTEST_CMDLINE=numa=off kernel,cores TestCoresOfOnesOwnOnOneNode ./agent
 fi
