@@ -53,8 +53,14 @@ func (s *stage) lookAtPage(ctx context.Context) error {
 		}); err != nil {
 			return err
 		}
-		list, err := pageAs(ctx, strings.TrimSpace(token), "reports")
-		if err != nil {
+		var list string
+		if err := s.Eventually(ctx, "a report on the page", func(ctx context.Context) (err error) {
+			list, err = pageAs(ctx, strings.TrimSpace(token), "reports")
+			if err == nil && sees && !reportLink.MatchString(list) {
+				err = fmt.Errorf("%s sees none", who)
+			}
+			return err
+		}); err != nil {
 			return err
 		}
 		report, err := pageAs(ctx, strings.TrimSpace(token), reportLink.FindString(list))
