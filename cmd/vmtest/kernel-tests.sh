@@ -17,7 +17,7 @@ readonly host_packages=(./agent/active ./agent/servercache ./controller/canary)
 readonly host_tests=(TestSessionsInMariaDB TestSessionsInPostgres TestSessionsInRedis)
 
 # In "split", the statement tests run on the host with the tracepoint probe. The VM repeats these with the fentry
-# probe: each protocol, TLS, and the cases in which the two probes differ.
+# probe: each protocol, TLS, and the tests that expect different results from the two probes.
 readonly fentry_tests=(
 	TestAChangeWhoseClientIsGoneIsAudited TestCallsOfServers TestMongoAnswers TestOnePortInTwoPods
 	TestStatementsOfPostgres TestStatementsOfRedis TestTextInsideTLSOfMariaDB TestTheNextTimerKnowsWhatWasPrepared
@@ -68,8 +68,12 @@ split)
 		mapfile -t portable < <(kernel_files bpf/*_test.go "${host_packages[@]}" | grep -vE 'fault|disciplines|io_' | tests_in)
 		go test -tags kernel -count 1 -p 1 -timeout 20m -exec "$on_host" \
 			-run "$(pattern "${portable[@]}" "${host_tests[@]}")" ./bpf ./agent/load "${host_packages[@]}"
-		mapfile -t host_only < <(printf '%s\n' "${portable[@]}" | except "${fentry_tests[@]}")
-		elsewhere+=("${host_only[@]}" "${host_tests[@]}")
+		elsewhere+=("${host_tests[@]}")
+		# Without this tracepoint, the host has tested only the probe's fallback to system calls.
+		if grep -q sock_recv_length /sys/kernel/btf/vmlinux; then
+			mapfile -t host_only < <(printf '%s\n' "${portable[@]}" | except "${fentry_tests[@]}")
+			elsewhere+=("${host_only[@]}")
+		fi
 		export MOORING_TEST_MODES=fentry
 		mapfile -t packages < <(printf '%s\n' "${packages[@]}" | except "${host_packages[@]}")
 	else
