@@ -276,12 +276,12 @@ func (l *postgresLab) refusedLogin(t *testing.T) {
 // durations compares with pg_stat_statements, which leaves out parsing, the end
 // of the execution and the protocol: ours are a little longer. Now and then
 // another process gets the CPU in between, so one run in a few has to agree.
-// On a slow machine the omitted work exceeds the margin, and the client's own time is the limit, up to 5 ms more.
+// On a slow machine the omitted work exceeds the margin, and the client's own time is the limit, up to a bound.
 func (l *postgresLab) durations(t *testing.T) {
 	// An emulated CPU takes many times as long for what the server leaves out.
-	margin := 50 * time.Microsecond
+	margin, bound := 50*time.Microsecond, 5*time.Millisecond
 	if os.Getenv("VMTEST") != "" {
-		margin *= 100
+		margin, bound = 100*margin, 3*bound
 	}
 	const each = 3
 	for _, tt := range []struct{ name, sql string }{
@@ -306,7 +306,7 @@ func (l *postgresLab) durations(t *testing.T) {
 				ours, theirs := time.Duration(ops[0].SumNanoseconds/each), statStatements(t, l.db)/each
 				t.Logf("ours %v, the server's %v, the client's %v", ours, theirs, clients)
 				require.GreaterOrEqual(t, ours, theirs)
-				agreed = ours <= max(theirs+theirs/100+margin, min(clients, theirs+5*time.Millisecond))
+				agreed = ours <= max(theirs+theirs/100+margin, min(clients, theirs+bound))
 			}
 			require.True(t, agreed)
 		})
