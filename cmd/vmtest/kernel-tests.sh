@@ -29,6 +29,7 @@ readonly slow_tests=(
 	TestADatabaseWithAFullCacheShrinksAndServes TestAFullCacheTakesWhatWasForetold TestCPUIsTakenAwayInStepsAndGivenBack
 	TestHostileClientsOfARunningAgent TestTLSTextIsSampledOverItsBudget
 	TestAFloodOfDistinctTexts TestHangReproducer TestRandomFaultsLeaveNothingBehind
+	TestAPinOutlivesItsAgent TestPagesThatCannotMoveLeaveAnInstanceOnBothNodes
 )
 
 pattern() { (IFS='|' && printf '^(%s)$' "$*"); }
