@@ -46,6 +46,8 @@ type Target struct {
 	Spec  state.ProbeSpec
 	// TCP is set by the prober if the unix socket rejects password logins.
 	TCP bool `json:",omitempty"`
+	// awaitSocket keeps a login on a unix socket that is slow or busy. The account may not be valid over TCP.
+	awaitSocket bool
 }
 
 // Login is what to log in with.

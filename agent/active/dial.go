@@ -27,14 +27,21 @@ import (
 // unix socket where it has one and neither TLS nor TCP is asked for, else over TCP in its
 // network namespace. As a SocketUser it takes the unix socket alone.
 func Dialer(procRoot string) Dial {
-	files := &peek.Files{}
+	return dialer(&peek.Files{}, procRoot)
+}
+
+func dialer(files *peek.Files, procRoot string) Dial {
 	return func(ctx context.Context, t Target) (net.Conn, error) {
 		if t.Spec.SocketUser != "" {
 			return dialPeer(ctx, files, procRoot, t)
 		}
 		if t.Spec.TLS != state.TLSVerifyCA && (!t.TCP || len(t.Ports) == 0) {
-			if c, err := dialUnix(ctx, files, procRoot, t, os.Geteuid()); err == nil {
+			c, err := dialUnix(ctx, files, procRoot, t, os.Geteuid())
+			if err == nil {
 				return c, nil
+			}
+			if f := temporaryFailure(ctx, err); f != nil && t.awaitSocket {
+				return nil, f
 			}
 		}
 		return dialTCP(ctx, procRoot, t)

@@ -169,7 +169,9 @@ const letIn = 20 * time.Second
 // to let us in, up to 20 seconds or until ctx ends, which the session outlives. Errors of
 // the server are a *Failure.
 func (l *Loan) Open(ctx context.Context) (*Session, error) {
-	return open(ctx, Dialer(l.ProcRoot), l.Target, func(conn *guarded) (asker, error) {
+	t := l.Target
+	t.awaitSocket = true
+	return open(ctx, Dialer(l.ProcRoot), t, func(conn *guarded) (asker, error) {
 		s, err := engines()[l.Target.Engine].login(conn, l.Target, &l.Login)
 		if err != nil {
 			return nil, err

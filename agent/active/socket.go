@@ -3,6 +3,7 @@ package active
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -32,10 +33,30 @@ const (
 // long other sockets are tried. That leaves time for TCP.
 const socketPatience = timeout / 4
 
+// maxSlowSockets is the number of consecutive timeouts after which the socket's volume is
+// considered unavailable, and a probe logs in over TCP.
+const maxSlowSockets = 3
+
+var errSlowSocket = &Failure{Reason: ReasonTimeout, Detail: "the unix socket could not be opened in time"}
+
+// temporaryFailure explains an error of dialUnix that a retry may not repeat. It returns nil for others.
+func temporaryFailure(ctx context.Context, err error) *Failure {
+	if errors.Is(err, unix.EAGAIN) {
+		return &Failure{Reason: ReasonTimeout, Detail: "the listen queue of the unix socket is full"}
+	}
+	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) <= 0 {
+		return errSlowSocket
+	}
+	return nil
+}
+
 // dialUnix connects to the first of the server's own unix sockets that will do, as a user of
 // this machine. The server chose where they are: on a volume that does not answer, it may be.
 func dialUnix(ctx context.Context, files *peek.Files, procRoot string, t Target, user int) (net.Conn, error) {
-	began := time.Now()
+	began, limit := time.Now(), socketPatience
+	if t.awaitSocket {
+		limit = timeout
+	}
 	proc := filepath.Join(procRoot, strconv.Itoa(t.PID))
 	paths, err := ownSockets(proc, t)
 	if err != nil {
@@ -43,10 +64,10 @@ func dialUnix(ctx context.Context, files *peek.Files, procRoot string, t Target,
 	}
 	for _, p := range paths {
 		var c net.Conn
-		if time.Since(began) > socketPatience {
+		if time.Since(began) > limit {
 			break
 		}
-		c, err = peek.Await(files, socketPatience, fmt.Sprintf("connect to %s of process %d as user %d", p, t.PID, user), func() (net.Conn, error) {
+		c, err = peek.Await(files, limit, fmt.Sprintf("connect to %s of process %d as user %d", p, t.PID, user), func() (net.Conn, error) {
 			return connectBelow(ctx, proc, p, user)
 		})
 		if err != nil {

@@ -36,6 +36,8 @@ type worker struct {
 	let *atomic.Bool
 	// timeouts and fails are those in a row.
 	timeouts, fails int
+	// slowSockets counts the consecutive logins that ended with errSlowSocket.
+	slowSockets int
 	// hungReads and hungWrites are the connections to this process that were
 	// closed over a request without an answer, since the last that had one. The
 	// server may still be at them: a thread that waits does not see its client go.
@@ -154,10 +156,17 @@ func (w *worker) login(ctx context.Context) time.Duration {
 		w.unable(nil, greeted)
 		return authPause
 	}
-	conn, err := w.open(ctx, w.target)
+	t := w.target
+	t.awaitSocket = w.slowSockets < maxSlowSockets
+	conn, err := w.open(ctx, t)
 	if err != nil {
 		l.wipe()
 		f := asFailure(err)
+		if f == errSlowSocket {
+			w.slowSockets++
+			w.unable(f, greeted)
+			return w.backoff()
+		}
 		if f.Reason == ReasonSecret {
 			w.unable(f, greeted)
 			return max(w.backoff(), authPause)
@@ -166,8 +175,8 @@ func (w *worker) login(ctx context.Context) time.Duration {
 		w.down()
 		return w.backoff()
 	}
-	w.conn = conn
-	t, let := w.target, &atomic.Bool{}
+	w.conn, w.slowSockets = conn, 0
+	let := &atomic.Bool{}
 	w.let = let
 	w.begin(state.ProbeRead, func() outcome {
 		defer l.wipe()
