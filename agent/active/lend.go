@@ -61,7 +61,7 @@ func (p *Prober) Lend(ctx context.Context, pid int) (*Loan, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the login of instance %q: %w", t.ID, err)
 	}
-	t.TCP = p.refusals.usesTCP(t.ID)
+	t.TCP = p.refusals.usesTCP(t.ID) || p.socketHangs(t.ID)
 	l := &Loan{Target: t, Login: *login, secret: p.refusals.fingerprint(login)}
 	if err := p.tried(t.ID, l.secret); err != nil {
 		login.wipe()

@@ -30,7 +30,7 @@ const (
 )
 
 // socketPatience is how long the file system that holds a server's socket is waited for, and how
-// long other sockets are tried. That leaves time for TCP.
+// long other sockets are tried, unless the target has awaitSocket. That leaves time for TCP.
 const socketPatience = timeout / 4
 
 // maxSlowSockets is the number of consecutive timeouts after which the socket's volume is
@@ -38,6 +38,12 @@ const socketPatience = timeout / 4
 const maxSlowSockets = 3
 
 var errSlowSocket = &Failure{Reason: ReasonTimeout, Detail: "the unix socket could not be opened in time"}
+
+// socketHangs reports whether an instance's probe has stopped waiting for the unix socket.
+func (p *Prober) socketHangs(id string) bool {
+	w := p.workerOf(id)
+	return w != nil && w.slowSockets.Load() >= maxSlowSockets
+}
 
 // temporaryFailure explains an error of dialUnix that a retry may not repeat. It returns nil for others.
 func temporaryFailure(ctx context.Context, err error) *Failure {
@@ -68,7 +74,8 @@ func dialUnix(ctx context.Context, files *peek.Files, procRoot string, t Target,
 			break
 		}
 		c, err = peek.Await(files, limit, fmt.Sprintf("connect to %s of process %d as user %d", p, t.PID, user), func() (net.Conn, error) {
-			return connectBelow(ctx, proc, p, user)
+			// Later callers share this attempt, so it must outlive ctx.
+			return connectBelow(context.WithoutCancel(ctx), proc, p, user)
 		})
 		if err != nil {
 			continue

@@ -3,6 +3,7 @@
 package active
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"os"
@@ -69,6 +70,18 @@ func TestProbeRetriesASlowSocket(t *testing.T) {
 	t.Run("an unavailable volume falls back to TCP", func(t *testing.T) {
 		p, _ := probeStalledSocket(t, to, "tcp_only")
 		becomes(t, p, "m", up)
+		loan, err := p.Lend(t.Context(), s.PID)
+		require.NoError(t, err)
+		require.True(t, loan.Target.TCP)
+	})
+	t.Run("a shared attempt outlives its first caller", func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		to := to
+		to.awaitSocket = true
+		conn, err := dialUnix(ctx, &peek.Files{}, "/proc", to, os.Geteuid())
+		require.NoError(t, err)
+		require.NoError(t, conn.Close())
 	})
 }
 

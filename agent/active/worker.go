@@ -36,8 +36,8 @@ type worker struct {
 	let *atomic.Bool
 	// timeouts and fails are those in a row.
 	timeouts, fails int
-	// slowSockets counts the consecutive logins that ended with errSlowSocket.
-	slowSockets int
+	// slowSockets counts the logins that ended with errSlowSocket since the socket last worked.
+	slowSockets atomic.Int32
 	// hungReads and hungWrites are the connections to this process that were
 	// closed over a request without an answer, since the last that had one. The
 	// server may still be at them: a thread that waits does not see its client go.
@@ -116,6 +116,7 @@ func (w *worker) turn(ctx context.Context) time.Duration {
 	}
 	if w.target.PID != next.PID {
 		w.hungReads, w.hungWrites = 0, 0
+		w.slowSockets.Store(0)
 	}
 	w.target = next
 	if w.call != nil {
@@ -157,13 +158,13 @@ func (w *worker) login(ctx context.Context) time.Duration {
 		return authPause
 	}
 	t := w.target
-	t.awaitSocket = w.slowSockets < maxSlowSockets
+	t.awaitSocket = w.slowSockets.Load() < maxSlowSockets
 	conn, err := w.open(ctx, t)
 	if err != nil {
 		l.wipe()
 		f := asFailure(err)
 		if f == errSlowSocket {
-			w.slowSockets++
+			w.slowSockets.Add(1)
 			w.unable(f, greeted)
 			return w.backoff()
 		}
@@ -175,7 +176,10 @@ func (w *worker) login(ctx context.Context) time.Duration {
 		w.down()
 		return w.backoff()
 	}
-	w.conn, w.slowSockets = conn, 0
+	if unixSocket(conn) {
+		w.slowSockets.Store(0)
+	}
+	w.conn = conn
 	let := &atomic.Bool{}
 	w.let = let
 	w.begin(state.ProbeRead, func() outcome {
