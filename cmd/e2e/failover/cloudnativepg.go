@@ -2,6 +2,7 @@ package failover
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -9,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"github.com/mooring-dev/mooring/cmd/e2e/node"
 	"github.com/mooring-dev/mooring/cmd/e2e/testbed"
 	"github.com/mooring-dev/mooring/cmd/e2e/witness"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -33,12 +33,8 @@ const ordersCluster = "clusters.postgresql.cnpg.io/orders"
 // createVolumes creates the directories for the PersistentVolumes in orders.yaml.
 func createVolumes(ctx context.Context) error {
 	const script = "mkdir -p /state/volumes && cd /state/volumes && mkdir -p -m 777 orders-1 orders-2 orders-3"
-	for _, m := range node.Failover().Members() {
-		if _, err := node.NewClient(m.Address()).Must(ctx, script); err != nil {
-			return err
-		}
-	}
-	return nil
+	_, err := onEveryNode(ctx, script)
+	return err
 }
 
 // primary returns the primary of a healthy cluster.
@@ -119,6 +115,9 @@ func (s *suite) podKill(ctx context.Context) error {
 	return err
 }
 
+// partitionTime is how long only Mooring's fault separates the primary from its replicas.
+const partitionTime = 10 * time.Second
+
 // partitionAndKill cuts the primary off from its replicas, lets the clients write, and kills it.
 func (s *suite) partitionAndKill(ctx context.Context, title string, synchronous bool) (results, error) {
 	if err := s.replicate(ctx, synchronous); err != nil {
@@ -128,19 +127,54 @@ func (s *suite) partitionAndKill(ctx context.Context, title string, synchronous 
 	if err != nil {
 		return results{}, err
 	}
-	time.Sleep(10 * time.Second)
+	time.Sleep(partitionTime)
+	primary := e.Status.Targets[0].Pod
+	if err := s.holdPartition(ctx, primary); err != nil {
+		return results{}, err
+	}
 	// Not a second experiment: Mooring allows one at a time on a database cluster.
-	if err := s.kubectl(ctx, "delete pod --grace-period=1 -n "+testbed.Namespace+" "+e.Status.Targets[0].Pod); err != nil {
+	if err := s.kubectl(ctx, "delete pod --grace-period=1 -n "+testbed.Namespace+" "+primary); err != nil {
 		return results{}, err
 	}
 	return e.results(ctx)
 }
 
-func (s *suite) asynchronousLoss(ctx context.Context) error {
-	r, err := s.partitionAndKill(ctx, "async-loss", false)
+// holdPartition keeps the primary cut off from its replicas for the life of its pod. Mooring ends a fault when the
+// pod is deleted, and the replicas would catch up before a slow kubelet stops the server.
+func (s *suite) holdPartition(ctx context.Context, primary string) error {
+	pods, err := s.pods(ctx, cloudNativePG)
 	if err != nil {
 		return err
 	}
+	var address, routes string
+	for _, p := range pods {
+		if p.Name == primary {
+			address = p.Status.PodIP
+		} else {
+			routes += "ip -n $ns route add blackhole " + p.Status.PodIP + " && "
+		}
+	}
+	const script = `for ns in $(ls /run/netns); do [ -z "$(ip -n $ns address show to %s)" ] || { %s echo $ns; }; done`
+	held, err := onEveryNode(ctx, fmt.Sprintf(script, address, routes))
+	if err == nil && len(held) != 1 {
+		err = fmt.Errorf("expected to change the routes of one network namespace for pod %s, got %q", primary, held)
+	}
+	return err
+}
+
+func (s *suite) asynchronousLoss(ctx context.Context) error {
+	if err := s.startAudit(ctx); err != nil {
+		return err
+	}
+	r, err := s.partitionAndKill(ctx, "async-loss", false)
+	missing, auditErr := s.stopAudit(ctx)
+	if err := errors.Join(err, auditErr); err != nil {
+		return err
+	}
+	window := r.canary.LostCommits.Window
+	s.check("async-loss: the loss starts with Mooring's partition",
+		window != nil && window.Start.Sub(r.Status.StartedAt.Time) < partitionTime)
+	r.compareCount(missing)
 	r.compareLoss()
 	r.compareDowntime()
 	r.expectVerdict(false)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/mooring-dev/mooring/cmd/e2e/witness"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -114,6 +115,20 @@ func (r results) compareDowntime() {
 func (r results) expectNoLoss() {
 	r.Figures.Equal(r.title+": commits lost by the canary", float64(r.canary.LostCommits.Count), "", 0)
 	r.Figures.Equal(r.title+": commits lost by the witness", float64(len(r.witness.Lost())), "", 0)
+}
+
+// compareCount checks the canary's count against the inserts that the servers lost. Each of those is either a lost
+// commit or a write that the canary lists as unanswered and not committed.
+func (r results) compareCount(missing sets.Set[string]) {
+	unanswered := sets.New[string]()
+	for _, w := range r.canary.UnknownWrites.Writes {
+		if w.Committed != nil && !*w.Committed {
+			unanswered.Insert(fmt.Sprint(w.Number))
+		}
+	}
+	r.Figures.Noted(r.title+": inserts lost by the servers", "", float64(missing.Len()))
+	r.Figures.Equal(r.title+": the canary's count equals the servers'", float64(r.canary.LostCommits.Count), "",
+		float64(missing.Difference(unanswered).Len()))
 }
 
 // compareLoss checks that both clients lost the commits of the same period. Both run on one node and share its clock.
