@@ -108,6 +108,8 @@ func (m *machine) start(o options) error {
 	program := foreign(m.devices.tree, o.arch.platform().emulator)
 	m.command = exec.Command(program[0], append(program[1:], qemuArguments(o, m.devices)...)...)
 	m.command.Env = append(os.Environ(),
+		// Huge pages for QEMU's heap, whose table of translated code is read at random.
+		"GLIBC_TUNABLES=glibc.malloc.hugetlb=1",
 		"QEMU_MODULE_DIR="+filepath.Join(m.devices.tree, "usr/lib/x86_64-linux-gnu/qemu"))
 	m.command.Stdout, m.command.Stderr = &m.messages, &m.messages
 	// Its own process group: an interrupt from a terminal is ours to handle.
