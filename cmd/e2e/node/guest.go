@@ -58,6 +58,7 @@ func Run(ctx context.Context, profile Profile, member Member, credentials string
 		name string
 		do   func(context.Context) error
 	}{
+		{"kernel settings", func(context.Context) error { return writeAll(profile.KernelSettings) }},
 		{"network", g.network},
 		{"server", g.serve},
 		{"mounts", g.mounts},

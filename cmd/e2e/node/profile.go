@@ -27,6 +27,8 @@ type Profile struct {
 	Services bool
 	// KernelParameters are added to the kernel's command line.
 	KernelParameters string
+	// KernelSettings are values for files in /sys, by their path.
+	KernelSettings map[string]string
 }
 
 // Network says how a pod is connected. Except for HostNetwork, it is also the name of a runtime handler of
@@ -65,6 +67,11 @@ func Failover() Profile {
 	p.Name, p.Services = "failover", true
 	// Preemption and hardening cost emulation time that two nodes do not have.
 	p.KernelParameters = "preempt=none mitigations=off clearcpuid=smap,pku init_on_alloc=0 randomize_kstack_offset=off hardened_usercopy=off"
+	// Each switch between processes empties QEMU's TLB and jump cache. Long time slices halve the number of switches.
+	p.KernelSettings = map[string]string{
+		"/sys/kernel/debug/sched/features":      "NO_WAKEUP_PREEMPTION",
+		"/sys/kernel/debug/sched/base_slice_ns": "20000000",
+	}
 	return p
 }
 
