@@ -30,9 +30,11 @@ var cloudNativePG = &database{
 
 const ordersCluster = "clusters.postgresql.cnpg.io/orders"
 
-// createVolumes creates the directories for the PersistentVolumes in orders.yaml.
+// createVolumes creates the directories for the PersistentVolumes in orders.yaml. They are in memory, because
+// each fsync on an emulated disk costs several context switches, and no drill restarts a node.
 func createVolumes(ctx context.Context) error {
-	const script = "mkdir -p /state/volumes && cd /state/volumes && mkdir -p -m 777 orders-1 orders-2 orders-3"
+	const script = "mountpoint -q /state/volumes || mount --mkdir -t tmpfs volumes /state/volumes && " +
+		"cd /state/volumes && mkdir -p -m 777 orders-1 orders-2 orders-3"
 	_, err := onEveryNode(ctx, script)
 	return err
 }
@@ -94,7 +96,8 @@ func (s *suite) podKill(ctx context.Context) error {
 	if err := s.replicate(ctx, true); err != nil {
 		return err
 	}
-	e, err := s.startWitnessed(ctx, "pod-kill", cloudNativePG, "--template primary-pod-deleted --max-downtime 5m --max-lost-commits 0")
+	e, err := s.startWitnessed(ctx, "pod-kill", cloudNativePG,
+		fmt.Sprintf("--template primary-pod-deleted --duration %[1]v --max-downtime %[1]v --max-lost-commits 0", recoveryTimeout))
 	if err != nil {
 		return err
 	}
@@ -201,6 +204,11 @@ func (s *suite) scenarios(ctx context.Context) error {
 	// In emulation, the canary's own load triples the latency, so replica-behind keeps only its guard on errors.
 	templates := []string{"replica-behind --duration 40s --guard max-errors=1%", "network-split", "primary-lost"}
 	for _, template := range templates {
+		// The guard cannot count errors in TLS connections without their text.
+		tlsText := fmt.Sprintf(`{"spec":{"statements":{"tlsText":%t}}}`, strings.Contains(template, "max-errors"))
+		if err := s.patch(ctx, "databasepolicy/orders", tlsText); err != nil {
+			return err
+		}
 		if err := s.awaitHealthy(ctx, cloudNativePG); err != nil {
 			return err
 		}

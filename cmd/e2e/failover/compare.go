@@ -18,8 +18,11 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// canaryLoginInterval is the canary's write interval while a server accepts connections but cannot commit.
-const canaryLoginInterval = time.Second
+const (
+	canaryWriteInterval = 100 * time.Millisecond
+	// canaryLoginInterval is the canary's write interval while a server accepts connections but cannot commit.
+	canaryLoginInterval = time.Second
+)
 
 var witnessClient = http.Client{Transport: &http.Transport{Proxy: noProxy}}
 
@@ -60,7 +63,8 @@ func (s *suite) startWitnessed(ctx context.Context, title string, d *database, f
 	if _, err := s.callWitness(ctx, "start", d.witness); err != nil {
 		return nil, err
 	}
-	return s.start(ctx, title, d, flags+" --canary-secret "+d.name+"-canary --canary-recovery-timeout 7m "+d.canary)
+	flags += fmt.Sprintf(" %s --canary-secret %s-canary --canary-recovery-timeout %v", d.canary, d.name, recoveryTimeout)
+	return s.start(ctx, title, d, flags)
 }
 
 // results are what the two clients measured in one experiment.
@@ -82,12 +86,22 @@ func (e *experiment) results(ctx context.Context) (r results, err error) {
 	}
 	status, _ := json.Marshal(r.canary) // it was decoded from JSON
 	e.Say("the canary of %s reports %s", e.Name, status)
-	return r, json.Unmarshal(record, &r.witness)
+	if err := json.Unmarshal(record, &r.witness); err != nil {
+		return r, err
+	}
+	for _, w := range r.witness {
+		// These attempts limit how precisely the witness measures.
+		if took := w.End.Sub(w.Start); took > 2*time.Second {
+			e.Say("the witness's attempt at %s took %v; acknowledged: %t",
+				w.Start.Format(time.StampMilli), took.Round(time.Millisecond), w.Acknowledged)
+		}
+	}
+	return r, nil
 }
 
 // canaryInterval is the longest time that one of the canary's acknowledged writes covered.
 func (r results) canaryInterval() time.Duration {
-	interval := witness.Interval
+	interval := canaryWriteInterval
 	if l := r.canary.Latency; l != nil {
 		for _, summary := range []*v1alpha1.LatencySummary{l.Before, l.During, l.After} {
 			if summary != nil {
@@ -105,7 +119,7 @@ func (r results) compareDowntime() {
 		longest = max(longest, p.End.Sub(p.Start.Time))
 	}
 	outage, resolution := r.witness.Outage()
-	r.Figures.AtLeast(r.title+": downtime by the canary", longest.Seconds(), "s", witness.Interval.Seconds())
+	r.Figures.AtLeast(r.title+": downtime by the canary", longest.Seconds(), "s", canaryWriteInterval.Seconds())
 	r.Figures.Noted(r.title+": downtime by the witness", "s", outage.Seconds())
 	r.Figures.AtMost(r.title+": difference in downtime", (longest - outage).Abs().Seconds(), "s",
 		(resolution + r.canaryInterval() + canaryLoginInterval).Seconds())

@@ -129,7 +129,8 @@ func (s *suite) adopt(ctx context.Context, d *database) error {
 	}
 	s.check(d.name+": adopt prints a policy without chaos or placement",
 		strings.Contains(out, "kind: DatabasePolicy") && !strings.Contains(out, "allow: true") && !strings.Contains(out, "numa:"))
-	_, err = s.mooring(ctx, "adopt "+d.name+" --probe-secret "+d.name+"-probe --allow-chaos --apply")
+	// Uprobes are expensive in emulation, so a drill that needs TLS text enables it.
+	_, err = s.mooring(ctx, "adopt "+d.name+" --probe-secret "+d.name+"-probe --allow-chaos --tls-text=false --apply")
 	return err
 }
 

@@ -24,7 +24,7 @@ type experiment struct {
 // start creates an experiment on d with flags of "kubectl mooring chaos run" and waits until its fault has started.
 func (s *suite) start(ctx context.Context, title string, d *database, flags string) (*experiment, error) {
 	// After a failover, the probes need a moment to agree with the labels, and guards need a baseline.
-	const attempts, pause = 12, 10 * time.Second
+	const attempts, pause = 30, 10 * time.Second
 	for attempt := 1; ; attempt++ {
 		out, err := s.mooring(ctx, "chaos run --policy "+d.name+" "+flags+" -o name")
 		if err != nil {

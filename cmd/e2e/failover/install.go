@@ -16,6 +16,7 @@ const (
 	controllerPatch = `
 spec:
   replicas: 1
+  strategy: {$patch: replace, type: Recreate}
   template:
     spec:
       nodeSelector: {kubernetes.io/hostname: node1}
@@ -38,7 +39,7 @@ spec:
     spec:
       containers:
       - name: agent
-        resources: {requests: {cpu: 300m}}
+        resources: {requests: {cpu: 200m}}
         startupProbe: {periodSeconds: 10, failureThreshold: 60}
         livenessProbe: {periodSeconds: 60, timeoutSeconds: 30}
         readinessProbe: {periodSeconds: 15, timeoutSeconds: 30}`
@@ -48,6 +49,12 @@ var workloads = map[string]string{
 	"daemonset/mooring-agent":       agentPatch,
 	"deployment/mooring-controller": controllerPatch,
 	"deployment/mooring-canary":     canaryPatch,
+}
+
+// extraFlags reduce periodic work that takes a third of an emulated CPU.
+var extraFlags = map[string][]string{
+	"daemonset/mooring-agent":       {"--tick=3s", "--discover=15s"},
+	"deployment/mooring-controller": {"--leader-elect=false"},
 }
 
 // install installs Mooring with the canary, the scenario library and the witness, unless they are there.
@@ -68,6 +75,12 @@ func (s *suite) install(ctx context.Context) error {
 	for workload, patch := range workloads {
 		if _, err := s.pipe(ctx, "", "patch", workload, "-n", system, "-p", patch); err != nil {
 			return err
+		}
+		for _, flag := range extraFlags[workload] {
+			add := `[{"op":"add","path":"/spec/template/spec/containers/0/args/-","value":"` + flag + `"}]`
+			if _, err := s.pipe(ctx, "", "patch", workload, "-n", system, "--type=json", "-p", add); err != nil {
+				return err
+			}
 		}
 	}
 	if err := s.applyFile(ctx, "witness.yaml"); err != nil {

@@ -21,7 +21,14 @@ var manifests embed.FS
 
 const system = "mooring-system"
 
-var timeoutFlag = "--timeout=" + testbed.Timeout.String()
+const (
+	// recoveryTimeout is how long a database cluster may take to recover on a slow machine.
+	recoveryTimeout = 10 * time.Minute
+	// timeout limits each wait. It leaves the canary time to read its writes back after a slow recovery.
+	timeout = recoveryTimeout + 5*time.Minute
+)
+
+var timeoutFlag = "--timeout=" + timeout.String()
 
 // noProxy ignores the machine's proxy, which cannot reach the cluster's network.
 func noProxy(*http.Request) (*url.URL, error) { return nil, nil }
@@ -96,7 +103,7 @@ func (s *suite) get(ctx context.Context, name string, into client.Object) error 
 
 // eventually polls once a second, which leaves the CPUs to the virtual machines.
 func eventually(ctx context.Context, what string, ask func(context.Context) error) error {
-	return testbed.Eventually(ctx, what, func(ctx context.Context) error {
+	return testbed.Eventually(ctx, timeout, what, func(ctx context.Context) error {
 		err := ask(ctx)
 		if err != nil {
 			time.Sleep(900 * time.Millisecond)

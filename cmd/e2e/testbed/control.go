@@ -143,9 +143,9 @@ func (c *Cluster) Eventually(ctx context.Context, what string, ask func(context.
 	return poll(ctx, Timeout, what, ask)
 }
 
-// Eventually is (*Cluster).Eventually for callers that only attach to a cluster.
-func Eventually(ctx context.Context, what string, ask func(context.Context) error) error {
-	return poll(ctx, Timeout, what, ask)
+// Eventually is (*Cluster).Eventually for callers that only attach to a cluster and set their own time limit.
+func Eventually(ctx context.Context, limit time.Duration, what string, ask func(context.Context) error) error {
+	return poll(ctx, limit, what, ask)
 }
 
 // poll asks until the answer is no error. Its own error names what was waited

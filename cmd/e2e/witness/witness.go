@@ -16,14 +16,15 @@ import (
 // Port is where Serve listens.
 const Port = "8080"
 
-// Interval is the time between writes while they succeed quickly.
-const Interval = 100 * time.Millisecond
+// Interval is the time between writes while they succeed quickly. An emulated primary cannot sustain twice the
+// canary's rate.
+const Interval = 500 * time.Millisecond
 
 // A write that takes longer than writeTimeout is abandoned with its connection.
 const (
 	dialTimeout  = time.Second
-	loginTimeout = 15 * time.Second
-	writeTimeout = 3 * time.Second
+	loginTimeout = 30 * time.Second
+	writeTimeout = 5 * time.Second
 	readTimeout  = time.Minute
 )
 

@@ -1,6 +1,8 @@
 apiVersion: postgresql.cnpg.io/v1
 kind: Cluster
-metadata: {name: orders}
+metadata:
+  name: orders
+  annotations: {cnpg.io/skipWalArchiving: enabled}
 spec:
   instances: 3
   imageName: mooring.local/postgres:15
@@ -9,10 +11,19 @@ spec:
   postgresGID: 104
   # A deleted primary does not wait for its clients to disconnect.
   smartShutdownTimeout: 1
+  # With the default deadline of 10 seconds, a primary on a busy node loses its lease and stops.
+  primaryLease: {leaseDurationSeconds: 35, renewDeadlineSeconds: 30, retryPeriodSeconds: 5}
+  # The instance manager starts a backend for each of its queries on slots. wal_keep_size retains enough WAL.
+  replicationSlots:
+    highAvailability: {enabled: false}
+    synchronizeReplicas: {enabled: false}
+  managed:
+    services: {disabledDefaultServices: [r, ro]}
   logLevel: warning
+  env: [{name: GOGC, value: "400"}]
   resources:
-    requests: {cpu: 200m, memory: 256Mi}
-    limits: {cpu: "2", memory: 512Mi}
+    requests: {cpu: 300m, memory: 256Mi}
+    limits: {cpu: "2", memory: 768Mi}
   bootstrap:
     initdb:
       database: witness
@@ -26,10 +37,11 @@ spec:
       autovacuum: "off"
       wal_sender_timeout: 30s
       wal_receiver_timeout: 30s
-  # Each probe starts pg_isready and a backend, which takes an emulated node about a second.
+  # Each probe starts pg_isready and a backend, which takes an emulated node about a second. On a busy node,
+  # several fail in a row, and the operator replaces a primary that is not ready.
   probes:
     startup: {periodSeconds: 10, timeoutSeconds: 30}
-    readiness: {periodSeconds: 20, timeoutSeconds: 20, failureThreshold: 2}
+    readiness: {periodSeconds: 20, timeoutSeconds: 60, failureThreshold: 9}
     liveness:
       periodSeconds: 120
       timeoutSeconds: 60
