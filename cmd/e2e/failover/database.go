@@ -118,13 +118,18 @@ func (s *suite) adopt(ctx context.Context, d *database) error {
 	if err != nil {
 		return err
 	}
-	out, err := s.show(ctx, "mooring", "instances", "-A")
-	if err != nil {
+	// A pod can be ready before the agent's next discovery pass.
+	if err := eventually(ctx, "every member to be listed before there is a policy", func(ctx context.Context) error {
+		out, err := s.pipe(ctx, "", "mooring", "instances", "-A")
+		if err == nil && slices.ContainsFunc(pods, func(p corev1.Pod) bool { return !strings.Contains(out, p.Name) }) {
+			err = fmt.Errorf("the list is:\n%s", out)
+		}
+		return err
+	}); err != nil {
 		return err
 	}
-	s.check(d.name+": instances lists every member before there is a policy",
-		!slices.ContainsFunc(pods, func(p corev1.Pod) bool { return !strings.Contains(out, p.Name) }))
-	if out, err = s.mooring(ctx, "adopt"); err != nil {
+	out, err := s.mooring(ctx, "adopt")
+	if err != nil {
 		return err
 	}
 	s.check(d.name+": adopt prints a policy without chaos or placement",
