@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/labels"
 
@@ -48,11 +49,13 @@ func (s *suite) createRedisLogins(ctx context.Context) error {
 
 // freezeRedisPrimary also restarts the controller, because Redis leaves the node enough CPU time for that.
 func (s *suite) freezeRedisPrimary(ctx context.Context) error {
-	e, err := s.startWitnessed(ctx, "sentinel", sentinel, "--role primary --fault freeze --duration 45s --continue")
+	// A Sentinel that stalls for two seconds enters TILT mode, which delays a failover by 30 seconds.
+	const freezeTime = 2 * time.Minute
+	e, err := s.startWitnessed(ctx, "sentinel", sentinel, "--role primary --fault freeze --continue --duration "+freezeTime.String())
 	if err != nil {
 		return err
 	}
-	if err := s.kubectl(ctx, "delete pod -n "+system+" -l app.kubernetes.io/name=mooring-controller"); err != nil {
+	if err := s.kubectl(ctx, "rollout restart -n "+system+" deployment/mooring-controller"); err != nil {
 		return err
 	}
 	if err := e.finish(ctx, v1alpha1.ExperimentRecovered); err != nil {
@@ -64,6 +67,8 @@ func (s *suite) freezeRedisPrimary(ctx context.Context) error {
 	}
 	r.compareDowntime()
 	r.expectTimeline()
+	outage, _ := r.witness.Outage()
+	s.check("sentinel: writes resume while the old primary is frozen", outage < freezeTime-10*time.Second)
 	// The thawed primary accepts writes until a Sentinel demotes it, so the verdict depends on timing.
 	e.expectVerdict(!r.splitBrain())
 	return nil

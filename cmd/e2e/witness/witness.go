@@ -16,8 +16,8 @@ import (
 // Port is where Serve listens.
 const Port = "8080"
 
-// Interval is the time between writes while they succeed quickly. An emulated primary cannot sustain twice the
-// canary's rate.
+// Interval is the time between writes while they succeed quickly. An emulated primary cannot sustain a second
+// client at the canary's rate.
 const Interval = 500 * time.Millisecond
 
 // A write that takes longer than writeTimeout is abandoned with its connection.

@@ -76,5 +76,5 @@ spec:
           END
           exec redis-server /tmp/sentinel.conf --sentinel --protected-mode no --dir /tmp
         resources:
-          requests: {cpu: 50m, memory: 32Mi}
+          requests: {cpu: 100m, memory: 32Mi}
         readinessProbe: {tcpSocket: {port: 26379}, periodSeconds: 10, timeoutSeconds: 30}

@@ -33,6 +33,9 @@ spec:
   postgresql:
     parameters:
       shared_buffers: 32MB
+      # WAL is in memory and counts against the limit.
+      wal_keep_size: 192MB
+      max_wal_size: 128MB
       jit: "off"
       autovacuum: "off"
       wal_sender_timeout: 30s
