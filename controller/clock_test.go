@@ -20,6 +20,7 @@ func TestNothingIsBrokenWhereTheClockIsWrong(t *testing.T) {
 	}{
 		"an hour ahead":        {time.Hour, `the clock of node "n1", where pod "pg-1" runs, is 1h0m0s ahead of the controller's`},
 		"an hour behind":       {-time.Hour, "is 1h0m0s behind the controller's"},
+		"a delayed status":     {-17 * time.Second, "if they agree, the agent's status is delayed"},
 		"a few seconds ahead":  {5 * time.Second, ""},
 		"a few seconds behind": {-5 * time.Second, ""},
 	} {

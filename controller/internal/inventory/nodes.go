@@ -90,15 +90,17 @@ func AgentCause(err error) string {
 
 // CheckClock rejects a pod whose node's clock differs too much from the controller's.
 func CheckClock(pod *corev1.Pod, ahead time.Duration) *kube.Rejection {
-	way := "ahead of"
+	way, advice := "ahead of", "synchronize the clocks"
 	if ahead < 0 {
 		way = "behind"
+		advice += "; if they agree, the agent's status is delayed, so check the load on the node and the controller"
 	}
 	if ahead.Abs() <= lifecycle.MaxClockSkew {
 		return nil
 	}
 	// One status that comes late looks the same, until the next.
-	return kube.RejectTransient("ClockWrong", "the clock of node %q, where pod %q runs, is %v %s the controller's clock: synchronize the clocks", pod.Spec.NodeName, pod.Name, ahead.Abs().Round(time.Second), way)
+	return kube.RejectTransient("ClockWrong", "the clock of node %q, where pod %q runs, is %v %s the controller's clock: %s",
+		pod.Spec.NodeName, pod.Name, ahead.Abs().Round(time.Second), way, advice)
 }
 
 // InPool reports whether a pool selects a node with these labels. As in policies, an empty selector selects
