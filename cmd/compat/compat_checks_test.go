@@ -70,6 +70,11 @@ func TestGoAPIComparison(t *testing.T) {
 		"open interface": {before: "type I interface{ A() }", after: "type I interface{ A(); B() }",
 			broken: "a.I type interface = {A}"},
 		"sealed interface": {before: "type I interface{ a() }", after: "type I interface{ a(); B() }"},
+		"new slice field":  {before: "type T struct{}", after: "type T struct{ F []int }", broken: "a.T comparable"},
+		"new nested map": {before: "type T struct{ f u }; type u struct{}", after: "type T struct{ f u }; type u struct{ m map[int]int }",
+			broken: "a.T comparable"},
+		"move loses ==":      {"type T struct{}", "type T = b.U", "type U struct{ f func() }", "a.T comparable"},
+		"becomes comparable": {before: "type T struct{ f []int }", after: "type T struct{ f *[]int }"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			after := describe(t, c.after, c.other)

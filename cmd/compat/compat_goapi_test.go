@@ -84,6 +84,9 @@ func (a *goAPI) declaration(name string, t types.Type) {
 	case *types.Struct:
 		a.add(name, "%s struct", head)
 		a.fields(name, u)
+		if types.Comparable(t) { // a new field, even an unexported one, can break == and use as a map key
+			a.add(name, "comparable")
+		}
 	case *types.Interface:
 		var methods []string
 		// protoc adds a method to the gRPC client for each new RPC; the contract test of agentpb covers those.
