@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/mooring-dev/mooring/cmd/compat"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
 // The JSON file in a report archive has the same content, so these tests cover it too.
@@ -40,6 +41,34 @@ func TestCompatStoredReports(t *testing.T) {
 		compatWhole(t, data, d)
 		require.Equal(t, "RequestedBy", d.RequestedBy)
 		require.NoError(t, d.HTML(io.Discard))
+	})
+}
+
+// The fixture has an experiment with its canary's status, and its report. Unlike filled values, they are consistent.
+func TestCompatFailover(t *testing.T) {
+	compat.Fixture(t, "failover", func(t *testing.T, dir string) {
+		e := failover()
+		splitBrain(e)
+		r := reportWith(e, slowed(0))
+		e.Status.Verdict = r.Status()
+		_, data, err := r.Pack()
+		require.NoError(t, err)
+		data["experiment.yaml"], err = yaml.Marshal(e)
+		require.NoError(t, err)
+		compatStore(t, filepath.Join(dir, "failover"), data)
+	}, func(t *testing.T, dir string) {
+		data := compatLoad(t, filepath.Join(dir, "failover"))
+		stored, err := yaml.YAMLToJSON(data["experiment.yaml"])
+		require.NoError(t, err)
+		e := &v1alpha1.ChaosExperiment{}
+		require.NoError(t, yaml.UnmarshalStrict(stored, e))
+		compat.Whole(t, stored, e)
+		require.Equal(t, e.Status.Verdict.Canary, CanaryOf(e).Result)
+
+		r := compatReport(t, data)
+		require.EqualValues(t, "18.4s", *r.Status().RecoveryTime)
+		require.True(t, r.Status().SplitBrain)
+		require.Contains(t, pageOf(t, r), "the pod became unready")
 	})
 }
 

@@ -65,6 +65,64 @@ spec:
             properties:
               abort:
                 type: boolean
+              canary:
+                properties:
+                  database:
+                    maxLength: 63
+                    pattern: ^[^\x00-\x1f\x7f]*$
+                    type: string
+                  objectives:
+                    properties:
+                      maxDowntime:
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must not be negative
+                          rule: duration(self) >= duration('0s')
+                      maxLostCommits:
+                        format: int64
+                        minimum: 0
+                        type: integer
+                    type: object
+                  port:
+                    format: int32
+                    maximum: 65535
+                    minimum: 1
+                    type: integer
+                  recoveryTimeout:
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be from 10s to 1h
+                      rule: duration(self) >= duration('10s') && duration(self) <=
+                        duration('1h')
+                  secretRef:
+                    properties:
+                      name:
+                        maxLength: 253
+                        minLength: 1
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        type: string
+                    required:
+                    - name
+                    type: object
+                  sentinelMaster:
+                    maxLength: 128
+                    pattern: ^[-A-Za-z0-9_.]*$
+                    type: string
+                  service:
+                    maxLength: 63
+                    minLength: 1
+                    pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                    type: string
+                  tls:
+                    default: Disable
+                    enum:
+                    - Disable
+                    - VerifyCA
+                    type: string
+                required:
+                - secretRef
+                - service
+                type: object
               dryRun:
                 type: boolean
               duration:
@@ -76,6 +134,23 @@ spec:
                 maxProperties: 1
                 minProperties: 1
                 properties:
+                  clockSkew:
+                    properties:
+                      accept:
+                        enum:
+                        - Damage
+                        type: string
+                      offset:
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be from 1ms to 1h, or from -1ms to -1h
+                          rule: duration(self) >= duration('1ms') && duration(self)
+                            <= duration('1h') || duration(self) <= duration('-1ms')
+                            && duration(self) >= duration('-1h')
+                    required:
+                    - accept
+                    - offset
+                    type: object
                   connectionFlood:
                     properties:
                       connections:
@@ -154,6 +229,10 @@ spec:
                     type: object
                   descriptorExhaustion:
                     properties:
+                      accept:
+                        enum:
+                        - Damage
+                        type: string
                       percent:
                         anyOf:
                         - type: integer
@@ -191,8 +270,8 @@ spec:
                     - accept
                     type: object
                     x-kubernetes-validations:
-                    - message: 'only files below the data directory are read wrong:
-                        leave out directory'
+                    - message: 'diskCorruption supports only files in the data directory:
+                        remove directory'
                       rule: '!has(self.directory)'
                   diskDelay:
                     properties:
@@ -202,6 +281,10 @@ spec:
                         - message: must be from 1ms to 10s
                           rule: duration(self) >= duration('1ms') && duration(self)
                             <= duration('10s')
+                      directory:
+                        maxLength: 31
+                        pattern: ^[a-z][-a-z0-9]*$
+                        type: string
                       operations:
                         default: All
                         enum:
@@ -214,6 +297,10 @@ spec:
                     type: object
                   diskFill:
                     properties:
+                      directory:
+                        maxLength: 31
+                        pattern: ^[a-z][-a-z0-9]*$
+                        type: string
                       free:
                         anyOf:
                         - type: integer
@@ -239,10 +326,27 @@ spec:
                         type: string
                     type: object
                   diskReadOnly:
+                    properties:
+                      accept:
+                        enum:
+                        - Damage
+                        type: string
+                      directory:
+                        maxLength: 31
+                        pattern: ^[a-z][-a-z0-9]*$
+                        type: string
+                      path:
+                        maxLength: 1024
+                        minLength: 1
+                        type: string
                     type: object
                   diskThrottle:
                     minProperties: 1
                     properties:
+                      directory:
+                        maxLength: 31
+                        pattern: ^[a-z][-a-z0-9]*$
+                        type: string
                       readBytesPerSecond:
                         format: int64
                         maximum: 1000000000000
@@ -264,6 +368,10 @@ spec:
                         minimum: 2
                         type: integer
                     type: object
+                    x-kubernetes-validations:
+                    - message: specify at least one limit
+                      rule: '!has(self.directory) || has(self.readIOPS) || has(self.writeIOPS)
+                        || has(self.readBytesPerSecond) || has(self.writeBytesPerSecond)'
                   dnsDelay:
                     properties:
                       delay:
@@ -323,6 +431,10 @@ spec:
                     type: object
                   fileDenied:
                     properties:
+                      accept:
+                        enum:
+                        - Damage
+                        type: string
                       directory:
                         maxLength: 31
                         pattern: ^[a-z][-a-z0-9]*$
@@ -334,6 +446,10 @@ spec:
                     type: object
                   fileLocked:
                     properties:
+                      accept:
+                        enum:
+                        - Damage
+                        type: string
                       directory:
                         maxLength: 31
                         pattern: ^[a-z][-a-z0-9]*$
@@ -345,6 +461,10 @@ spec:
                     type: object
                   fileMissing:
                     properties:
+                      accept:
+                        enum:
+                        - Damage
+                        type: string
                       directory:
                         maxLength: 31
                         pattern: ^[a-z][-a-z0-9]*$
@@ -428,6 +548,11 @@ spec:
                         maximum: 107374182400
                         minimum: 1024
                         type: integer
+                      otherSites:
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -492,15 +617,25 @@ spec:
                     - bytesPerSecond
                     type: object
                     x-kubernetes-validations:
-                    - message: 'peers, peerPods, peerService, peerRole and replication
-                        each choose the peers: leave all but one out'
+                    - message: specify at most one of peers, peerPods, peerService,
+                        peerRole and replication
                       rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                         has(self.peerRole), has(self.replication) && self.replication].filter(x,
                         x).size() <= 1'
-                    - message: peerNamespace is for peerPods and peerService
+                    - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   networkCorrupt:
                     properties:
+                      otherSites:
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -574,13 +709,18 @@ spec:
                     - percent
                     type: object
                     x-kubernetes-validations:
-                    - message: 'peers, peerPods, peerService, peerRole and replication
-                        each choose the peers: leave all but one out'
+                    - message: specify at most one of peers, peerPods, peerService,
+                        peerRole and replication
                       rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                         has(self.peerRole), has(self.replication) && self.replication].filter(x,
                         x).size() <= 1'
-                    - message: peerNamespace is for peerPods and peerService
+                    - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   networkDelay:
                     properties:
                       delay:
@@ -589,12 +729,23 @@ spec:
                         - message: must be from 1us to 1m
                           rule: duration(self) >= duration('1us') && duration(self)
                             <= duration('1m')
+                      direction:
+                        enum:
+                        - Both
+                        - To
+                        - From
+                        type: string
                       jitter:
                         type: string
                         x-kubernetes-validations:
                         - message: must be from 0s to 1m
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('1m')
+                      otherSites:
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -659,15 +810,25 @@ spec:
                     - delay
                     type: object
                     x-kubernetes-validations:
-                    - message: 'peers, peerPods, peerService, peerRole and replication
-                        each choose the peers: leave all but one out'
+                    - message: specify at most one of peers, peerPods, peerService,
+                        peerRole and replication
                       rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                         has(self.peerRole), has(self.replication) && self.replication].filter(x,
                         x).size() <= 1'
-                    - message: peerNamespace is for peerPods and peerService
+                    - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   networkDuplicate:
                     properties:
+                      otherSites:
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -741,13 +902,18 @@ spec:
                     - percent
                     type: object
                     x-kubernetes-validations:
-                    - message: 'peers, peerPods, peerService, peerRole and replication
-                        each choose the peers: leave all but one out'
+                    - message: specify at most one of peers, peerPods, peerService,
+                        peerRole and replication
                       rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                         has(self.peerRole), has(self.replication) && self.replication].filter(x,
                         x).size() <= 1'
-                    - message: peerNamespace is for peerPods and peerService
+                    - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   networkImpair:
                     properties:
                       bytesPerSecond:
@@ -794,6 +960,11 @@ spec:
                         x-kubernetes-validations:
                         - message: the exponent must be a whole number below 100
                           rule: type(self) == int || !self.matches('[eE][+-]?([0-9]*[.]|[0-9]{3})')
+                      otherSites:
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -865,19 +1036,24 @@ spec:
                         type: boolean
                     type: object
                     x-kubernetes-validations:
-                    - message: give at least one of delay, loss, duplicate, corrupt
+                    - message: specify at least one of delay, loss, duplicate, corrupt
                         and bytesPerSecond
                       rule: has(self.delay) || has(self.loss) || has(self.duplicate)
                         || has(self.corrupt) || has(self.bytesPerSecond)
-                    - message: jitter and reorder take a delay
+                    - message: jitter and reorder require delay
                       rule: has(self.delay) || !has(self.jitter) && !has(self.reorder)
-                    - message: 'peers, peerPods, peerService, peerRole and replication
-                        each choose the peers: leave all but one out'
+                    - message: specify at most one of peers, peerPods, peerService,
+                        peerRole and replication
                       rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                         has(self.peerRole), has(self.replication) && self.replication].filter(x,
                         x).size() <= 1'
-                    - message: peerNamespace is for peerPods and peerService
+                    - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   networkLoss:
                     properties:
                       direction:
@@ -885,6 +1061,11 @@ spec:
                         - Both
                         - To
                         - From
+                        type: string
+                      otherSites:
+                        enum:
+                        - All
+                        - Instances
                         type: string
                       peerNamespace:
                         maxLength: 63
@@ -959,13 +1140,18 @@ spec:
                     - percent
                     type: object
                     x-kubernetes-validations:
-                    - message: 'peers, peerPods, peerService, peerRole and replication
-                        each choose the peers: leave all but one out'
+                    - message: specify at most one of peers, peerPods, peerService,
+                        peerRole and replication
                       rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                         has(self.peerRole), has(self.replication) && self.replication].filter(x,
                         x).size() <= 1'
-                    - message: peerNamespace is for peerPods and peerService
+                    - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   networkPartition:
                     properties:
                       direction:
@@ -975,6 +1161,11 @@ spec:
                         - To
                         - From
                         type: string
+                      otherSites:
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -1037,15 +1228,25 @@ spec:
                         type: boolean
                     type: object
                     x-kubernetes-validations:
-                    - message: 'peers, peerPods, peerService, peerRole and replication
-                        each choose the peers: leave all but one out'
+                    - message: specify at most one of peers, peerPods, peerService,
+                        peerRole and replication
                       rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                         has(self.peerRole), has(self.replication) && self.replication].filter(x,
                         x).size() <= 1'
-                    - message: peerNamespace is for peerPods and peerService
+                    - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   networkRefuse:
                     properties:
+                      otherSites:
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -1117,13 +1318,18 @@ spec:
                         type: boolean
                     type: object
                     x-kubernetes-validations:
-                    - message: 'peers, peerPods, peerService, peerRole and replication
-                        each choose the peers: leave all but one out'
+                    - message: specify at most one of peers, peerPods, peerService,
+                        peerRole and replication
                       rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                         has(self.peerRole), has(self.replication) && self.replication].filter(x,
                         x).size() <= 1'
-                    - message: peerNamespace is for peerPods and peerService
+                    - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   networkReorder:
                     properties:
                       delay:
@@ -1132,6 +1338,11 @@ spec:
                         - message: must be from 1us to 1m
                           rule: duration(self) >= duration('1us') && duration(self)
                             <= duration('1m')
+                      otherSites:
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -1205,15 +1416,25 @@ spec:
                     - percent
                     type: object
                     x-kubernetes-validations:
-                    - message: 'peers, peerPods, peerService, peerRole and replication
-                        each choose the peers: leave all but one out'
+                    - message: specify at most one of peers, peerPods, peerService,
+                        peerRole and replication
                       rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                         has(self.peerRole), has(self.replication) && self.replication].filter(x,
                         x).size() <= 1'
-                    - message: peerNamespace is for peerPods and peerService
+                    - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   networkReset:
                     properties:
+                      otherSites:
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -1285,19 +1506,57 @@ spec:
                         type: boolean
                     type: object
                     x-kubernetes-validations:
-                    - message: 'peers, peerPods, peerService, peerRole and replication
-                        each choose the peers: leave all but one out'
+                    - message: specify at most one of peers, peerPods, peerService,
+                        peerRole and replication
                       rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                         has(self.peerRole), has(self.replication) && self.replication].filter(x,
                         x).size() <= 1'
-                    - message: peerNamespace is for peerPods and peerService
+                    - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   nodeIsolate:
+                    properties:
+                      accept:
+                        enum:
+                        - Damage
+                        type: string
+                      sync:
+                        type: boolean
                     type: object
+                    x-kubernetes-validations:
+                    - message: 'sync: false loses the unflushed writes of every pod
+                        on the node: set accept: Damage to confirm'
+                      rule: '!has(self.sync) || self.sync || has(self.accept)'
                   nodePowerOff:
+                    properties:
+                      accept:
+                        enum:
+                        - Damage
+                        type: string
+                      sync:
+                        type: boolean
                     type: object
+                    x-kubernetes-validations:
+                    - message: 'sync: false loses the unflushed writes of every pod
+                        on the node: set accept: Damage to confirm'
+                      rule: '!has(self.sync) || self.sync || has(self.accept)'
                   nodeRestart:
+                    properties:
+                      accept:
+                        enum:
+                        - Damage
+                        type: string
+                      sync:
+                        type: boolean
                     type: object
+                    x-kubernetes-validations:
+                    - message: 'sync: false loses the unflushed writes of every pod
+                        on the node: set accept: Damage to confirm'
+                      rule: '!has(self.sync) || self.sync || has(self.accept)'
                   podKill:
                     properties:
                       gracePeriodSeconds:
@@ -1309,6 +1568,15 @@ spec:
                         type: boolean
                     type: object
                   portOccupied:
+                    type: object
+                  processHang:
+                    properties:
+                      process:
+                        maxLength: 128
+                        pattern: ^[!-~]([ -~]*[!-~])?$
+                        type: string
+                    required:
+                    - process
                     type: object
                   processKill:
                     properties:
@@ -1351,6 +1619,26 @@ spec:
                         - Heavy
                         type: string
                     type: object
+                  schedulingDelay:
+                    properties:
+                      delay:
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be from 10ms to 1s
+                          rule: duration(self) >= duration('10ms') && duration(self)
+                            <= duration('1s')
+                      every:
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be at most 10s
+                          rule: duration(self) <= duration('10s')
+                    required:
+                    - delay
+                    - every
+                    type: object
+                    x-kubernetes-validations:
+                    - message: every must be at least twice the delay
+                      rule: duration(self.delay) + duration(self.delay) <= duration(self.every)
                   startDenied:
                     type: object
                   statementDelay:
@@ -1361,6 +1649,11 @@ spec:
                         - message: must be from 1us to 1m
                           rule: duration(self) >= duration('1us') && duration(self)
                             <= duration('1m')
+                      otherSites:
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -1430,15 +1723,25 @@ spec:
                     - statement
                     type: object
                     x-kubernetes-validations:
-                    - message: 'peers, peerPods, peerService, peerRole and replication
-                        each choose the peers: leave all but one out'
+                    - message: specify at most one of peers, peerPods, peerService,
+                        peerRole and replication
                       rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                         has(self.peerRole), has(self.replication) && self.replication].filter(x,
                         x).size() <= 1'
-                    - message: peerNamespace is for peerPods and peerService
+                    - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   statementError:
                     properties:
+                      otherSites:
+                        enum:
+                        - All
+                        - Instances
+                        type: string
                       peerNamespace:
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -1516,13 +1819,18 @@ spec:
                     - statement
                     type: object
                     x-kubernetes-validations:
-                    - message: 'peers, peerPods, peerService, peerRole and replication
-                        each choose the peers: leave all but one out'
+                    - message: specify at most one of peers, peerPods, peerService,
+                        peerRole and replication
                       rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                         has(self.peerRole), has(self.replication) && self.replication].filter(x,
                         x).size() <= 1'
-                    - message: peerNamespace is for peerPods and peerService
+                    - message: peerNamespace requires peerPods or peerService
                       rule: '!has(self.peerNamespace) || has(self.peerPods) || has(self.peerService)'
+                    - message: otherSites cannot be combined with peers, peerPods,
+                        peerService, peerRole or replication
+                      rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                        || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                        && self.replication)'
                   tableLock:
                     properties:
                       blocks:
@@ -1560,6 +1868,10 @@ spec:
                       maxLength: 8
                       pattern: ^(100|[0-9]{1,2}([.][0-9]{1,3})?)%$
                       type: string
+                    maxFailedConnects:
+                      format: int32
+                      minimum: 0
+                      type: integer
                     maxMemoryStall:
                       maxLength: 8
                       pattern: ^(100|[0-9]{1,2}([.][0-9]{1,3})?)%$
@@ -1568,8 +1880,8 @@ spec:
                       maxLength: 16
                       type: string
                       x-kubernetes-validations:
-                      - message: must be a time such as 50ms or a percentage from
-                          100% such as 300%
+                      - message: must be a duration such as 50ms, or a percentage
+                          of at least 100% such as 300%
                         rule: 'self.endsWith(''%'') ? self.matches(''^[1-9][0-9]{2,4}%$'')
                           : duration(self) >= duration(''1us'') && duration(self)
                           <= duration(''1h'')'
@@ -1579,6 +1891,20 @@ spec:
                       - message: must be from 1s to 24h
                         rule: duration(self) >= duration('1s') && duration(self) <=
                           duration('24h')
+                    maxResets:
+                      format: int32
+                      minimum: 0
+                      type: integer
+                    maxRetransmissions:
+                      format: int32
+                      minimum: 0
+                      type: integer
+                    maxRoundTrip:
+                      type: string
+                      x-kubernetes-validations:
+                      - message: must be from 1ms to 1m
+                        rule: duration(self) >= duration('1ms') && duration(self)
+                          <= duration('1m')
                     maxThrottled:
                       maxLength: 8
                       pattern: ^(100|[0-9]{1,2}([.][0-9]{1,3})?)%$
@@ -1601,11 +1927,13 @@ spec:
                       type: string
                   type: object
                   x-kubernetes-validations:
-                  - message: 'name one figure: maxP99, maxErrors, minRate, maxReplicationDelay,
-                      maxThrottled or maxMemoryStall'
+                  - message: specify exactly one of maxP99, maxErrors, minRate, maxReplicationDelay,
+                      maxThrottled, maxMemoryStall, maxRoundTrip, maxRetransmissions,
+                      maxResets or maxFailedConnects
                     rule: '[has(self.maxP99), has(self.maxErrors), has(self.minRate),
-                      has(self.maxReplicationDelay), has(self.maxThrottled), has(self.maxMemoryStall)].filter(x,
-                      x).size() == 1'
+                      has(self.maxReplicationDelay), has(self.maxThrottled), has(self.maxMemoryStall),
+                      has(self.maxRoundTrip), has(self.maxRetransmissions), has(self.maxResets),
+                      has(self.maxFailedConnects)].filter(x, x).size() == 1'
                 maxItems: 6
                 minItems: 1
                 type: array
@@ -1640,7 +1968,7 @@ spec:
                   - query
                   type: object
                   x-kubernetes-validations:
-                  - message: give either min or max
+                  - message: specify exactly one of min and max
                     rule: has(self.min) != has(self.max)
                 maxItems: 6
                 type: array
@@ -1762,9 +2090,31 @@ spec:
                         type: object
                     type: object
                     x-kubernetes-map-type: atomic
+                  site:
+                    properties:
+                      label:
+                        default: topology.kubernetes.io/zone
+                        maxLength: 317
+                        pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
+                        type: string
+                      value:
+                        maxLength: 63
+                        pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
+                        type: string
+                    required:
+                    - value
+                    type: object
                 required:
                 - policy
                 type: object
+                x-kubernetes-validations:
+                - message: site selects all instances in the site and cannot be combined
+                    with role, pods or selector
+                  rule: '!has(self.site) || !has(self.role) && !has(self.pods) &&
+                    !has(self.selector)'
+                - message: 'site selects all instances in the site: set count to 100%'
+                  rule: '!has(self.site) || has(self.count) && type(self.count) ==
+                    string && self.count == ''100%'''
             required:
             - duration
             - fault
@@ -1779,16 +2129,33 @@ spec:
                 == oldSelf.onContainerRestart && has(self.guards) == has(oldSelf.guards)
                 && (!has(self.guards) || self.guards == oldSelf.guards) && has(self.metrics)
                 == has(oldSelf.metrics) && (!has(self.metrics) || self.metrics ==
-                oldSelf.metrics) && has(self.scenario) == has(oldSelf.scenario) &&
-                (!has(self.scenario) || self.scenario == oldSelf.scenario) && has(self.startingDeadline)
+                oldSelf.metrics) && has(self.canary) == has(oldSelf.canary) && (!has(self.canary)
+                || self.canary == oldSelf.canary) && has(self.scenario) == has(oldSelf.scenario)
+                && (!has(self.scenario) || self.scenario == oldSelf.scenario) && has(self.startingDeadline)
                 == has(oldSelf.startingDeadline) && (!has(self.startingDeadline) ||
                 self.startingDeadline == oldSelf.startingDeadline) && (has(self.dryRun)
                 && self.dryRun) == (has(oldSelf.dryRun) && oldSelf.dryRun)
-            - message: abort cannot be taken back
+            - message: abort cannot be unset
               rule: '!(has(oldSelf.abort) && oldSelf.abort) || (has(self.abort) &&
                 self.abort)'
           status:
             properties:
+              admitted:
+                properties:
+                  generation:
+                    format: int64
+                    type: integer
+                  owners:
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  spec:
+                    type: string
+                required:
+                - generation
+                - spec
+                type: object
               approvedBy:
                 items:
                   maxLength: 1024
@@ -1796,6 +2163,214 @@ spec:
                 maxItems: 32
                 type: array
                 x-kubernetes-list-type: atomic
+              canary:
+                properties:
+                  acknowledged:
+                    format: int64
+                    type: integer
+                  downtime:
+                    properties:
+                      ongoing:
+                        type: boolean
+                      periods:
+                        items:
+                          properties:
+                            end:
+                              format: date-time
+                              type: string
+                            start:
+                              format: date-time
+                              type: string
+                          required:
+                          - end
+                          - start
+                          type: object
+                        maxItems: 16
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      total:
+                        type: string
+                    required:
+                    - total
+                    type: object
+                  latency:
+                    properties:
+                      after:
+                        properties:
+                          commits:
+                            format: int64
+                            type: integer
+                          max:
+                            type: string
+                          p50:
+                            type: string
+                          p99:
+                            type: string
+                        required:
+                        - commits
+                        - max
+                        - p50
+                        - p99
+                        type: object
+                      before:
+                        properties:
+                          commits:
+                            format: int64
+                            type: integer
+                          max:
+                            type: string
+                          p50:
+                            type: string
+                          p99:
+                            type: string
+                        required:
+                        - commits
+                        - max
+                        - p50
+                        - p99
+                        type: object
+                      during:
+                        properties:
+                          commits:
+                            format: int64
+                            type: integer
+                          max:
+                            type: string
+                          p50:
+                            type: string
+                          p99:
+                            type: string
+                        required:
+                        - commits
+                        - max
+                        - p50
+                        - p99
+                        type: object
+                    type: object
+                  lostCommits:
+                    properties:
+                      count:
+                        format: int64
+                        type: integer
+                      window:
+                        properties:
+                          end:
+                            format: date-time
+                            type: string
+                          start:
+                            format: date-time
+                            type: string
+                        required:
+                        - end
+                        - start
+                        type: object
+                    required:
+                    - count
+                    type: object
+                  message:
+                    maxLength: 2048
+                    type: string
+                  phase:
+                    enum:
+                    - Writing
+                    - Completed
+                    - Failed
+                    type: string
+                  pod:
+                    maxLength: 253
+                    type: string
+                  splitBrain:
+                    properties:
+                      periods:
+                        items:
+                          properties:
+                            end:
+                              format: date-time
+                              type: string
+                            pods:
+                              items:
+                                maxLength: 253
+                                type: string
+                              maxItems: 128
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            start:
+                              format: date-time
+                              type: string
+                          required:
+                          - end
+                          - pods
+                          - start
+                          type: object
+                        maxItems: 16
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      unobserved:
+                        items:
+                          maxLength: 253
+                          type: string
+                        maxItems: 128
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    type: object
+                  timeline:
+                    items:
+                      properties:
+                        evidence:
+                          maxLength: 256
+                          type: string
+                        pod:
+                          maxLength: 253
+                          type: string
+                        step:
+                          enum:
+                          - Fault
+                          - Detection
+                          - Promotion
+                          - FirstWrite
+                          - Rejoined
+                          type: string
+                        time:
+                          format: date-time
+                          type: string
+                      required:
+                      - step
+                      - time
+                      type: object
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  unknownWrites:
+                    properties:
+                      count:
+                        format: int64
+                        type: integer
+                      writes:
+                        items:
+                          properties:
+                            committed:
+                              type: boolean
+                            number:
+                              format: int64
+                              type: integer
+                            sentAt:
+                              format: date-time
+                              type: string
+                          required:
+                          - number
+                          - sentAt
+                          type: object
+                        maxItems: 32
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    required:
+                    - count
+                    type: object
+                  unrecovered:
+                    type: boolean
+                required:
+                - phase
+                type: object
               conditions:
                 items:
                   properties:
@@ -1954,6 +2529,12 @@ spec:
                       type: string
                     node:
                       type: string
+                    otherPods:
+                      items:
+                        type: string
+                      maxItems: 256
+                      type: array
+                      x-kubernetes-list-type: atomic
                     peers:
                       items:
                         type: string
@@ -2000,11 +2581,49 @@ spec:
                 x-kubernetes-list-type: map
               verdict:
                 properties:
+                  canary:
+                    enum:
+                    - Passed
+                    - Failed
+                    - Unknown
+                    type: string
+                  clients:
+                    enum:
+                    - Affected
+                    - Unaffected
+                    - Unknown
+                    type: string
                   dataLossWindow:
                     type: string
+                  dataLossWindowMeasured:
+                    type: boolean
                   message:
                     maxLength: 1024
                     type: string
+                  objectives:
+                    items:
+                      properties:
+                        message:
+                          maxLength: 1024
+                          type: string
+                        name:
+                          maxLength: 32
+                          type: string
+                        result:
+                          enum:
+                          - Met
+                          - Missed
+                          - Unknown
+                          type: string
+                      required:
+                      - name
+                      - result
+                      type: object
+                    maxItems: 8
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
                   outcome:
                     enum:
                     - Recovered
@@ -2015,6 +2634,16 @@ spec:
                     type: string
                   recoveryTime:
                     type: string
+                  recoveryTimeMeasured:
+                    type: boolean
+                  server:
+                    enum:
+                    - Affected
+                    - Unaffected
+                    - Unknown
+                    type: string
+                  splitBrain:
+                    type: boolean
                 required:
                 - outcome
                 type: object
@@ -2091,7 +2720,7 @@ spec:
                   - to
                   type: object
                   x-kubernetes-validations:
-                  - message: must end after it begins
+                  - message: must end after it starts
                     rule: self.from < self.to
                 maxItems: 64
                 type: array
@@ -2106,6 +2735,64 @@ spec:
                 properties:
                   abort:
                     type: boolean
+                  canary:
+                    properties:
+                      database:
+                        maxLength: 63
+                        pattern: ^[^\x00-\x1f\x7f]*$
+                        type: string
+                      objectives:
+                        properties:
+                          maxDowntime:
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must not be negative
+                              rule: duration(self) >= duration('0s')
+                          maxLostCommits:
+                            format: int64
+                            minimum: 0
+                            type: integer
+                        type: object
+                      port:
+                        format: int32
+                        maximum: 65535
+                        minimum: 1
+                        type: integer
+                      recoveryTimeout:
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be from 10s to 1h
+                          rule: duration(self) >= duration('10s') && duration(self)
+                            <= duration('1h')
+                      secretRef:
+                        properties:
+                          name:
+                            maxLength: 253
+                            minLength: 1
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      sentinelMaster:
+                        maxLength: 128
+                        pattern: ^[-A-Za-z0-9_.]*$
+                        type: string
+                      service:
+                        maxLength: 63
+                        minLength: 1
+                        pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                        type: string
+                      tls:
+                        default: Disable
+                        enum:
+                        - Disable
+                        - VerifyCA
+                        type: string
+                    required:
+                    - secretRef
+                    - service
+                    type: object
                   dryRun:
                     type: boolean
                   duration:
@@ -2118,6 +2805,23 @@ spec:
                     maxProperties: 1
                     minProperties: 1
                     properties:
+                      clockSkew:
+                        properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
+                          offset:
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must be from 1ms to 1h, or from -1ms to -1h
+                              rule: duration(self) >= duration('1ms') && duration(self)
+                                <= duration('1h') || duration(self) <= duration('-1ms')
+                                && duration(self) >= duration('-1h')
+                        required:
+                        - accept
+                        - offset
+                        type: object
                       connectionFlood:
                         properties:
                           connections:
@@ -2198,6 +2902,10 @@ spec:
                         type: object
                       descriptorExhaustion:
                         properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                           percent:
                             anyOf:
                             - type: integer
@@ -2235,8 +2943,8 @@ spec:
                         - accept
                         type: object
                         x-kubernetes-validations:
-                        - message: 'only files below the data directory are read wrong:
-                            leave out directory'
+                        - message: 'diskCorruption supports only files in the data
+                            directory: remove directory'
                           rule: '!has(self.directory)'
                       diskDelay:
                         properties:
@@ -2246,6 +2954,10 @@ spec:
                             - message: must be from 1ms to 10s
                               rule: duration(self) >= duration('1ms') && duration(self)
                                 <= duration('10s')
+                          directory:
+                            maxLength: 31
+                            pattern: ^[a-z][-a-z0-9]*$
+                            type: string
                           operations:
                             default: All
                             enum:
@@ -2258,6 +2970,10 @@ spec:
                         type: object
                       diskFill:
                         properties:
+                          directory:
+                            maxLength: 31
+                            pattern: ^[a-z][-a-z0-9]*$
+                            type: string
                           free:
                             anyOf:
                             - type: integer
@@ -2283,10 +2999,27 @@ spec:
                             type: string
                         type: object
                       diskReadOnly:
+                        properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
+                          directory:
+                            maxLength: 31
+                            pattern: ^[a-z][-a-z0-9]*$
+                            type: string
+                          path:
+                            maxLength: 1024
+                            minLength: 1
+                            type: string
                         type: object
                       diskThrottle:
                         minProperties: 1
                         properties:
+                          directory:
+                            maxLength: 31
+                            pattern: ^[a-z][-a-z0-9]*$
+                            type: string
                           readBytesPerSecond:
                             format: int64
                             maximum: 1000000000000
@@ -2308,6 +3041,10 @@ spec:
                             minimum: 2
                             type: integer
                         type: object
+                        x-kubernetes-validations:
+                        - message: specify at least one limit
+                          rule: '!has(self.directory) || has(self.readIOPS) || has(self.writeIOPS)
+                            || has(self.readBytesPerSecond) || has(self.writeBytesPerSecond)'
                       dnsDelay:
                         properties:
                           delay:
@@ -2367,6 +3104,10 @@ spec:
                         type: object
                       fileDenied:
                         properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                           directory:
                             maxLength: 31
                             pattern: ^[a-z][-a-z0-9]*$
@@ -2378,6 +3119,10 @@ spec:
                         type: object
                       fileLocked:
                         properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                           directory:
                             maxLength: 31
                             pattern: ^[a-z][-a-z0-9]*$
@@ -2389,6 +3134,10 @@ spec:
                         type: object
                       fileMissing:
                         properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                           directory:
                             maxLength: 31
                             pattern: ^[a-z][-a-z0-9]*$
@@ -2472,6 +3221,11 @@ spec:
                             maximum: 107374182400
                             minimum: 1024
                             type: integer
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -2536,16 +3290,26 @@ spec:
                         - bytesPerSecond
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkCorrupt:
                         properties:
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -2619,14 +3383,19 @@ spec:
                         - percent
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkDelay:
                         properties:
                           delay:
@@ -2635,12 +3404,23 @@ spec:
                             - message: must be from 1us to 1m
                               rule: duration(self) >= duration('1us') && duration(self)
                                 <= duration('1m')
+                          direction:
+                            enum:
+                            - Both
+                            - To
+                            - From
+                            type: string
                           jitter:
                             type: string
                             x-kubernetes-validations:
                             - message: must be from 0s to 1m
                               rule: duration(self) >= duration('0s') && duration(self)
                                 <= duration('1m')
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -2705,16 +3485,26 @@ spec:
                         - delay
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkDuplicate:
                         properties:
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -2788,14 +3578,19 @@ spec:
                         - percent
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkImpair:
                         properties:
                           bytesPerSecond:
@@ -2842,6 +3637,11 @@ spec:
                             x-kubernetes-validations:
                             - message: the exponent must be a whole number below 100
                               rule: type(self) == int || !self.matches('[eE][+-]?([0-9]*[.]|[0-9]{3})')
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -2913,20 +3713,25 @@ spec:
                             type: boolean
                         type: object
                         x-kubernetes-validations:
-                        - message: give at least one of delay, loss, duplicate, corrupt
-                            and bytesPerSecond
+                        - message: specify at least one of delay, loss, duplicate,
+                            corrupt and bytesPerSecond
                           rule: has(self.delay) || has(self.loss) || has(self.duplicate)
                             || has(self.corrupt) || has(self.bytesPerSecond)
-                        - message: jitter and reorder take a delay
+                        - message: jitter and reorder require delay
                           rule: has(self.delay) || !has(self.jitter) && !has(self.reorder)
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkLoss:
                         properties:
                           direction:
@@ -2934,6 +3739,11 @@ spec:
                             - Both
                             - To
                             - From
+                            type: string
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
                             type: string
                           peerNamespace:
                             maxLength: 63
@@ -3008,14 +3818,19 @@ spec:
                         - percent
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkPartition:
                         properties:
                           direction:
@@ -3025,6 +3840,11 @@ spec:
                             - To
                             - From
                             type: string
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -3087,16 +3907,26 @@ spec:
                             type: boolean
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkRefuse:
                         properties:
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -3168,14 +3998,19 @@ spec:
                             type: boolean
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkReorder:
                         properties:
                           delay:
@@ -3184,6 +4019,11 @@ spec:
                             - message: must be from 1us to 1m
                               rule: duration(self) >= duration('1us') && duration(self)
                                 <= duration('1m')
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -3257,16 +4097,26 @@ spec:
                         - percent
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkReset:
                         properties:
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -3338,20 +4188,58 @@ spec:
                             type: boolean
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       nodeIsolate:
+                        properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
+                          sync:
+                            type: boolean
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'sync: false loses the unflushed writes of every
+                            pod on the node: set accept: Damage to confirm'
+                          rule: '!has(self.sync) || self.sync || has(self.accept)'
                       nodePowerOff:
+                        properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
+                          sync:
+                            type: boolean
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'sync: false loses the unflushed writes of every
+                            pod on the node: set accept: Damage to confirm'
+                          rule: '!has(self.sync) || self.sync || has(self.accept)'
                       nodeRestart:
+                        properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
+                          sync:
+                            type: boolean
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'sync: false loses the unflushed writes of every
+                            pod on the node: set accept: Damage to confirm'
+                          rule: '!has(self.sync) || self.sync || has(self.accept)'
                       podKill:
                         properties:
                           gracePeriodSeconds:
@@ -3363,6 +4251,15 @@ spec:
                             type: boolean
                         type: object
                       portOccupied:
+                        type: object
+                      processHang:
+                        properties:
+                          process:
+                            maxLength: 128
+                            pattern: ^[!-~]([ -~]*[!-~])?$
+                            type: string
+                        required:
+                        - process
                         type: object
                       processKill:
                         properties:
@@ -3405,6 +4302,26 @@ spec:
                             - Heavy
                             type: string
                         type: object
+                      schedulingDelay:
+                        properties:
+                          delay:
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must be from 10ms to 1s
+                              rule: duration(self) >= duration('10ms') && duration(self)
+                                <= duration('1s')
+                          every:
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must be at most 10s
+                              rule: duration(self) <= duration('10s')
+                        required:
+                        - delay
+                        - every
+                        type: object
+                        x-kubernetes-validations:
+                        - message: every must be at least twice the delay
+                          rule: duration(self.delay) + duration(self.delay) <= duration(self.every)
                       startDenied:
                         type: object
                       statementDelay:
@@ -3415,6 +4332,11 @@ spec:
                             - message: must be from 1us to 1m
                               rule: duration(self) >= duration('1us') && duration(self)
                                 <= duration('1m')
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -3484,16 +4406,26 @@ spec:
                         - statement
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       statementError:
                         properties:
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -3571,14 +4503,19 @@ spec:
                         - statement
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       tableLock:
                         properties:
                           blocks:
@@ -3616,6 +4553,10 @@ spec:
                           maxLength: 8
                           pattern: ^(100|[0-9]{1,2}([.][0-9]{1,3})?)%$
                           type: string
+                        maxFailedConnects:
+                          format: int32
+                          minimum: 0
+                          type: integer
                         maxMemoryStall:
                           maxLength: 8
                           pattern: ^(100|[0-9]{1,2}([.][0-9]{1,3})?)%$
@@ -3624,8 +4565,8 @@ spec:
                           maxLength: 16
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a time such as 50ms or a percentage from
-                              100% such as 300%
+                          - message: must be a duration such as 50ms, or a percentage
+                              of at least 100% such as 300%
                             rule: 'self.endsWith(''%'') ? self.matches(''^[1-9][0-9]{2,4}%$'')
                               : duration(self) >= duration(''1us'') && duration(self)
                               <= duration(''1h'')'
@@ -3635,6 +4576,20 @@ spec:
                           - message: must be from 1s to 24h
                             rule: duration(self) >= duration('1s') && duration(self)
                               <= duration('24h')
+                        maxResets:
+                          format: int32
+                          minimum: 0
+                          type: integer
+                        maxRetransmissions:
+                          format: int32
+                          minimum: 0
+                          type: integer
+                        maxRoundTrip:
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be from 1ms to 1m
+                            rule: duration(self) >= duration('1ms') && duration(self)
+                              <= duration('1m')
                         maxThrottled:
                           maxLength: 8
                           pattern: ^(100|[0-9]{1,2}([.][0-9]{1,3})?)%$
@@ -3657,11 +4612,13 @@ spec:
                           type: string
                       type: object
                       x-kubernetes-validations:
-                      - message: 'name one figure: maxP99, maxErrors, minRate, maxReplicationDelay,
-                          maxThrottled or maxMemoryStall'
+                      - message: specify exactly one of maxP99, maxErrors, minRate,
+                          maxReplicationDelay, maxThrottled, maxMemoryStall, maxRoundTrip,
+                          maxRetransmissions, maxResets or maxFailedConnects
                         rule: '[has(self.maxP99), has(self.maxErrors), has(self.minRate),
-                          has(self.maxReplicationDelay), has(self.maxThrottled), has(self.maxMemoryStall)].filter(x,
-                          x).size() == 1'
+                          has(self.maxReplicationDelay), has(self.maxThrottled), has(self.maxMemoryStall),
+                          has(self.maxRoundTrip), has(self.maxRetransmissions), has(self.maxResets),
+                          has(self.maxFailedConnects)].filter(x, x).size() == 1'
                     maxItems: 6
                     minItems: 1
                     type: array
@@ -3696,7 +4653,7 @@ spec:
                       - query
                       type: object
                       x-kubernetes-validations:
-                      - message: give either min or max
+                      - message: specify exactly one of min and max
                         rule: has(self.min) != has(self.max)
                     maxItems: 6
                     type: array
@@ -3820,17 +4777,40 @@ spec:
                             type: object
                         type: object
                         x-kubernetes-map-type: atomic
+                      site:
+                        properties:
+                          label:
+                            default: topology.kubernetes.io/zone
+                            maxLength: 317
+                            pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
+                            type: string
+                          value:
+                            maxLength: 63
+                            pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
+                            type: string
+                        required:
+                        - value
+                        type: object
                     required:
                     - policy
                     type: object
+                    x-kubernetes-validations:
+                    - message: site selects all instances in the site and cannot be
+                        combined with role, pods or selector
+                      rule: '!has(self.site) || !has(self.role) && !has(self.pods)
+                        && !has(self.selector)'
+                    - message: 'site selects all instances in the site: set count
+                        to 100%'
+                      rule: '!has(self.site) || has(self.count) && type(self.count)
+                        == string && self.count == ''100%'''
                 required:
                 - duration
                 - fault
                 - target
                 type: object
                 x-kubernetes-validations:
-                - message: 'abort is for an experiment that runs: to have none begin,
-                    set suspend'
+                - message: 'abort applies only to a running experiment: set suspend
+                    to pause the schedule'
                   rule: '!(has(self.abort) && self.abort)'
               history:
                 format: int32
@@ -3882,17 +4862,386 @@ spec:
                   - to
                   type: object
                   x-kubernetes-validations:
-                  - message: must end after it begins; 00:00 to 24:00 is a whole day
+                  - message: must end after it starts; 00:00 to 24:00 is a whole day
                     rule: self.from != self.to
                 maxItems: 16
                 type: array
                 x-kubernetes-list-type: atomic
+              workflow:
+                properties:
+                  abort:
+                    type: boolean
+                  approved:
+                    items:
+                      maxLength: 32
+                      type: string
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: set
+                  experiments:
+                    items:
+                      properties:
+                        canary:
+                          properties:
+                            database:
+                              maxLength: 63
+                              pattern: ^[^\x00-\x1f\x7f]*$
+                              type: string
+                            objectives:
+                              properties:
+                                maxDowntime:
+                                  type: string
+                                  x-kubernetes-validations:
+                                  - message: must not be negative
+                                    rule: duration(self) >= duration('0s')
+                                maxLostCommits:
+                                  format: int64
+                                  minimum: 0
+                                  type: integer
+                              type: object
+                            port:
+                              format: int32
+                              maximum: 65535
+                              minimum: 1
+                              type: integer
+                            recoveryTimeout:
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must be from 10s to 1h
+                                rule: duration(self) >= duration('10s') && duration(self)
+                                  <= duration('1h')
+                            secretRef:
+                              properties:
+                                name:
+                                  maxLength: 253
+                                  minLength: 1
+                                  pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            sentinelMaster:
+                              maxLength: 128
+                              pattern: ^[-A-Za-z0-9_.]*$
+                              type: string
+                            service:
+                              maxLength: 63
+                              minLength: 1
+                              pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                              type: string
+                            tls:
+                              default: Disable
+                              enum:
+                              - Disable
+                              - VerifyCA
+                              type: string
+                          required:
+                          - secretRef
+                          - service
+                          type: object
+                        cluster:
+                          maxLength: 253
+                          type: string
+                        duration:
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be from 1s to 24h
+                            rule: duration(self) >= duration('1s') && duration(self)
+                              <= duration('24h')
+                        name:
+                          maxLength: 32
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        pods:
+                          items:
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            type: string
+                          maxItems: 128
+                          type: array
+                          x-kubernetes-list-type: set
+                        policy:
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                        selector:
+                          properties:
+                            matchExpressions:
+                              items:
+                                properties:
+                                  key:
+                                    type: string
+                                  operator:
+                                    type: string
+                                  values:
+                                    items:
+                                      type: string
+                                    type: array
+                                    x-kubernetes-list-type: atomic
+                                required:
+                                - key
+                                - operator
+                                type: object
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            matchLabels:
+                              additionalProperties:
+                                type: string
+                              type: object
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        set:
+                          additionalProperties:
+                            maxLength: 1024
+                            type: string
+                          maxProperties: 8
+                          type: object
+                        template:
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                      required:
+                      - name
+                      - policy
+                      - template
+                      type: object
+                    maxItems: 16
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  onFailure:
+                    default: Stop
+                    enum:
+                    - Stop
+                    - Continue
+                    type: string
+                  rights:
+                    properties:
+                      deletePods:
+                        type: boolean
+                      getSecrets:
+                        items:
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                        maxItems: 2
+                        type: array
+                        x-kubernetes-list-type: set
+                      listPodsIn:
+                        items:
+                          maxLength: 63
+                          minLength: 1
+                          type: string
+                        maxItems: 2
+                        type: array
+                        x-kubernetes-list-type: set
+                    type: object
+                  steps:
+                    items:
+                      properties:
+                        approval:
+                          properties:
+                            question:
+                              maxLength: 512
+                              minLength: 1
+                              type: string
+                            timeout:
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must be from 1m to 168h
+                                rule: duration(self) >= duration('1m') && duration(self)
+                                  <= duration('168h')
+                          required:
+                          - question
+                          type: object
+                        name:
+                          maxLength: 32
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        parallel:
+                          items:
+                            properties:
+                              name:
+                                maxLength: 32
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                type: string
+                              pause:
+                                type: string
+                                x-kubernetes-validations:
+                                - message: must be from 1s to 24h
+                                  rule: duration(self) >= duration('1s') && duration(self)
+                                    <= duration('24h')
+                              run:
+                                items:
+                                  maxLength: 32
+                                  type: string
+                                maxItems: 8
+                                minItems: 1
+                                type: array
+                                x-kubernetes-list-type: set
+                              settled:
+                                properties:
+                                  for:
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: must be from 1s to 24h
+                                      rule: duration(self) >= duration('1s') && duration(self)
+                                        <= duration('24h')
+                                  maxReplicationDelay:
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: must be from 0s to 24h
+                                      rule: duration(self) >= duration('0s') && duration(self)
+                                        <= duration('24h')
+                                  policy:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                  timeout:
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: must be from 10s to 168h
+                                      rule: duration(self) >= duration('10s') && duration(self)
+                                        <= duration('168h')
+                                required:
+                                - policy
+                                type: object
+                              timeout:
+                                type: string
+                                x-kubernetes-validations:
+                                - message: must be from 10s to 168h
+                                  rule: duration(self) >= duration('10s') && duration(self)
+                                    <= duration('168h')
+                            required:
+                            - name
+                            type: object
+                            x-kubernetes-validations:
+                            - message: a parallel step must specify exactly one of
+                                run, pause and settled
+                              rule: '[has(self.run), has(self.pause), has(self.settled)].filter(x,
+                                x).size() == 1'
+                            - message: 'timeout applies only to run: use settled.timeout'
+                              rule: '!has(self.timeout) || has(self.run)'
+                          maxItems: 4
+                          minItems: 2
+                          type: array
+                          x-kubernetes-list-map-keys:
+                          - name
+                          x-kubernetes-list-type: map
+                        pause:
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be from 1s to 24h
+                            rule: duration(self) >= duration('1s') && duration(self)
+                              <= duration('24h')
+                        run:
+                          items:
+                            maxLength: 32
+                            type: string
+                          maxItems: 8
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: set
+                        settled:
+                          properties:
+                            for:
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must be from 1s to 24h
+                                rule: duration(self) >= duration('1s') && duration(self)
+                                  <= duration('24h')
+                            maxReplicationDelay:
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must be from 0s to 24h
+                                rule: duration(self) >= duration('0s') && duration(self)
+                                  <= duration('24h')
+                            policy:
+                              maxLength: 253
+                              minLength: 1
+                              type: string
+                            timeout:
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must be from 10s to 168h
+                                rule: duration(self) >= duration('10s') && duration(self)
+                                  <= duration('168h')
+                          required:
+                          - policy
+                          type: object
+                        timeout:
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be from 10s to 168h
+                            rule: duration(self) >= duration('10s') && duration(self)
+                              <= duration('168h')
+                      required:
+                      - name
+                      type: object
+                      x-kubernetes-validations:
+                      - message: a step must specify exactly one of run, pause, approval,
+                          settled and parallel
+                        rule: '[has(self.run), has(self.pause), has(self.approval),
+                          has(self.settled), has(self.parallel)].filter(x, x).size()
+                          == 1'
+                      - message: 'timeout applies only to run: use approval.timeout
+                          or settled.timeout'
+                        rule: '!has(self.timeout) || has(self.run)'
+                      - message: step names must be unique, including those of parallel
+                          steps
+                        rule: '!has(self.parallel) || self.parallel.all(p, p.name
+                          != self.name)'
+                    maxItems: 32
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  suspend:
+                    type: boolean
+                required:
+                - experiments
+                - steps
+                type: object
+                x-kubernetes-validations:
+                - message: 'abort applies only to a running workflow: set suspend
+                    to pause the schedule'
+                  rule: '!(has(self.abort) && self.abort)'
+                - message: run must refer to experiments defined in this workflow
+                  rule: self.steps.all(s, (!has(s.run) || s.run.all(r, self.experiments.exists_one(e,
+                    e.name == r))) && (!has(s.parallel) || s.parallel.all(p, !has(p.run)
+                    || p.run.all(r, self.experiments.exists_one(e, e.name == r)))))
+                - message: step names must be unique, including those of parallel
+                    steps
+                  rule: self.steps.all(s, !has(s.parallel) || s.parallel.all(p, self.steps.exists_one(t,
+                    t.name == p.name || has(t.parallel) && t.parallel.exists(q, q.name
+                    == p.name))))
             required:
-            - experiment
             - schedule
             type: object
+            x-kubernetes-validations:
+            - message: specify exactly one of experiment and workflow
+              rule: has(self.experiment) != has(self.workflow)
           status:
             properties:
+              admitted:
+                properties:
+                  generation:
+                    format: int64
+                    type: integer
+                  owners:
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  spec:
+                    type: string
+                required:
+                - generation
+                - spec
+                type: object
               conditions:
                 items:
                   properties:
@@ -3950,9 +5299,12 @@ spec:
         - spec
         type: object
         x-kubernetes-validations:
-        - message: the name may have 230 characters, as those of its experiments have
-            the time behind it
+        - message: the name must be at most 230 characters, because experiment names
+            append a timestamp to it
           rule: self.metadata.name.size() <= 230
+        - message: with a workflow, the name must be at most 166 characters, because
+            experiment names append a timestamp, a step and a name to it
+          rule: '!has(self.spec.workflow) || self.metadata.name.size() <= 166'
     served: true
     storage: true
     subresources:
@@ -4022,6 +5374,64 @@ spec:
                 type: string
               experiment:
                 properties:
+                  canary:
+                    properties:
+                      database:
+                        maxLength: 63
+                        pattern: ^[^\x00-\x1f\x7f]*$
+                        type: string
+                      objectives:
+                        properties:
+                          maxDowntime:
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must not be negative
+                              rule: duration(self) >= duration('0s')
+                          maxLostCommits:
+                            format: int64
+                            minimum: 0
+                            type: integer
+                        type: object
+                      port:
+                        format: int32
+                        maximum: 65535
+                        minimum: 1
+                        type: integer
+                      recoveryTimeout:
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be from 10s to 1h
+                          rule: duration(self) >= duration('10s') && duration(self)
+                            <= duration('1h')
+                      secretRef:
+                        properties:
+                          name:
+                            maxLength: 253
+                            minLength: 1
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      sentinelMaster:
+                        maxLength: 128
+                        pattern: ^[-A-Za-z0-9_.]*$
+                        type: string
+                      service:
+                        maxLength: 63
+                        minLength: 1
+                        pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                        type: string
+                      tls:
+                        default: Disable
+                        enum:
+                        - Disable
+                        - VerifyCA
+                        type: string
+                    required:
+                    - secretRef
+                    - service
+                    type: object
                   duration:
                     type: string
                     x-kubernetes-validations:
@@ -4032,6 +5442,23 @@ spec:
                     maxProperties: 1
                     minProperties: 1
                     properties:
+                      clockSkew:
+                        properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
+                          offset:
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must be from 1ms to 1h, or from -1ms to -1h
+                              rule: duration(self) >= duration('1ms') && duration(self)
+                                <= duration('1h') || duration(self) <= duration('-1ms')
+                                && duration(self) >= duration('-1h')
+                        required:
+                        - accept
+                        - offset
+                        type: object
                       connectionFlood:
                         properties:
                           connections:
@@ -4112,6 +5539,10 @@ spec:
                         type: object
                       descriptorExhaustion:
                         properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                           percent:
                             anyOf:
                             - type: integer
@@ -4149,8 +5580,8 @@ spec:
                         - accept
                         type: object
                         x-kubernetes-validations:
-                        - message: 'only files below the data directory are read wrong:
-                            leave out directory'
+                        - message: 'diskCorruption supports only files in the data
+                            directory: remove directory'
                           rule: '!has(self.directory)'
                       diskDelay:
                         properties:
@@ -4160,6 +5591,10 @@ spec:
                             - message: must be from 1ms to 10s
                               rule: duration(self) >= duration('1ms') && duration(self)
                                 <= duration('10s')
+                          directory:
+                            maxLength: 31
+                            pattern: ^[a-z][-a-z0-9]*$
+                            type: string
                           operations:
                             default: All
                             enum:
@@ -4172,6 +5607,10 @@ spec:
                         type: object
                       diskFill:
                         properties:
+                          directory:
+                            maxLength: 31
+                            pattern: ^[a-z][-a-z0-9]*$
+                            type: string
                           free:
                             anyOf:
                             - type: integer
@@ -4197,10 +5636,27 @@ spec:
                             type: string
                         type: object
                       diskReadOnly:
+                        properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
+                          directory:
+                            maxLength: 31
+                            pattern: ^[a-z][-a-z0-9]*$
+                            type: string
+                          path:
+                            maxLength: 1024
+                            minLength: 1
+                            type: string
                         type: object
                       diskThrottle:
                         minProperties: 1
                         properties:
+                          directory:
+                            maxLength: 31
+                            pattern: ^[a-z][-a-z0-9]*$
+                            type: string
                           readBytesPerSecond:
                             format: int64
                             maximum: 1000000000000
@@ -4222,6 +5678,10 @@ spec:
                             minimum: 2
                             type: integer
                         type: object
+                        x-kubernetes-validations:
+                        - message: specify at least one limit
+                          rule: '!has(self.directory) || has(self.readIOPS) || has(self.writeIOPS)
+                            || has(self.readBytesPerSecond) || has(self.writeBytesPerSecond)'
                       dnsDelay:
                         properties:
                           delay:
@@ -4281,6 +5741,10 @@ spec:
                         type: object
                       fileDenied:
                         properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                           directory:
                             maxLength: 31
                             pattern: ^[a-z][-a-z0-9]*$
@@ -4292,6 +5756,10 @@ spec:
                         type: object
                       fileLocked:
                         properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                           directory:
                             maxLength: 31
                             pattern: ^[a-z][-a-z0-9]*$
@@ -4303,6 +5771,10 @@ spec:
                         type: object
                       fileMissing:
                         properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                           directory:
                             maxLength: 31
                             pattern: ^[a-z][-a-z0-9]*$
@@ -4386,6 +5858,11 @@ spec:
                             maximum: 107374182400
                             minimum: 1024
                             type: integer
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -4450,16 +5927,26 @@ spec:
                         - bytesPerSecond
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkCorrupt:
                         properties:
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -4533,14 +6020,19 @@ spec:
                         - percent
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkDelay:
                         properties:
                           delay:
@@ -4549,12 +6041,23 @@ spec:
                             - message: must be from 1us to 1m
                               rule: duration(self) >= duration('1us') && duration(self)
                                 <= duration('1m')
+                          direction:
+                            enum:
+                            - Both
+                            - To
+                            - From
+                            type: string
                           jitter:
                             type: string
                             x-kubernetes-validations:
                             - message: must be from 0s to 1m
                               rule: duration(self) >= duration('0s') && duration(self)
                                 <= duration('1m')
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -4619,16 +6122,26 @@ spec:
                         - delay
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkDuplicate:
                         properties:
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -4702,14 +6215,19 @@ spec:
                         - percent
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkImpair:
                         properties:
                           bytesPerSecond:
@@ -4756,6 +6274,11 @@ spec:
                             x-kubernetes-validations:
                             - message: the exponent must be a whole number below 100
                               rule: type(self) == int || !self.matches('[eE][+-]?([0-9]*[.]|[0-9]{3})')
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -4827,20 +6350,25 @@ spec:
                             type: boolean
                         type: object
                         x-kubernetes-validations:
-                        - message: give at least one of delay, loss, duplicate, corrupt
-                            and bytesPerSecond
+                        - message: specify at least one of delay, loss, duplicate,
+                            corrupt and bytesPerSecond
                           rule: has(self.delay) || has(self.loss) || has(self.duplicate)
                             || has(self.corrupt) || has(self.bytesPerSecond)
-                        - message: jitter and reorder take a delay
+                        - message: jitter and reorder require delay
                           rule: has(self.delay) || !has(self.jitter) && !has(self.reorder)
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkLoss:
                         properties:
                           direction:
@@ -4848,6 +6376,11 @@ spec:
                             - Both
                             - To
                             - From
+                            type: string
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
                             type: string
                           peerNamespace:
                             maxLength: 63
@@ -4922,14 +6455,19 @@ spec:
                         - percent
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkPartition:
                         properties:
                           direction:
@@ -4939,6 +6477,11 @@ spec:
                             - To
                             - From
                             type: string
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -5001,16 +6544,26 @@ spec:
                             type: boolean
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkRefuse:
                         properties:
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -5082,14 +6635,19 @@ spec:
                             type: boolean
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkReorder:
                         properties:
                           delay:
@@ -5098,6 +6656,11 @@ spec:
                             - message: must be from 1us to 1m
                               rule: duration(self) >= duration('1us') && duration(self)
                                 <= duration('1m')
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -5171,16 +6734,26 @@ spec:
                         - percent
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       networkReset:
                         properties:
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -5252,20 +6825,58 @@ spec:
                             type: boolean
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       nodeIsolate:
+                        properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
+                          sync:
+                            type: boolean
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'sync: false loses the unflushed writes of every
+                            pod on the node: set accept: Damage to confirm'
+                          rule: '!has(self.sync) || self.sync || has(self.accept)'
                       nodePowerOff:
+                        properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
+                          sync:
+                            type: boolean
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'sync: false loses the unflushed writes of every
+                            pod on the node: set accept: Damage to confirm'
+                          rule: '!has(self.sync) || self.sync || has(self.accept)'
                       nodeRestart:
+                        properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
+                          sync:
+                            type: boolean
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'sync: false loses the unflushed writes of every
+                            pod on the node: set accept: Damage to confirm'
+                          rule: '!has(self.sync) || self.sync || has(self.accept)'
                       podKill:
                         properties:
                           gracePeriodSeconds:
@@ -5277,6 +6888,15 @@ spec:
                             type: boolean
                         type: object
                       portOccupied:
+                        type: object
+                      processHang:
+                        properties:
+                          process:
+                            maxLength: 128
+                            pattern: ^[!-~]([ -~]*[!-~])?$
+                            type: string
+                        required:
+                        - process
                         type: object
                       processKill:
                         properties:
@@ -5319,6 +6939,26 @@ spec:
                             - Heavy
                             type: string
                         type: object
+                      schedulingDelay:
+                        properties:
+                          delay:
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must be from 10ms to 1s
+                              rule: duration(self) >= duration('10ms') && duration(self)
+                                <= duration('1s')
+                          every:
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must be at most 10s
+                              rule: duration(self) <= duration('10s')
+                        required:
+                        - delay
+                        - every
+                        type: object
+                        x-kubernetes-validations:
+                        - message: every must be at least twice the delay
+                          rule: duration(self.delay) + duration(self.delay) <= duration(self.every)
                       startDenied:
                         type: object
                       statementDelay:
@@ -5329,6 +6969,11 @@ spec:
                             - message: must be from 1us to 1m
                               rule: duration(self) >= duration('1us') && duration(self)
                                 <= duration('1m')
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -5398,16 +7043,26 @@ spec:
                         - statement
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       statementError:
                         properties:
+                          otherSites:
+                            enum:
+                            - All
+                            - Instances
+                            type: string
                           peerNamespace:
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -5485,14 +7140,19 @@ spec:
                         - statement
                         type: object
                         x-kubernetes-validations:
-                        - message: 'peers, peerPods, peerService, peerRole and replication
-                            each choose the peers: leave all but one out'
+                        - message: specify at most one of peers, peerPods, peerService,
+                            peerRole and replication
                           rule: '[has(self.peers), has(self.peerPods), has(self.peerService),
                             has(self.peerRole), has(self.replication) && self.replication].filter(x,
                             x).size() <= 1'
-                        - message: peerNamespace is for peerPods and peerService
+                        - message: peerNamespace requires peerPods or peerService
                           rule: '!has(self.peerNamespace) || has(self.peerPods) ||
                             has(self.peerService)'
+                        - message: otherSites cannot be combined with peers, peerPods,
+                            peerService, peerRole or replication
+                          rule: '!has(self.otherSites) || !(has(self.peers) || has(self.peerPods)
+                            || has(self.peerService) || has(self.peerRole) || has(self.replication)
+                            && self.replication)'
                       tableLock:
                         properties:
                           blocks:
@@ -5530,6 +7190,10 @@ spec:
                           maxLength: 8
                           pattern: ^(100|[0-9]{1,2}([.][0-9]{1,3})?)%$
                           type: string
+                        maxFailedConnects:
+                          format: int32
+                          minimum: 0
+                          type: integer
                         maxMemoryStall:
                           maxLength: 8
                           pattern: ^(100|[0-9]{1,2}([.][0-9]{1,3})?)%$
@@ -5538,8 +7202,8 @@ spec:
                           maxLength: 16
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a time such as 50ms or a percentage from
-                              100% such as 300%
+                          - message: must be a duration such as 50ms, or a percentage
+                              of at least 100% such as 300%
                             rule: 'self.endsWith(''%'') ? self.matches(''^[1-9][0-9]{2,4}%$'')
                               : duration(self) >= duration(''1us'') && duration(self)
                               <= duration(''1h'')'
@@ -5549,6 +7213,20 @@ spec:
                           - message: must be from 1s to 24h
                             rule: duration(self) >= duration('1s') && duration(self)
                               <= duration('24h')
+                        maxResets:
+                          format: int32
+                          minimum: 0
+                          type: integer
+                        maxRetransmissions:
+                          format: int32
+                          minimum: 0
+                          type: integer
+                        maxRoundTrip:
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be from 1ms to 1m
+                            rule: duration(self) >= duration('1ms') && duration(self)
+                              <= duration('1m')
                         maxThrottled:
                           maxLength: 8
                           pattern: ^(100|[0-9]{1,2}([.][0-9]{1,3})?)%$
@@ -5571,11 +7249,13 @@ spec:
                           type: string
                       type: object
                       x-kubernetes-validations:
-                      - message: 'name one figure: maxP99, maxErrors, minRate, maxReplicationDelay,
-                          maxThrottled or maxMemoryStall'
+                      - message: specify exactly one of maxP99, maxErrors, minRate,
+                          maxReplicationDelay, maxThrottled, maxMemoryStall, maxRoundTrip,
+                          maxRetransmissions, maxResets or maxFailedConnects
                         rule: '[has(self.maxP99), has(self.maxErrors), has(self.minRate),
-                          has(self.maxReplicationDelay), has(self.maxThrottled), has(self.maxMemoryStall)].filter(x,
-                          x).size() == 1'
+                          has(self.maxReplicationDelay), has(self.maxThrottled), has(self.maxMemoryStall),
+                          has(self.maxRoundTrip), has(self.maxRetransmissions), has(self.maxResets),
+                          has(self.maxFailedConnects)].filter(x, x).size() == 1'
                     maxItems: 6
                     minItems: 1
                     type: array
@@ -5610,7 +7290,7 @@ spec:
                       - query
                       type: object
                       x-kubernetes-validations:
-                      - message: give either min or max
+                      - message: specify exactly one of min and max
                         rule: has(self.min) != has(self.max)
                     maxItems: 6
                     type: array
@@ -5704,6 +7384,10 @@ spec:
     - jsonPath: .status.conditions[?(@.type=="Complete")].message
       name: Message
       type: string
+    - jsonPath: .status.report
+      name: Report
+      priority: 1
+      type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
@@ -5731,6 +7415,64 @@ spec:
               experiments:
                 items:
                   properties:
+                    canary:
+                      properties:
+                        database:
+                          maxLength: 63
+                          pattern: ^[^\x00-\x1f\x7f]*$
+                          type: string
+                        objectives:
+                          properties:
+                            maxDowntime:
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must not be negative
+                                rule: duration(self) >= duration('0s')
+                            maxLostCommits:
+                              format: int64
+                              minimum: 0
+                              type: integer
+                          type: object
+                        port:
+                          format: int32
+                          maximum: 65535
+                          minimum: 1
+                          type: integer
+                        recoveryTimeout:
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be from 10s to 1h
+                            rule: duration(self) >= duration('10s') && duration(self)
+                              <= duration('1h')
+                        secretRef:
+                          properties:
+                            name:
+                              maxLength: 253
+                              minLength: 1
+                              pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        sentinelMaster:
+                          maxLength: 128
+                          pattern: ^[-A-Za-z0-9_.]*$
+                          type: string
+                        service:
+                          maxLength: 63
+                          minLength: 1
+                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        tls:
+                          default: Disable
+                          enum:
+                          - Disable
+                          - VerifyCA
+                          type: string
+                      required:
+                      - secretRef
+                      - service
+                      type: object
                     cluster:
                       maxLength: 253
                       type: string
@@ -5744,10 +7486,44 @@ spec:
                       maxLength: 32
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       type: string
+                    pods:
+                      items:
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        type: string
+                      maxItems: 128
+                      type: array
+                      x-kubernetes-list-type: set
                     policy:
                       maxLength: 253
                       minLength: 1
                       type: string
+                    selector:
+                      properties:
+                        matchExpressions:
+                          items:
+                            properties:
+                              key:
+                                type: string
+                              operator:
+                                type: string
+                              values:
+                                items:
+                                  type: string
+                                type: array
+                                x-kubernetes-list-type: atomic
+                            required:
+                            - key
+                            - operator
+                            type: object
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        matchLabels:
+                          additionalProperties:
+                            type: string
+                          type: object
+                      type: object
+                      x-kubernetes-map-type: atomic
                     set:
                       additionalProperties:
                         maxLength: 1024
@@ -5775,6 +7551,27 @@ spec:
                 - Stop
                 - Continue
                 type: string
+              rights:
+                properties:
+                  deletePods:
+                    type: boolean
+                  getSecrets:
+                    items:
+                      maxLength: 253
+                      minLength: 1
+                      type: string
+                    maxItems: 2
+                    type: array
+                    x-kubernetes-list-type: set
+                  listPodsIn:
+                    items:
+                      maxLength: 63
+                      minLength: 1
+                      type: string
+                    maxItems: 2
+                    type: array
+                    x-kubernetes-list-type: set
+                type: object
               steps:
                 items:
                   properties:
@@ -5855,10 +7652,11 @@ spec:
                         - name
                         type: object
                         x-kubernetes-validations:
-                        - message: a step in parallel is one of run, pause and settled
+                        - message: a parallel step must specify exactly one of run,
+                            pause and settled
                           rule: '[has(self.run), has(self.pause), has(self.settled)].filter(x,
                             x).size() == 1'
-                        - message: 'timeout is for run: settled has its own'
+                        - message: 'timeout applies only to run: use settled.timeout'
                           rule: '!has(self.timeout) || has(self.run)'
                       maxItems: 4
                       minItems: 2
@@ -5917,14 +7715,15 @@ spec:
                   - name
                   type: object
                   x-kubernetes-validations:
-                  - message: a step is one of run, pause, approval, settled and parallel
+                  - message: a step must specify exactly one of run, pause, approval,
+                      settled and parallel
                     rule: '[has(self.run), has(self.pause), has(self.approval), has(self.settled),
                       has(self.parallel)].filter(x, x).size() == 1'
-                  - message: 'timeout is for run: approval and settled have their
-                      own'
+                  - message: 'timeout applies only to run: use approval.timeout or
+                      settled.timeout'
                     rule: '!has(self.timeout) || has(self.run)'
-                  - message: each step needs a name of its own, those in parallel
-                      as well
+                  - message: step names must be unique, including those of parallel
+                      steps
                     rule: '!has(self.parallel) || self.parallel.all(p, p.name != self.name)'
                 maxItems: 32
                 minItems: 1
@@ -5939,22 +7738,43 @@ spec:
             - steps
             type: object
             x-kubernetes-validations:
-            - message: experiments and steps cannot be changed; create another workflow
-                under a name of its own
+            - message: experiments and steps cannot be changed; create a new workflow
+                with a different name
               rule: self.experiments == oldSelf.experiments && self.steps == oldSelf.steps
-            - message: abort cannot be taken back
+            - message: abort cannot be unset
               rule: '!(has(oldSelf.abort) && oldSelf.abort) || (has(self.abort) &&
                 self.abort)'
-            - message: run has to name experiments of this workflow
+            - message: run must refer to experiments defined in this workflow
               rule: self.steps.all(s, (!has(s.run) || s.run.all(r, self.experiments.exists_one(e,
                 e.name == r))) && (!has(s.parallel) || s.parallel.all(p, !has(p.run)
                 || p.run.all(r, self.experiments.exists_one(e, e.name == r)))))
-            - message: each step needs a name of its own, those in parallel as well
+            - message: step names must be unique, including those of parallel steps
               rule: self.steps.all(s, !has(s.parallel) || s.parallel.all(p, self.steps.exists_one(t,
                 t.name == p.name || has(t.parallel) && t.parallel.exists(q, q.name
                 == p.name))))
           status:
             properties:
+              admitted:
+                properties:
+                  generation:
+                    format: int64
+                    type: integer
+                  owners:
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  spec:
+                    type: string
+                required:
+                - generation
+                - spec
+                type: object
+              approvals:
+                additionalProperties:
+                  type: string
+                maxProperties: 32
+                type: object
               conditions:
                 items:
                   properties:
@@ -6009,6 +7829,11 @@ spec:
                 type: string
               progress:
                 type: string
+              report:
+                type: string
+              reportURL:
+                maxLength: 2048
+                type: string
               requestedBy:
                 maxLength: 512
                 type: string
@@ -6024,6 +7849,12 @@ spec:
                     experiments:
                       items:
                         properties:
+                          canary:
+                            enum:
+                            - Passed
+                            - Failed
+                            - Unknown
+                            type: string
                           message:
                             maxLength: 1024
                             type: string
@@ -6083,13 +7914,21 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              templates:
+                additionalProperties:
+                  type: string
+                maxProperties: 16
+                type: object
+              waitsSince:
+                format: date-time
+                type: string
             type: object
         required:
         - spec
         type: object
         x-kubernetes-validations:
-        - message: the name may have 180 characters, as those of its experiments have
-            step and name behind it
+        - message: the name must be at most 180 characters, because experiment names
+            append a step and a name to it
           rule: self.metadata.name.size() <= 180
     served: true
     storage: true
@@ -6183,6 +8022,12 @@ spec:
                 maxLength: 63
                 pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$
                 type: string
+              cores:
+                enum:
+                - Shared
+                - Own
+                - OneThread
+                type: string
               directories:
                 items:
                   properties:
@@ -6220,6 +8065,7 @@ spec:
                 - valkey
                 - mongodb
                 - ferretdb
+                - tikv
                 type: string
               grade:
                 enum:
@@ -6235,6 +8081,7 @@ spec:
                 - SingleNode
                 - Pack
                 - Spread
+                - Apart
                 - MinimalNodes
                 type: string
               probe:
@@ -6267,6 +8114,10 @@ spec:
                     required:
                     - name
                     type: object
+                  socketUser:
+                    maxLength: 63
+                    pattern: ^[A-Za-z0-9_][-A-Za-z0-9_.]*$
+                    type: string
                   tls:
                     default: Disable
                     enum:
@@ -6290,9 +8141,13 @@ spec:
                           rule: duration(self) >= duration('10s') && duration(self)
                             <= duration('1h')
                     type: object
-                required:
-                - secretRef
                 type: object
+                x-kubernetes-validations:
+                - message: specify exactly one of secretRef and socketUser
+                  rule: has(self.secretRef) != has(self.socketUser)
+                - message: tls cannot be used with socketUser, which connects over
+                    the Unix socket
+                  rule: '!has(self.socketUser) || !has(self.tls) || self.tls != ''VerifyCA'''
               resize:
                 properties:
                   approval:
@@ -6301,6 +8156,8 @@ spec:
                     - Primary
                     - Each
                     type: string
+                  reapply:
+                    type: boolean
                   soak:
                     properties:
                       duration:
@@ -6322,6 +8179,10 @@ spec:
                               maxLength: 8
                               pattern: ^(100|[0-9]{1,2}([.][0-9]{1,3})?)%$
                               type: string
+                            maxFailedConnects:
+                              format: int32
+                              minimum: 0
+                              type: integer
                             maxMemoryStall:
                               maxLength: 8
                               pattern: ^(100|[0-9]{1,2}([.][0-9]{1,3})?)%$
@@ -6330,8 +8191,8 @@ spec:
                               maxLength: 16
                               type: string
                               x-kubernetes-validations:
-                              - message: must be a time such as 50ms or a percentage
-                                  from 100% such as 300%
+                              - message: must be a duration such as 50ms, or a percentage
+                                  of at least 100% such as 300%
                                 rule: 'self.endsWith(''%'') ? self.matches(''^[1-9][0-9]{2,4}%$'')
                                   : duration(self) >= duration(''1us'') && duration(self)
                                   <= duration(''1h'')'
@@ -6341,6 +8202,20 @@ spec:
                               - message: must be from 1s to 24h
                                 rule: duration(self) >= duration('1s') && duration(self)
                                   <= duration('24h')
+                            maxResets:
+                              format: int32
+                              minimum: 0
+                              type: integer
+                            maxRetransmissions:
+                              format: int32
+                              minimum: 0
+                              type: integer
+                            maxRoundTrip:
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must be from 1ms to 1m
+                                rule: duration(self) >= duration('1ms') && duration(self)
+                                  <= duration('1m')
                             maxThrottled:
                               maxLength: 8
                               pattern: ^(100|[0-9]{1,2}([.][0-9]{1,3})?)%$
@@ -6357,11 +8232,14 @@ spec:
                                   : self.matches(''^[1-9][0-9]?%$'')'
                           type: object
                           x-kubernetes-validations:
-                          - message: 'name one figure: maxP99, maxErrors, minRate,
-                              maxReplicationDelay, maxThrottled or maxMemoryStall'
+                          - message: specify exactly one of maxP99, maxErrors, minRate,
+                              maxReplicationDelay, maxThrottled, maxMemoryStall, maxRoundTrip,
+                              maxRetransmissions, maxResets or maxFailedConnects
                             rule: '[has(self.maxP99), has(self.maxErrors), has(self.minRate),
                               has(self.maxReplicationDelay), has(self.maxThrottled),
-                              has(self.maxMemoryStall)].filter(x, x).size() == 1'
+                              has(self.maxMemoryStall), has(self.maxRoundTrip), has(self.maxRetransmissions),
+                              has(self.maxResets), has(self.maxFailedConnects)].filter(x,
+                              x).size() == 1'
                         maxItems: 6
                         minItems: 1
                         type: array
@@ -6472,17 +8350,28 @@ spec:
             - selector
             type: object
             x-kubernetes-validations:
-            - message: the heartbeat of probe.write is not for redis, valkey, mongodb
-                and goldendb
+            - message: probe.write is not supported for redis, valkey, mongodb and
+                goldendb
               rule: '!has(self.probe) || !has(self.probe.write) || self.probe.write.mode
                 != ''Replicated'' || !(self.engine in [''redis'', ''valkey'', ''mongodb'',
                 ''goldendb''])'
-            - message: probe is not for ferretdb
+            - message: probe is not supported for ferretdb
               rule: '!has(self.probe) || self.engine != ''ferretdb'''
-            - message: statements.tlsText is not for mongodb, ferretdb and tidb, which
-                have no libssl that can be followed
+            - message: 'probe and statements are not supported for tikv: the agent
+                does not implement its protocol'
+              rule: self.engine != 'tikv' || !has(self.probe) && !has(self.statements)
+            - message: probe.socketUser is supported only for postgresql, mysql, mariadb
+                and percona
+              rule: '!has(self.probe) || !has(self.probe.socketUser) || self.engine
+                in [''postgresql'', ''mysql'', ''mariadb'', ''percona'']'
+            - message: 'statements.tlsText is not supported for mongodb, ferretdb
+                and tidb: they do not use a libssl that the agent can trace'
               rule: '!has(self.statements) || !has(self.statements.tlsText) || !self.statements.tlsText
                 || !(self.engine in [''mongodb'', ''ferretdb'', ''tidb''])'
+            - message: 'dedicated cores require placement on one NUMA node: numa must
+                be SingleNode, Pack, Spread or Apart'
+              rule: '!has(self.cores) || self.cores == ''Shared'' || (has(self.numa)
+                && self.numa in [''SingleNode'', ''Pack'', ''Spread'', ''Apart''])'
           status:
             properties:
               conditions:
@@ -6657,6 +8546,8 @@ spec:
                 type: string
               dryRun:
                 type: boolean
+              ignoreOperator:
+                type: boolean
               resources:
                 properties:
                   cpu:
@@ -6677,7 +8568,7 @@ spec:
                   rule: '!has(self.cpu) || type(self.cpu) == int || !self.cpu.matches(''[eE][+-]?([0-9]*[.]|[0-9]{3})'')'
                 - message: the exponent of memory must be a whole number below 100
                   rule: '!has(self.memory) || type(self.memory) == int || !self.memory.matches(''[eE][+-]?([0-9]*[.]|[0-9]{3})'')'
-                - message: give cpu, memory or both
+                - message: specify cpu, memory or both
                   rule: has(self.cpu) || has(self.memory)
               soak:
                 properties:
@@ -6700,6 +8591,10 @@ spec:
                           maxLength: 8
                           pattern: ^(100|[0-9]{1,2}([.][0-9]{1,3})?)%$
                           type: string
+                        maxFailedConnects:
+                          format: int32
+                          minimum: 0
+                          type: integer
                         maxMemoryStall:
                           maxLength: 8
                           pattern: ^(100|[0-9]{1,2}([.][0-9]{1,3})?)%$
@@ -6708,8 +8603,8 @@ spec:
                           maxLength: 16
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a time such as 50ms or a percentage from
-                              100% such as 300%
+                          - message: must be a duration such as 50ms, or a percentage
+                              of at least 100% such as 300%
                             rule: 'self.endsWith(''%'') ? self.matches(''^[1-9][0-9]{2,4}%$'')
                               : duration(self) >= duration(''1us'') && duration(self)
                               <= duration(''1h'')'
@@ -6719,6 +8614,20 @@ spec:
                           - message: must be from 1s to 24h
                             rule: duration(self) >= duration('1s') && duration(self)
                               <= duration('24h')
+                        maxResets:
+                          format: int32
+                          minimum: 0
+                          type: integer
+                        maxRetransmissions:
+                          format: int32
+                          minimum: 0
+                          type: integer
+                        maxRoundTrip:
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be from 1ms to 1m
+                            rule: duration(self) >= duration('1ms') && duration(self)
+                              <= duration('1m')
                         maxThrottled:
                           maxLength: 8
                           pattern: ^(100|[0-9]{1,2}([.][0-9]{1,3})?)%$
@@ -6735,11 +8644,13 @@ spec:
                               : self.matches(''^[1-9][0-9]?%$'')'
                       type: object
                       x-kubernetes-validations:
-                      - message: 'name one figure: maxP99, maxErrors, minRate, maxReplicationDelay,
-                          maxThrottled or maxMemoryStall'
+                      - message: specify exactly one of maxP99, maxErrors, minRate,
+                          maxReplicationDelay, maxThrottled, maxMemoryStall, maxRoundTrip,
+                          maxRetransmissions, maxResets or maxFailedConnects
                         rule: '[has(self.maxP99), has(self.maxErrors), has(self.minRate),
-                          has(self.maxReplicationDelay), has(self.maxThrottled), has(self.maxMemoryStall)].filter(x,
-                          x).size() == 1'
+                          has(self.maxReplicationDelay), has(self.maxThrottled), has(self.maxMemoryStall),
+                          has(self.maxRoundTrip), has(self.maxRetransmissions), has(self.maxResets),
+                          has(self.maxFailedConnects)].filter(x, x).size() == 1'
                     maxItems: 6
                     minItems: 1
                     type: array
@@ -6797,16 +8708,36 @@ spec:
                 has(self.timeout) == has(oldSelf.timeout) && (!has(self.timeout) ||
                 self.timeout == oldSelf.timeout) && (has(self.dryRun) && self.dryRun)
                 == (has(oldSelf.dryRun) && oldSelf.dryRun)
-            - message: 'an approval cannot be taken back: set suspend'
+            - message: 'an approval cannot be removed: set suspend to pause the resize'
               rule: '!has(oldSelf.approved) || (has(self.approved) && oldSelf.approved.all(p,
                 p in self.approved))'
-            - message: abort cannot be taken back
+            - message: abort cannot be unset
               rule: '!(has(oldSelf.abort) && oldSelf.abort) || (has(self.abort) &&
                 self.abort)'
-            - message: cache Follow needs a new memory limit
+            - message: ignoreOperator cannot be changed; delete the resize and create
+                another
+              rule: (has(self.ignoreOperator) && self.ignoreOperator) == (has(oldSelf.ignoreOperator)
+                && oldSelf.ignoreOperator)
+            - message: 'cache: Follow requires resources.memory'
               rule: '!has(self.cache) || self.cache != ''Follow'' || has(self.resources.memory)'
           status:
             properties:
+              admitted:
+                properties:
+                  generation:
+                    format: int64
+                    type: integer
+                  owners:
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  spec:
+                    type: string
+                required:
+                - generation
+                - spec
+                type: object
               approval:
                 enum:
                 - None
@@ -6900,6 +8831,10 @@ spec:
                           maxLength: 8
                           pattern: ^(100|[0-9]{1,2}([.][0-9]{1,3})?)%$
                           type: string
+                        maxFailedConnects:
+                          format: int32
+                          minimum: 0
+                          type: integer
                         maxMemoryStall:
                           maxLength: 8
                           pattern: ^(100|[0-9]{1,2}([.][0-9]{1,3})?)%$
@@ -6908,8 +8843,8 @@ spec:
                           maxLength: 16
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a time such as 50ms or a percentage from
-                              100% such as 300%
+                          - message: must be a duration such as 50ms, or a percentage
+                              of at least 100% such as 300%
                             rule: 'self.endsWith(''%'') ? self.matches(''^[1-9][0-9]{2,4}%$'')
                               : duration(self) >= duration(''1us'') && duration(self)
                               <= duration(''1h'')'
@@ -6919,6 +8854,20 @@ spec:
                           - message: must be from 1s to 24h
                             rule: duration(self) >= duration('1s') && duration(self)
                               <= duration('24h')
+                        maxResets:
+                          format: int32
+                          minimum: 0
+                          type: integer
+                        maxRetransmissions:
+                          format: int32
+                          minimum: 0
+                          type: integer
+                        maxRoundTrip:
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be from 1ms to 1m
+                            rule: duration(self) >= duration('1ms') && duration(self)
+                              <= duration('1m')
                         maxThrottled:
                           maxLength: 8
                           pattern: ^(100|[0-9]{1,2}([.][0-9]{1,3})?)%$
@@ -6935,11 +8884,13 @@ spec:
                               : self.matches(''^[1-9][0-9]?%$'')'
                       type: object
                       x-kubernetes-validations:
-                      - message: 'name one figure: maxP99, maxErrors, minRate, maxReplicationDelay,
-                          maxThrottled or maxMemoryStall'
+                      - message: specify exactly one of maxP99, maxErrors, minRate,
+                          maxReplicationDelay, maxThrottled, maxMemoryStall, maxRoundTrip,
+                          maxRetransmissions, maxResets or maxFailedConnects
                         rule: '[has(self.maxP99), has(self.maxErrors), has(self.minRate),
-                          has(self.maxReplicationDelay), has(self.maxThrottled), has(self.maxMemoryStall)].filter(x,
-                          x).size() == 1'
+                          has(self.maxReplicationDelay), has(self.maxThrottled), has(self.maxMemoryStall),
+                          has(self.maxRoundTrip), has(self.maxRetransmissions), has(self.maxResets),
+                          has(self.maxFailedConnects)].filter(x, x).size() == 1'
                     maxItems: 6
                     minItems: 1
                     type: array
@@ -6970,7 +8921,7 @@ spec:
                           x-kubernetes-int-or-string: true
                       type: object
                       x-kubernetes-validations:
-                      - message: give cpu, memory or both
+                      - message: specify cpu, memory or both
                         rule: has(self.cpu) || has(self.memory)
                     cache:
                       anyOf:
@@ -6999,7 +8950,7 @@ spec:
                           x-kubernetes-int-or-string: true
                       type: object
                       x-kubernetes-validations:
-                      - message: give cpu, memory or both
+                      - message: specify cpu, memory or both
                         rule: has(self.cpu) || has(self.memory)
                     guards:
                       items:
@@ -7074,6 +9025,13 @@ spec:
                       required:
                       - at
                       type: object
+                    observedOwner:
+                      type: string
+                    ownerPatch:
+                      maxLength: 1024
+                      type: string
+                    ownerUID:
+                      type: string
                     percent:
                       format: int32
                       maximum: 100
@@ -7084,6 +9042,8 @@ spec:
                     restarts:
                       format: int32
                       type: integer
+                    revision:
+                      type: string
                     role:
                       type: string
                     startedAt:
@@ -7100,6 +9060,24 @@ spec:
                       - RolledBack
                       - Failed
                       type: string
+                    templateSize:
+                      properties:
+                        cpu:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                        memory:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                      type: object
+                      x-kubernetes-validations:
+                      - message: specify cpu, memory or both
+                        rule: has(self.cpu) || has(self.memory)
                     uid:
                       type: string
                   required:
@@ -7279,7 +9257,7 @@ spec:
             type: object
         type: object
         x-kubernetes-validations:
-        - message: there is only one, called mooring
+        - message: 'the name must be mooring: a cluster has only one MooringConfig'
           rule: self.metadata.name == 'mooring'
     served: true
     storage: true
@@ -7363,6 +9341,7 @@ spec:
                       - valkey
                       - mongodb
                       - ferretdb
+                      - tikv
                       type: string
                     maxItems: 32
                     minItems: 1
@@ -7422,7 +9401,8 @@ spec:
                 - yellow
                 type: object
                 x-kubernetes-validations:
-                - message: 'the lines must rise: blue, yellow, red'
+                - message: the thresholds must increase in the order blue, yellow,
+                    red
                   rule: self.blue < self.yellow && self.yellow < self.red
               cpuOvercommitPercent:
                 format: int32
@@ -7434,8 +9414,11 @@ spec:
                 enum:
                 - Dedicated
                 - Standard
+                - ReplicaHeavy
                 - Dense
                 type: string
+              forbidAboveRed:
+                type: boolean
               memory:
                 default:
                   blue: 70
@@ -7463,7 +9446,8 @@ spec:
                 - yellow
                 type: object
                 x-kubernetes-validations:
-                - message: 'the lines must rise: blue, yellow, red'
+                - message: the thresholds must increase in the order blue, yellow,
+                    red
                   rule: self.blue < self.yellow && self.yellow < self.red
               nodeSelector:
                 properties:
@@ -7577,6 +9561,12 @@ spec:
                     message:
                       type: string
                     node:
+                      type: string
+                    p99After:
+                      type: string
+                    p99Before:
+                      type: string
+                    p99During:
                       type: string
                     startedAt:
                       format: date-time
