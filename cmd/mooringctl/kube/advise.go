@@ -15,35 +15,35 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
 
-// agentsAtOnce is how many agents are asked at the same time, through the API server.
+// agentsAtOnce limits how many agents are queried concurrently.
 const agentsAtOnce = 16
 
-// advised is what a week of an instance says of its size.
+// advised is the recommended size of an instance, based on a week of usage.
 type advised struct {
 	Namespace string `json:"namespace"`
 	Pod       string `json:"pod"`
 	Node      string `json:"node"`
 	CPU       size   `json:"cpu,omitzero"`
 	Memory    size   `json:"memory,omitzero"`
-	// Partner is the instance on the same node whose busy hours complement its own best, and
-	// PartnerShare the share of both CPU peaks that the two do not need together.
+	// Partner is the instance on the same node whose busy hours overlap least with this one's.
+	// PartnerShare is the fraction of their summed CPU peaks that they save by sharing CPUs.
 	Partner      string  `json:"partner,omitempty"`
 	PartnerShare float64 `json:"partnerShare,omitempty"`
 }
 
-// size is a limit and the one that is advised, in cores or bytes.
+// size is a current limit and the recommended limit, in cores or bytes.
 type size struct {
 	Limit   float64 `json:"limit"`
 	Advised float64 `json:"advised"`
 }
 
-// saves is below 0 for who should have more.
+// saves is negative if the instance needs a higher limit.
 func (s size) saves() float64 { return s.Limit - s.Advised }
 
-// adviceList has what saves most first.
+// adviceList is the output of advise, with the largest savings first.
 type adviceList struct {
 	Items []*advised `json:"items"`
-	// Silent are the nodes of which nothing is known, with the reason.
+	// Silent maps each node whose agent could not be read to the error.
 	Silent map[string]string `json:"silent"`
 }
 
@@ -107,7 +107,8 @@ func (c *command) advise(ctx context.Context) error {
 	return c.show(all, func() error { return c.printAdvice(all) })
 }
 
-// adviceOf asks one agent, for this alone: all that it measures is a thousand times as much.
+// adviceOf reads only the sizing metrics of an agent. Its full metrics are about a thousand times
+// larger.
 func (c *command) adviceOf(ctx context.Context, s *session, agent *corev1.Pod) ([]*advised, error) {
 	ctx, cancel := c.within(ctx)
 	defer cancel()
@@ -134,7 +135,8 @@ func (c *command) adviceOf(ctx context.Context, s *session, agent *corev1.Pod) (
 	return slices.Collect(maps.Values(of)), nil
 }
 
-// sort puts first what saves most. CPU and memory count by their share of the limits listed.
+// sort puts the largest savings first. CPU and memory savings each count as a fraction of all listed
+// limits.
 func (l *adviceList) sort() {
 	var cpu, memory float64
 	for _, a := range l.Items {
@@ -172,7 +174,7 @@ func (c *command) printAdvice(l *adviceList) error {
 	return nil
 }
 
-// coresText and memoryText are empty for 0, where nothing is advised.
+// coresText and memoryText return "" for 0, which means that there is no recommendation.
 func coresText(v float64) string {
 	if v == 0 {
 		return ""

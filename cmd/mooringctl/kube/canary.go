@@ -87,7 +87,7 @@ func canaryOf(x *v1alpha1.ChaosExperiment) *report.Canary {
 		return nil
 	}
 	c := report.CanaryOf(x)
-	if c != nil && v != nil && v.Canary != "" { // the verdict stands, even if the canary answered later
+	if c != nil && v != nil && v.Canary != "" { // the verdict is final, even if the canary reported later
 		c.Result, c.Objectives = v.Canary, v.Objectives
 	}
 	return c

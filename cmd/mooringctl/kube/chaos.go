@@ -39,7 +39,7 @@ func (c *command) experimentRow(x *v1alpha1.ChaosExperiment) []any {
 		c.age(x.CreationTimestamp.Time), experimentMessage(x), rtoOf(v), rpoOf(v), x.Status.Report, x.Status.RequestedBy}
 }
 
-// verdict is empty until there is one.
+// verdict returns the experiment's verdict, or the zero value if it has none yet.
 func verdict(x *v1alpha1.ChaosExperiment) v1alpha1.ExperimentVerdict {
 	if x.Status.Verdict == nil {
 		return v1alpha1.ExperimentVerdict{}
@@ -53,7 +53,7 @@ func rpoOf(v v1alpha1.ExperimentVerdict) string {
 	return found(v.DataLossWindow, v.DataLossWindowMeasured)
 }
 
-// found is empty where nobody knows.
+// found formats an RTO or RPO. It returns "" if the value is unknown.
 func found(d *v1alpha1.Duration, measured bool) string {
 	switch {
 	case d == nil:
@@ -79,7 +79,7 @@ func experimentPhase(x *v1alpha1.ChaosExperiment) v1alpha1.ExperimentPhase {
 	return cmp.Or(x.Status.Phase, v1alpha1.ExperimentPending)
 }
 
-// experimentOver says whether nothing more will come of it.
+// experimentOver reports whether the experiment is in a final phase.
 func experimentOver(x *v1alpha1.ChaosExperiment) bool {
 	switch experimentPhase(x) {
 	case v1alpha1.ExperimentPending, v1alpha1.ExperimentActive, v1alpha1.ExperimentRecovering:
@@ -88,7 +88,7 @@ func experimentOver(x *v1alpha1.ChaosExperiment) bool {
 	return true
 }
 
-// experimentMessage says why it went otherwise than asked; empty when it did not.
+// experimentMessage returns the reason why the experiment did not run as specified, or "".
 func experimentMessage(x *v1alpha1.ChaosExperiment) string {
 	switch experimentPhase(x) {
 	case v1alpha1.ExperimentDryRun, v1alpha1.ExperimentActive:
@@ -172,7 +172,7 @@ func (c *command) abort(ctx context.Context, s *session, name string, watch bool
 	if err != nil || !watch {
 		return errors.Join(c.hand(s, x), err)
 	}
-	// It may have come to its own end first.
+	// The experiment may finish normally before the abort takes effect.
 	err = c.followExperiment(ctx, s, x, v1alpha1.ExperimentAborted, v1alpha1.ExperimentRecovered)
 	return errors.Join(c.hand(s, x), err)
 }

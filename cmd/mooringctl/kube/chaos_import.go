@@ -119,7 +119,7 @@ func withoutStatus(o runtime.Object) (*unstructured.Unstructured, error) {
 	return &unstructured.Unstructured{Object: members}, nil
 }
 
-// decimals writes the percentage of a fault as 2.5 and not, as quantities are, as 2500m.
+// decimals rewrites the percentage of a fault from quantity notation (2500m) to a decimal (2.5).
 func decimals(object map[string]any) {
 	spec, _ := object["spec"].(map[string]any)
 	if repeated, ok := spec["experiment"].(map[string]any); ok {

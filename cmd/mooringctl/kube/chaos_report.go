@@ -16,8 +16,8 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// reportWithin is how long a report is waited for. For a minute and a half after the end it looks at the
-// databases, and for another one the controller waits for agents that do not answer.
+// reportWithin is how long to wait for a report. The controller observes the databases for 90s after the
+// experiment, and waits up to another minute for unresponsive agents.
 const reportWithin = 4 * time.Minute
 
 func (c *command) chaosReportCommand() *cobra.Command {
@@ -65,7 +65,8 @@ func reportFlags(cmd *cobra.Command, format, file *string) {
 	cmd.Flags().StringVar(file, "out", "", "file to write to (default: standard output)")
 }
 
-// reportKey is under which key a ConfigMap has a report in a format, "" for those that the CLI renders.
+// reportKey returns the ConfigMap key of a report format, or "" for the formats that the CLI renders
+// itself.
 func reportKey(format, file string) (string, error) {
 	key, ok := map[string]string{"text": "", formatJUnit: "", "html": report.HTMLKey, "json": report.JSONKey}[format]
 	if !ok {
@@ -145,8 +146,8 @@ func (c *command) reportOf(ctx context.Context, s *session, name string) (map[st
 	return m.BinaryData, nil
 }
 
-// followReport waits for the report of an experiment that is over, and says where it is and what
-// it found. The error is for databases that do not work as before; to have no report is none.
+// followReport waits for the report of a finished experiment and prints its location and verdict. It
+// fails if the databases did not recover. A missing report is not an error.
 func (c *command) followReport(ctx context.Context, s *session, x *v1alpha1.ChaosExperiment) error {
 	if x.Spec.Canary != nil {
 		return c.followCanary(ctx, s, x)
@@ -213,7 +214,7 @@ func (c *command) saveReport(of string, data map[string][]byte, key, file string
 	return nil
 }
 
-// printReport prints the verdict, the figures and the advice.
+// printReport prints the verdict, the measurements and the recommendations.
 func (c *command) printReport(name string, data map[string][]byte) error {
 	r, err := report.Read(data)
 	if err != nil {

@@ -16,10 +16,10 @@ import (
 // answerWithin is how long a shell waits for the API server when it completes a name.
 const answerWithin = 2 * time.Second
 
-// offer is what a shell may offer after some arguments.
+// offer returns the shell completions that can follow args.
 type offer func(ctx context.Context, args []string) []string
 
-// completions are those of commands, by their path.
+// completions maps command paths to the completers of their arguments.
 func (c *command) completions() map[string]offer {
 	return map[string]offer{
 		"get": c.typesAndNames, "describe": c.typesAndNames, "wait": c.typesAndNames,
@@ -32,7 +32,7 @@ func (c *command) completions() map[string]offer {
 	}
 }
 
-// flagCompletions are those of flags, whichever command has them.
+// flagCompletions maps flag names to completers. They apply to every command that has the flag.
 func (c *command) flagCompletions() map[string]offer {
 	these := func(all ...string) offer { return func(context.Context, []string) []string { return all } }
 	var faults []string
@@ -46,10 +46,10 @@ func (c *command) flagCompletions() map[string]offer {
 	}
 }
 
-// complete gives the commands below root their completions.
+// complete registers the completers on root and its subcommands.
 func (c *command) complete(root *cobra.Command) {
 	for path, o := range c.completions() {
-		cmd, _, _ := root.Find(strings.Fields(path)) // a test says that each is there
+		cmd, _, _ := root.Find(strings.Fields(path)) // a test checks that every path exists
 		cmd.ValidArgsFunction = quickly(o)
 	}
 	c.completeFlags(root, c.flagCompletions())
@@ -67,14 +67,14 @@ func (c *command) completeFlags(cmd *cobra.Command, all map[string]offer) {
 	}
 }
 
-// quickly makes an offer fit for a shell: whoever presses a key does not wait for an API server
-// that is away.
+// quickly adapts a completer to cobra and limits its time, so that an unreachable API server does not
+// block the shell.
 func quickly(o offer) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		ctx, cancel := context.WithTimeout(cmd.Context(), answerWithin)
 		defer cancel()
 		found := make(chan []string, 1)
-		// Not all that a client does before its first request ends with a context.
+		// Parts of the client's setup ignore the context, so the completer runs in a goroutine.
 		go func() { found <- o(ctx, args) }()
 		select {
 		case all := <-found:
@@ -85,7 +85,7 @@ func quickly(o offer) cobra.CompletionFunc {
 	}
 }
 
-// first is for commands with one name.
+// first completes only the first argument.
 func first(o offer) offer {
 	return func(ctx context.Context, args []string) []string {
 		if len(args) > 0 {
@@ -106,7 +106,7 @@ func (c *command) typesAndNames(ctx context.Context, args []string) []string {
 	return all
 }
 
-// names offers the names of what is of a type, nothing where they cannot be read.
+// names completes the names of the resources of a type. On error, there are no completions.
 func (c *command) names(what string) offer {
 	return func(ctx context.Context, _ []string) []string {
 		n, err := nounOf(what)
@@ -127,7 +127,7 @@ func (c *command) names(what string) offer {
 			}
 			return pods
 		}
-		// Their heads alone: an experiment can be large.
+		// List only the metadata, because experiments can be large.
 		kind, err := s.GroupVersionKindFor(n.list)
 		if err != nil {
 			return nil
@@ -151,7 +151,7 @@ func (c *command) namespaces(ctx context.Context, _ []string) []string {
 	return namesIn(list.Items, func(n *corev1.Namespace) string { return n.Name })
 }
 
-// nodes are those with an agent.
+// nodes returns the names of the nodes that have an agent.
 func (c *command) nodes(ctx context.Context, _ []string) []string {
 	s, err := c.open()
 	if err != nil {

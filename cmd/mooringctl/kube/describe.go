@@ -21,24 +21,24 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// measured is what a node's agent says of an instance.
+// measured holds the metrics that the node's agent reports for an instance.
 type measured struct {
-	// CPUs and MemoryNodes are those that it may use, as the kernel lists them.
+	// CPUs and MemoryNodes are the instance's cpuset, in the kernel's list format.
 	CPUs        string `json:"cpus,omitempty"`
 	MemoryNodes string `json:"memoryNodes,omitempty"`
-	// CPULimit, in cores, and MemoryLimit are those of the kernel; absent where there are none.
+	// CPULimit (in cores) and MemoryLimit are the cgroup limits. They are nil if there is no limit.
 	CPULimit    *float64 `json:"cpuLimit,omitempty"`
 	MemoryLimit *float64 `json:"memoryLimitBytes,omitempty"`
 	MemoryInUse *float64 `json:"memoryInUseBytes,omitempty"`
-	// Local is how much of its memory is where it was placed, from 0 to 1.
+	// Local is the fraction of the instance's memory that is on its assigned NUMA nodes.
 	Local *float64 `json:"localShare,omitempty"`
-	// Faults are in force, whoever began them.
+	// Faults lists all active faults, including those that no experiment started.
 	Faults []faultInForce `json:"faults"`
 }
 
 type faultInForce struct {
 	Kind string `json:"kind"`
-	// Until is its deadline in seconds since 1970.
+	// Until is the deadline in Unix seconds.
 	Until float64 `json:"until"`
 }
 
@@ -90,7 +90,7 @@ func (c *command) describeCommand() *cobra.Command {
 	}
 }
 
-// describe shows an object: its line of the table, its spec, what became of it, and events.
+// describe prints the table row, spec, status and events of a resource.
 func (c *command) describe(ctx context.Context, s *session, n noun, o client.Object) error {
 	wide := *c
 	wide.format = "wide"
@@ -117,7 +117,7 @@ func (c *command) describe(ctx context.Context, s *session, n noun, o client.Obj
 	return c.printEvents(ctx, s, r, o)
 }
 
-// say prints all that the status of an object says, a line for each thing.
+// say prints the status of a resource, with one line per target, step or condition.
 func (c *command) say(r *reporter, o client.Object) {
 	switch x := o.(type) {
 	case *v1alpha1.ChaosExperiment:
@@ -152,7 +152,7 @@ func (c *command) say(r *reporter, o client.Object) {
 	}
 }
 
-// felt is what the clients of an instance noticed of a move, "" where nothing was measured.
+// felt formats the p99 latency before, during and after a NUMA move. It returns "" if none was measured.
 func felt(m *v1alpha1.PoolMove) string {
 	var parts []string
 	for _, p := range []struct {
@@ -169,12 +169,13 @@ func felt(m *v1alpha1.PoolMove) string {
 	return "p99 " + strings.Join(parts, ", ")
 }
 
-// printEvents prints those about an object, the oldest first. Who may not read them is told so.
+// printEvents prints the events of a resource, oldest first. If it cannot read them, it prints a
+// warning.
 func (c *command) printEvents(ctx context.Context, s *session, r *reporter, o client.Object) error {
 	ctx, cancel := c.within(ctx)
 	defer cancel()
 	var list corev1.EventList
-	// Those of objects without a namespace are in that called default.
+	// The events of cluster-scoped resources are in the default namespace.
 	in := client.InNamespace(cmp.Or(o.GetNamespace(), "default"))
 	if err := s.List(ctx, &list, in, client.MatchingFields{"involvedObject.uid": string(o.GetUID())}); err != nil {
 		fmt.Fprintf(c.errOut, "cannot show events: %v\n", c.unread("list events", string(in), err))
@@ -234,7 +235,7 @@ func (c *command) describeInstances(ctx context.Context, s *session, names []str
 	}), err)
 }
 
-// measure reads what the agent of its node says of an instance.
+// measure reads the metrics of an instance from the agent on its node.
 func (c *command) measure(ctx context.Context, s *session, in *instance) (*measured, error) {
 	ctx, cancel := c.within(ctx)
 	defer cancel()
@@ -268,7 +269,7 @@ func (c *command) measure(ctx context.Context, s *session, in *instance) (*measu
 	return m, nil
 }
 
-// about are the series of a family that are about one instance.
+// about returns the series of a metric family that belong to one instance.
 func (f families) about(family string, in *instance) []*dto.Metric {
 	var some []*dto.Metric
 	for _, m := range f[family].GetMetric() {
@@ -279,7 +280,7 @@ func (f families) about(family string, in *instance) []*dto.Metric {
 	return some
 }
 
-// gauge is a figure of one instance, nil where it is not measured.
+// gauge returns the value of a gauge for one instance, or nil if the agent does not report it.
 func (f families) gauge(family string, in *instance) *float64 {
 	for _, m := range f.about(family, in) {
 		return new(m.GetGauge().GetValue())

@@ -21,21 +21,21 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// health is what `doctor` found out about a node.
+// health is the output of doctor for one node.
 type health struct {
 	Node  string      `json:"node"`
 	Agent *agentState `json:"agent,omitempty"`
-	// Built is the version that the agent itself says, Probe how it times statements.
+	// Built is the version that the agent reports. Probe is the mode of its statement probe.
 	Built string `json:"built"`
 	Probe string `json:"probe"`
-	// Problems are what is wrong with the agent, a sentence each.
+	// Problems has one sentence for each problem of the agent.
 	Problems     []string     `json:"problems"`
 	Capabilities []capability `json:"capabilities"`
-	// Complaints are what policies and experiments say of the node.
+	// Complaints are the status messages of policies and experiments about pods on this node.
 	Complaints []complaint `json:"complaints"`
 }
 
-// capability is something that a node can do, or cannot.
+// capability is the result of one of the agent's capability checks.
 type capability struct {
 	Name   string `json:"name"`
 	OK     bool   `json:"ok"`
@@ -63,8 +63,8 @@ func (c *command) doctorCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			// What policies and experiments say of the node is shown also, and just
-			// then, when its agent does not answer.
+			// Show the messages of policies and experiments even if the agent does not respond. They are
+			// most useful in that case.
 			h := &health{Node: args[0], Problems: []string{}, Capabilities: []capability{}, Complaints: []complaint{}}
 			err = joinDistinct(c.examine(cmd.Context(), s, h), c.complaints(cmd.Context(), s, h))
 			return errors.Join(c.show(h, func() error { return c.printHealth(h, err != nil) }), err)
@@ -72,7 +72,7 @@ func (c *command) doctorCommand() *cobra.Command {
 	}
 }
 
-// examine finds out what the node's agent says of itself.
+// examine adds the state, capabilities and problems of the node's agent to h.
 func (c *command) examine(ctx context.Context, s *session, h *health) error {
 	ctx, cancel := c.within(ctx)
 	defer cancel()
@@ -99,12 +99,12 @@ func (c *command) examine(ctx context.Context, s *session, h *health) error {
 	return nil
 }
 
-// metrics reads those of an agent through the API server.
+// metrics reads all metrics of an agent through the API server.
 func (c *command) metrics(ctx context.Context, s *session, agent *corev1.Pod) (families, error) {
 	return c.metricsAt(ctx, s, agent, "metrics")
 }
 
-// metricsAt reads those that an agent serves at a path.
+// metricsAt reads the metrics that an agent serves at path.
 func (c *command) metricsAt(ctx context.Context, s *session, agent *corev1.Pod, path string) (families, error) {
 	data, err := s.pods.Read(ctx, c.system, agent.Name, metricsPort, path)
 	switch {
@@ -121,7 +121,7 @@ func (c *command) metricsAt(ctx context.Context, s *session, agent *corev1.Pod, 
 	return m, nil
 }
 
-// agentOf returns the node's agent; of several (one is going, one is coming) the
+// agentOf returns the agent pod of a node. If there are several, as during a rollout, it returns the
 // newest.
 func (c *command) agentOf(ctx context.Context, s *session, node string) (*corev1.Pod, error) {
 	pods, err := c.systemPods(ctx, s, agentName)
@@ -146,7 +146,7 @@ func (c *command) agentOf(ctx context.Context, s *session, node string) (*corev1
 // families are the metrics of one agent, by name.
 type families map[string]*dto.MetricFamily
 
-// label returns the value of a label, "" where there is none.
+// label returns the value of a label, or "" if it is missing.
 func label(m *dto.Metric, name string) string {
 	for _, l := range m.GetLabel() {
 		if l.GetName() == name {
@@ -156,7 +156,7 @@ func label(m *dto.Metric, name string) string {
 	return ""
 }
 
-// first is the label of the first series of a family.
+// first returns a label value from the first series of a metric family.
 func (f families) first(family, name string) string {
 	if m := f[family].GetMetric(); len(m) > 0 {
 		return label(m[0], name)
@@ -164,7 +164,7 @@ func (f families) first(family, name string) string {
 	return ""
 }
 
-// value is that of the first series of a family; false where there is none.
+// value returns the value of the first series of a metric family, and whether that series exists.
 func (f families) value(family string) (float64, bool) {
 	m := f[family].GetMetric()
 	if len(m) == 0 {
@@ -173,7 +173,7 @@ func (f families) value(family string) (float64, bool) {
 	return cmp.Or(m[0].GetGauge().GetValue(), m[0].GetCounter().GetValue(), m[0].GetUntyped().GetValue()), true
 }
 
-// problems are what is wrong with an agent by its own word.
+// problems returns the problems that an agent reports in its metrics.
 func (f families) problems() []string {
 	var all []string
 	if v, ok := f.value("mooring_snapshot_present"); ok && v == 0 {
@@ -225,7 +225,7 @@ func (c *command) printHealth(h *health, incomplete bool) error {
 	return screen.WriteCheckup(c.out, found)
 }
 
-// complaints finds out what policies and experiments say of the node.
+// complaints adds to h the status messages of policies and experiments about pods on the node.
 func (c *command) complaints(ctx context.Context, s *session, h *health) error {
 	ctx, cancel := c.within(ctx)
 	defer cancel()

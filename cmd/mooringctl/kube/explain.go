@@ -19,11 +19,11 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// story is what a resource, or a part of it, would do.
+// story describes what a resource, or a part of one, would do.
 type story struct {
-	// Name says what it is, such as "step look-at-it".
+	// Name identifies the resource or part, such as "step verify".
 	Name string `json:"name"`
-	// AtMost is how long it may take; absent where nothing limits it.
+	// AtMost is the maximum duration. It is omitted if there is no limit.
 	AtMost metav1.Duration `json:"atMost,omitzero"`
 	// Says has one "Label: value" field per line.
 	Says []string `json:"says"`
@@ -98,7 +98,7 @@ func (c *command) printStory(s story, indent string) {
 	}
 }
 
-// experimentStory says what one experiment does, by its fault's own words.
+// experimentStory describes an experiment, using the text from the fault catalog.
 func experimentStory(name string, x *v1alpha1.ChaosExperimentSpec) (story, error) {
 	s := story{Name: name}
 	kind, params := faults.Of(&x.Fault)
@@ -152,7 +152,7 @@ func experimentStory(name string, x *v1alpha1.ChaosExperimentSpec) (story, error
 		s.say("Unavailable by default: requires %s", prerequisite)
 	}
 	if k.WholeNode() || k.Family == chaos.Custom {
-		s.say("Scope: %s", e.Whom) // these reach beyond their targets
+		s.say("Scope: %s", e.Whom) // these faults affect more than their targets
 	}
 	ends := e.Ends
 	if k.Lasts() {
@@ -164,7 +164,7 @@ func experimentStory(name string, x *v1alpha1.ChaosExperimentSpec) (story, error
 	s.say("Ends: %s", ends)
 	if !k.Lasts() {
 		s.say("Timeout: %v", x.Duration.Duration)
-		return s, nil // nobody can end it before its time
+		return s, nil // such a fault cannot be stopped early
 	}
 	for i := range x.Guards {
 		s.say("%s", breach(&x.Guards[i]))
@@ -191,7 +191,7 @@ func prefixed(prefix, text string) string {
 	return prefix + text
 }
 
-// patience is for how long a guard bears what it does not allow.
+// patience returns how long a guard tolerates a violation.
 func patience(d *v1alpha1.Duration) string {
 	if d == nil {
 		return "10s"
@@ -199,7 +199,7 @@ func patience(d *v1alpha1.Duration) string {
 	return string(*d)
 }
 
-// breach says what a guard ends a fault for.
+// breach describes the condition under which a guard stops the fault.
 func breach(g *v1alpha1.Guard) string {
 	who := "another instance in the same database cluster"
 	if g.Of == v1alpha1.GuardTargets {
@@ -237,8 +237,8 @@ func breach(g *v1alpha1.Guard) string {
 	return fmt.Sprintf("Guard: stop if %s for %s on %s", does, patience(g.For), who)
 }
 
-// templateStory says what a template does when it is run with such flags. Where a parameter is
-// missing for which it asks, its example is there.
+// templateStory describes a template as it would run with these flags. A required parameter that is not
+// set gets its example value.
 func templateStory(t *v1alpha1.ChaosTemplate, f runFlags) (story, error) {
 	x, err := f.of(t, func(chaos.Param) bool { return false })
 	if err != nil {
@@ -254,7 +254,7 @@ func templateStory(t *v1alpha1.ChaosTemplate, f runFlags) (story, error) {
 	return s, err
 }
 
-// scheduleStory says when a schedule begins experiments or workflows, and what each of them does.
+// scheduleStory describes when a schedule runs, and the experiment or workflow that it starts.
 func (c *command) scheduleStory(ctx context.Context, d *v1alpha1.ChaosSchedule, templates []*v1alpha1.ChaosTemplate) (story, error) {
 	s := story{Name: "ChaosSchedule " + d.Name}
 	late, err := d.Spec.StartingDeadline.Or(faults.LateStart)
@@ -303,10 +303,10 @@ func (c *command) scheduleStory(ctx context.Context, d *v1alpha1.ChaosSchedule, 
 	return s, err
 }
 
-// dueAt puts the usual schedules into words.
+// dueAt describes common cron schedules in plain English.
 func dueAt(schedule string) string {
 	var minute, hour, from, to int
-	// What Sscanf leaves unread shows when it is written again.
+	// Sscanf may parse only a prefix. The switch detects this by formatting the values again.
 	_, _ = fmt.Sscanf(schedule, "%d %d * * %d-%d", &minute, &hour, &from, &to)
 	at := fmt.Sprintf("at %02d:%02d", hour, minute)
 	switch schedule {

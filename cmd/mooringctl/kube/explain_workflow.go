@@ -11,7 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// workflowStory says what a workflow does, step by step, with the templates as they are now.
+// workflowStory describes each step of a workflow, using the current version of its templates.
 func (c *command) workflowStory(ctx context.Context, name string, w *v1alpha1.ChaosWorkflow, templates []*v1alpha1.ChaosTemplate) (story, error) {
 	s := story{Name: name}
 	experiments, lengths := map[string]story{}, map[string]time.Duration{}
@@ -56,7 +56,7 @@ func (c *command) workflowStory(ctx context.Context, name string, w *v1alpha1.Ch
 	return s, nil
 }
 
-// stepStory says what one step does or waits for.
+// stepStory describes what one step does or waits for.
 func stepStory(step *v1alpha1.WorkflowStep, experiments map[string]story) (story, error) {
 	s := story{Name: "step " + step.Name}
 	switch {
@@ -90,7 +90,7 @@ func stepStory(step *v1alpha1.WorkflowStep, experiments map[string]story) (story
 	return s, nil
 }
 
-// run is for a step with experiments.
+// run describes a step that runs experiments.
 func (s *story) run(step *v1alpha1.WorkflowStep, experiments map[string]story) error {
 	for _, name := range step.Run {
 		x, known := experiments[name]
@@ -112,7 +112,7 @@ func (s *story) run(step *v1alpha1.WorkflowStep, experiments map[string]story) e
 	return err
 }
 
-// settle is for a step that waits until databases are well.
+// settle describes a step that waits for the databases to be healthy.
 func (s *story) settle(w *v1alpha1.Settled) error {
 	length, err := w.For.Or(faults.SettledFor)
 	if err != nil {

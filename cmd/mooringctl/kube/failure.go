@@ -14,42 +14,42 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// Failure is an error of a run, in words for people.
+// Failure is a command error with a message for the user and an exit status.
 type Failure struct {
 	err    error
 	status int
 }
 
 var (
-	// errDeleted ends the following of an object that somebody deletes.
+	// errDeleted means that a resource was deleted while the command watched it.
 	errDeleted = errors.New("was deleted")
-	// errNone is for a name that nothing has.
+	// errNone means that no resource has the requested name.
 	errNone = errors.New("there is no")
 )
 
 func (f *Failure) Error() string { return f.err.Error() }
 func (f *Failure) Unwrap() error { return f.err }
 
-// ExitStatus returns 1 for what was refused or failed, 2 for a request that is
-// wrong in itself, 3 for what is not over in time and goes on.
+// ExitStatus returns 1 if the request was rejected or failed, 2 if it is invalid, and 3 if the operation
+// is still running after the timeout.
 func (f *Failure) ExitStatus() int { return f.status }
 
 func failed(format string, args ...any) *Failure {
 	return &Failure{err: fmt.Errorf(format, args...), status: 1}
 }
 
-// late is what goes on after the time that somebody would wait for it.
+// late returns a Failure with exit status 3, for an operation that is still running after the timeout.
 func late(format string, args ...any) *Failure {
 	return &Failure{err: fmt.Errorf(format, args...), status: 3}
 }
 
-// wrong is a request that no cluster could carry out.
+// wrong returns a Failure with exit status 2, for a request that is invalid in any cluster.
 func wrong(format string, args ...any) *Failure {
 	return &Failure{err: fmt.Errorf(format, args...), status: 2}
 }
 
-// explain turns an answer of the API server into an error that says what to do.
-// doing is what was tried, such as "create chaosexperiments".
+// explain converts an error from the API server into a Failure that tells the user what to do. doing
+// names the request, such as "create chaosexperiments".
 func (c *command) explain(doing string, err error) error {
 	var done *Failure
 	var unreachable *url.Error
@@ -60,7 +60,7 @@ func (c *command) explain(doing string, err error) error {
 		return err
 	case meta.IsNoMatchError(err):
 		return failed("Mooring's CRDs (%s) are not installed in this cluster: run `kubectl mooring install`", v1alpha1.GroupVersion())
-	case strings.Contains(err.Error(), "denied the request"): // by a webhook: the cluster cannot have it as it is
+	case strings.Contains(err.Error(), "denied the request"): // an admission webhook rejected it
 		return failed("%s: %w", doing, err)
 	case strings.Contains(err.Error(), `failed calling webhook "start.admission.mooring.dev"`):
 		return failed("%s: the API server cannot reach the controller, which must admit new work before Kubernetes 1.30; "+
@@ -83,7 +83,8 @@ func (c *command) explain(doing string, err error) error {
 	return failed("%s: %w", doing, err)
 }
 
-// unheard is for a request whose answer never came: what it was to change may be changed.
+// unheard returns a warning for a write request that got no response, because the write may have
+// succeeded.
 func (c *command) unheard(doing string) string {
 	if !strings.HasPrefix(doing, "create ") && !strings.HasPrefix(doing, "patch ") {
 		return ""
@@ -91,7 +92,7 @@ func (c *command) unheard(doing string) string {
 	return "; the change may have been applied anyway, check `" + c.name + " status`"
 }
 
-// unread is explain for what Kubernetes itself has in a database's namespace.
+// unread is APIError for reads of built-in resources, such as pods, in a database namespace.
 func (c *command) unread(doing, namespace string, err error) error {
 	if apierrors.IsForbidden(err) {
 		return failed("%s: %w; to get this permission, bind the built-in ClusterRole view with a RoleBinding in %s", doing, err, namespace)
@@ -99,7 +100,7 @@ func (c *command) unread(doing, namespace string, err error) error {
 	return c.explain(doing, err)
 }
 
-// remedy says which role has what was refused.
+// remedy names the role that grants the missing permission.
 func (c *command) remedy(err error) string {
 	role, where := "mooring-view", "a RoleBinding in the databases' namespace"
 	if c.allNamespaces {

@@ -13,7 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// kinds are those that both the API and package chaos know.
+// kinds returns the fault kinds that both the API and the fault catalog support.
 func kinds() []chaos.Kind {
 	return slices.DeleteFunc(chaos.Kinds(), func(k chaos.Kind) bool {
 		_, ok := faults.New(k.Name)
@@ -39,8 +39,8 @@ func faultOf(name string, set []string) (v1alpha1.Fault, error) {
 	return f, err
 }
 
-// change gives a fault of kind k the NAME=VALUE parameters in set, among which has to be
-// what needed says.
+// change applies the NAME=VALUE parameters in set to a fault of kind k. It fails if set lacks a
+// parameter for which needed returns true.
 func change(f *v1alpha1.Fault, k chaos.Kind, set []string, needed func(chaos.Param) bool) error {
 	given := map[string]bool{}
 	for _, s := range set {
@@ -66,7 +66,7 @@ func change(f *v1alpha1.Fault, k chaos.Kind, set []string, needed func(chaos.Par
 	return nil
 }
 
-// exampleOf is how p is given, as a shell takes it.
+// exampleOf returns an example --set flag for p, quoted for the shell.
 func exampleOf(p chaos.Param) string { return screen.SetFlag(p.Name, p.Example) }
 
 // faultsHelp lists the faults and their parameters for --help.
@@ -91,7 +91,8 @@ func faultsHelp() string {
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-// peersHelp are the parameters that choose peers and that only resources have.
+// peersHelp documents the parameters that select peers. They exist only in the API, not in the fault
+// catalog.
 func peersHelp() []string {
 	return []string{
 		"--set replication=true  only traffic between the target and the other instances of its database cluster",

@@ -11,35 +11,35 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// unseen is how long an object may go without a status before the reader is
-// told where to look.
+// unseen is how long a resource may have no status before the user is advised to check the controller.
 const unseen = 10 * time.Second
 
-// progress is what one version of an object says.
+// progress classifies one version of a watched resource.
 type progress int
 
 const (
-	// untouched: its controller has not written a status.
+	// untouched means that the controller has not written a status yet.
 	untouched progress = iota
 	going
 	over
 )
 
-// follower prints what becomes of one object.
+// follower holds a resource to watch and the callbacks for it.
 type follower struct {
 	*session
 	object client.Object
 	// list is an empty list of the object's kind.
 	list client.ObjectList
 	seen func(client.Object) progress
-	// tick is called each second, if at all.
+	// tick is optional and is called every second.
 	tick func()
-	// hint is when to say that nobody has taken the object up; nil afterwards.
+	// hint fires when it is time to warn that no controller has processed the resource. It is nil once
+	// the resource has a status.
 	hint <-chan time.Time
 }
 
-// follow calls seen with each version of the object until that says that it is
-// over. It asks again for as long as the API server does not answer.
+// follow calls f.OnUpdate with each version of the resource until that returns Finished. It retries
+// while the API server is unreachable.
 func (c *command) follow(ctx context.Context, f *follower) error {
 	o := f.object
 	f.hint = time.After(unseen)
@@ -61,7 +61,7 @@ func (c *command) follow(ctx context.Context, f *follower) error {
 		case err != nil && !quiet:
 			fmt.Fprintf(c.errOut, "cannot reach the API server (%v); retrying\n", err)
 		}
-		// A watch that merely ended is opened again without a word.
+		// Warn once per outage. A watch that ends normally is reopened silently.
 		quiet = err != nil
 		select {
 		case <-ctx.Done():
@@ -71,10 +71,10 @@ func (c *command) follow(ctx context.Context, f *follower) error {
 	}
 }
 
-// followOnce watches until the object is over, the watch ends or fails.
+// followOnce runs one watch request until the resource finishes or the watch ends.
 func (c *command) followOnce(ctx context.Context, f *follower) (done bool, err error) {
 	o := f.object
-	// The watch before the first look, so that nothing falls between them.
+	// Start the watch before the first Get, so that no update is missed.
 	w, err := f.Watch(ctx, f.list, client.InNamespace(o.GetNamespace()), client.MatchingFields{"metadata.name": o.GetName()})
 	if err != nil {
 		return false, err
@@ -121,7 +121,7 @@ func (c *command) followOnce(ctx context.Context, f *follower) (done bool, err e
 	}
 }
 
-// look shows one version and says whether it is the last.
+// look passes one version to the callback and reports whether the resource has finished.
 func (f *follower) look(o client.Object) bool {
 	p := f.seen(o)
 	if p != untouched {
@@ -130,8 +130,8 @@ func (f *follower) look(o client.Object) bool {
 	return p == over
 }
 
-// stopped turns the end of following into words: whoever stopped it is told
-// that it goes on and how to end it.
+// stopped converts a timeout or interrupt of a watch into a Failure. Its message states that the
+// operation is still running, and how to stop it.
 func (c *command) stopped(err error, what, end string) error {
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):

@@ -30,7 +30,7 @@ func (c *command) getCommand() *cobra.Command {
 	return cmd
 }
 
-// listCommand is get, under the name that a group of commands has for it.
+// listCommand returns a list subcommand that prints the same as `get TYPE`.
 func (c *command) listCommand(what, short string) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: short, Args: cobra.NoArgs,
@@ -87,7 +87,8 @@ func (c *command) get(ctx context.Context, args []string, selector string) error
 	return errors.Join(c.showObjects(s, n, all, len(names) == 1), err)
 }
 
-// showObjects prints objects of one type; alone says that one was asked for by name.
+// showObjects prints resources of one type. If alone is true, the user named one resource, which is
+// printed without a List around it.
 func (c *command) showObjects(s *session, n noun, all []client.Object, alone bool) error {
 	if alone {
 		return c.show(all[0], func() error { return c.printObjects(n, all) })
@@ -100,7 +101,8 @@ func (c *command) showObjects(s *session, n noun, all []client.Object, alone boo
 	})
 }
 
-// none says where nothing of a type was found, so that nobody takes it for a cluster without any.
+// none reports whether found is 0. If so, it prints which namespace was searched, so that the user does
+// not assume that the whole cluster has none.
 func (c *command) none(s *session, n noun, found int) bool {
 	if found == 0 {
 		fmt.Fprintf(c.errOut, "no %s found%s\n", n.names[0], c.where(s, n))

@@ -19,7 +19,7 @@ or max-failed-connects=0; guards monitor the other instances in the targets' clu
 unless you append ,of=targets; append ,for=30s to tolerate a longer violation;
 can be repeated`
 
-// guardOf reads "max-p99=50ms,of=targets,for=30s".
+// guardOf parses a --guard value, such as "max-p99=50ms,of=targets,for=30s".
 func guardOf(text string) (v1alpha1.Guard, error) {
 	g := v1alpha1.Guard{Of: v1alpha1.GuardOthers}
 	figures := 0
@@ -88,7 +88,7 @@ func perSecond(value string) (*int32, error) {
 	return new(int32(n)), nil
 }
 
-// Soak reads the flags --soak and --guard of a resize, nil where there are none.
+// Soak parses the --soak and --guard flags of a resize. It returns nil if neither is set.
 func Soak(length time.Duration, guards []string) (*v1alpha1.Soak, error) {
 	switch {
 	case (length > 0) != (len(guards) > 0):

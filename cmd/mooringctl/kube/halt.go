@@ -47,7 +47,7 @@ func (c *command) chaosHaltCommand() *cobra.Command {
 	return cmd
 }
 
-// setHalt sets the kill switch, or takes it back.
+// setHalt turns the kill switch on or off.
 func (c *command) setHalt(ctx context.Context, on bool) (*session, *v1alpha1.MooringConfig, error) {
 	s, err := c.open()
 	if err != nil {
@@ -64,8 +64,8 @@ func (c *command) setHalt(ctx context.Context, on bool) (*session, *v1alpha1.Moo
 	err = s.Patch(once, x, client.RawPatch(types.MergePatchType, patch), strict())
 	if apierrors.IsNotFound(err) {
 		x = &v1alpha1.MooringConfig{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.ConfigName}, Spec: v1alpha1.MooringConfigSpec{Chaos: v1alpha1.ChaosConfig{Halt: on}}}
-		// Not strictly: what is typed brings fields that an older cluster does not know, and whether it
-		// took this one is read back.
+		// Create without strict validation, because the Go type has fields that an older CRD lacks. The
+		// halt field is verified below.
 		if err = s.Create(once, x); apierrors.IsAlreadyExists(err) {
 			err = s.Patch(once, x, client.RawPatch(types.MergePatchType, patch), strict())
 		}
@@ -77,7 +77,7 @@ func (c *command) setHalt(ctx context.Context, on bool) (*session, *v1alpha1.Moo
 	return s, x, c.readBack(once, s, "mooringconfigs", x, now, func() bool { return now.Spec.Chaos.Halt == on })
 }
 
-// halt waits until the kill switch, which is set, has ended every fault.
+// halt waits until the kill switch has stopped every fault.
 func (c *command) halt(ctx context.Context, s *session, x *v1alpha1.MooringConfig, timeout time.Duration) error {
 	fmt.Fprintln(c.out, "kill switch is on; waiting for all faults to stop")
 	ctx, stop := context.WithTimeout(ctx, timeout)
@@ -102,8 +102,8 @@ func (c *command) halt(ctx context.Context, s *session, x *v1alpha1.MooringConfi
 	return errors.Join(c.hand(s, last), c.stopped(err, "halt", "see `"+c.name+" status`; "+byHand))
 }
 
-// halted says whether the kill switch is on. Who may not see that, or has a cluster without
-// it, is told nothing.
+// halted reports whether the kill switch is on. It returns false if the MooringConfig is missing or
+// cannot be read.
 func (c *command) halted(ctx context.Context, s *session) bool {
 	ctx, cancel := c.within(ctx)
 	defer cancel()

@@ -18,28 +18,29 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// instance is what is known of a database server in a pod.
+// instance is a database server in a pod.
 type instance struct {
 	Namespace string          `json:"namespace"`
 	Policy    string          `json:"policy"`
 	Engine    v1alpha1.Engine `json:"engine"`
-	// What its policy says of it: pod, node, role and so on.
+	// InstanceStatus comes from the status of the instance's policy.
 	v1alpha1.InstanceStatus
-	// CPU and Memory are its limits; absent where there are none, or where pods may not be read.
+	// CPU and Memory are the container's limits. They are nil if there is no limit or the user cannot
+	// read pods.
 	CPU    *resource.Quantity `json:"cpu,omitempty"`
 	Memory *resource.Quantity `json:"memory,omitempty"`
-	// Operations are what is being done to it.
+	// Operations are the experiments and resizes in progress on the instance.
 	Operations []operation `json:"operations"`
-	// Agent is what its node's agent says; for describe only.
+	// Agent holds the metrics from the node's agent. Only describe sets it.
 	Agent *measured `json:"agent,omitempty"`
 }
 
-// instanceList is for programs, and like a List of the API.
+// instanceList is the JSON and YAML output for several instances. It resembles a Kubernetes List.
 type instanceList struct {
 	Items []*instance `json:"items"`
 }
 
-// operation is an experiment or a resize that is not over.
+// operation is an experiment or a resize in progress.
 type operation struct {
 	Object string            `json:"object"`
 	Does   string            `json:"does"`
@@ -57,7 +58,7 @@ func (c *command) instancesCommand() *cobra.Command {
 	}
 }
 
-// policies lists those in scope, by namespace and name.
+// policies returns the policies in the selected namespaces, sorted by namespace and name.
 func (c *command) policies(ctx context.Context, s *session) ([]*v1alpha1.DatabasePolicy, error) {
 	all, err := c.objects(ctx, s, ours("policies"))
 	var policies []*v1alpha1.DatabasePolicy
@@ -97,7 +98,7 @@ func (c *command) getInstances(ctx context.Context, s *session, names []string, 
 	}), err)
 }
 
-// pick takes those of some pods.
+// pick returns the instances in the named pods.
 func (c *command) pick(s *session, all []*instance, names []string) ([]*instance, error) {
 	if c.allNamespaces {
 		return nil, wrong("a name cannot be combined with -A: specify the namespace with -n")
@@ -115,8 +116,8 @@ func (c *command) pick(s *session, all []*instance, names []string) ([]*instance
 	return some, errors.Join(errs...)
 }
 
-// instances are those of all policies in scope whose pods have some labels, with the policies.
-// For their sizes the pods are read, too.
+// instances returns the policies in the selected namespaces, and their instances whose pods match the
+// selector. If sizes is true, it also reads the limits from the pods.
 func (c *command) instances(ctx context.Context, s *session, with labels.Selector, sizes bool) ([]*instance, []*v1alpha1.DatabasePolicy, error) {
 	policies, err := c.policies(ctx, s)
 	if err != nil {
@@ -152,7 +153,7 @@ func (c *command) instances(ctx context.Context, s *session, with labels.Selecto
 	return all, policies, nil
 }
 
-// podsOf reads the pods of a policy that have some labels, by name.
+// podsOf returns the pods of a policy that match the selector, keyed by name.
 func (c *command) podsOf(ctx context.Context, s *session, p *v1alpha1.DatabasePolicy, with labels.Selector) (map[string]*corev1.Pod, error) {
 	theirs, err := metav1.LabelSelectorAsSelector(&p.Spec.Selector)
 	if err != nil {
@@ -172,7 +173,7 @@ func (c *command) podsOf(ctx context.Context, s *session, p *v1alpha1.DatabasePo
 	return pods, nil
 }
 
-// limitsOf are the limits that a container has by its kubelet's word, or else by its spec.
+// limitsOf returns the limits of a container from the pod's status, or else from its spec.
 func limitsOf(pod *corev1.Pod, container string) (cpu, memory *resource.Quantity) {
 	if pod == nil {
 		return nil, nil
@@ -197,8 +198,8 @@ func limitsOf(pod *corev1.Pod, container string) (cpu, memory *resource.Quantity
 	return cpu, memory
 }
 
-// operations are what is under way, by namespace and pod, and lost says who has no longer the size
-// that a resize gave it. Those that cannot be read hide no instance.
+// operations returns the operations in progress, and a message for each pod that lost the size set by a
+// resize. Both maps are keyed by namespace/pod. A read error causes only a warning.
 func (c *command) operations(ctx context.Context, s *session) (doing map[string][]operation, lost map[string]string) {
 	doing, lost = map[string][]operation{}, map[string]string{}
 	for _, n := range []noun{ours("experiments"), ours("resizes")} {
@@ -222,7 +223,8 @@ func (c *command) operations(ctx context.Context, s *session) (doing map[string]
 	return doing, lost
 }
 
-// sizesLost adds the pods of a resize that were made anew since, and have their template's size.
+// sizesLost adds a message for each pod that was recreated after the resize and has its template's size
+// again.
 func sizesLost(r *v1alpha1.InstanceResize, lost map[string]string) {
 	for i := range r.Status.Targets {
 		if t := &r.Status.Targets[i]; t.TemplateSize != nil {
@@ -237,7 +239,7 @@ func sizesLost(r *v1alpha1.InstanceResize, lost map[string]string) {
 	}
 }
 
-// sizeText is a size with a blank before each of its parts.
+// sizeText formats CPU and memory, each with a leading space.
 func sizeText(x *v1alpha1.ResizeResources) (text string) {
 	if x.CPU != nil {
 		text += " CPU " + x.CPU.String()
@@ -248,7 +250,7 @@ func sizeText(x *v1alpha1.ResizeResources) (text string) {
 	return text
 }
 
-// operationsOf are what an object does to each of its pods.
+// operationsOf returns the unfinished operations of an experiment or resize, keyed by pod name.
 func operationsOf(o client.Object) map[string]operation {
 	all := map[string]operation{}
 	switch x := o.(type) {
@@ -311,7 +313,8 @@ func (in *instance) state() string {
 	return yes(in.Ready)
 }
 
-// notListed says which policies have instances that their status does not name, or none.
+// notListed warns about policies that are not processed yet, match no pod, or match more pods than their
+// status lists.
 func (c *command) notListed(policies []*v1alpha1.DatabasePolicy) {
 	for _, p := range policies {
 		switch more := int(p.Status.Matched) - len(p.Status.Instances); {

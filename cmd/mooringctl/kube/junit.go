@@ -35,8 +35,8 @@ func checkJUnit(cmd *cobra.Command, args []string) error {
 	return errors.New("-o junit is supported only by chaos run, chaos report, chaos workflow report, and wait experiment without --for")
 }
 
-// The JUnit XML elements that CI systems have in common. A failure is a check that did not hold. An error is a check
-// whose result is unknown.
+// The JUnit XML elements that CI systems have in common. A failure is a check that did not pass. An
+// error is a check whose result is unknown.
 type (
 	junitSuites struct {
 		XMLName xml.Name     `xml:"testsuites"`
@@ -167,7 +167,7 @@ func reportSuite(r *report.Report) junitSuite {
 	return s
 }
 
-// drillSuites has a suite for the steps of a workflow, followed by one for each experiment.
+// drillSuites returns a suite for the steps of a workflow, followed by one for each experiment.
 func drillSuites(d *report.Drill) []junitSuite {
 	steps := newSuite(d.Namespace, d.Name, d.Began, d.Ended)
 	var experiments []junitSuite

@@ -28,7 +28,7 @@ const (
 	metricsPort    = "9750"
 )
 
-// podReader reads one page of a pod's HTTP server through the API server.
+// podReader sends an HTTP GET request to a pod through the API server.
 type podReader interface {
 	Read(ctx context.Context, namespace, pod, port, path string) ([]byte, error)
 }
@@ -37,17 +37,17 @@ type podReader interface {
 type session struct {
 	client.WithWatch
 	pods podReader
-	// namespace is what -n or the context names.
+	// namespace comes from -n or from the kubeconfig context.
 	namespace string
 	// config is for commands that need clients of their own.
 	config *rest.Config
 }
 
-// command is one run.
+// command holds the global flags and output streams of one invocation, and connects to the cluster.
 type command struct {
 	name        string
 	out, errOut io.Writer
-	// format is what -o says, and document where programs find that, nil for people.
+	// format is the value of -o.
 	format              string
 	document            io.Writer
 	kubeconfig, context string
@@ -57,13 +57,13 @@ type command struct {
 	connect             func(*command) (*session, error)
 	retry               time.Duration
 	now                 func() time.Time
-	// writing says that the command at hand changes something.
+	// writing is true while the command changes resources. It selects the role that a permission error
+	// suggests.
 	writing bool
 }
 
-// Command returns the tree, to be called by the given name ("kubectl mooring").
-// Tables and progress go to out, notes to errOut. It does not connect before a
-// command runs.
+// Command returns the root command. name is how the user invokes it, such as "kubectl mooring". Tables
+// and progress go to out, and warnings to errOut. No connection is made until a command runs.
 func Command(name, version string, out, errOut io.Writer) *cobra.Command {
 	c := &command{name: name, out: out, errOut: errOut, connect: connect, retry: time.Second, now: time.Now}
 	return c.root(version)
@@ -103,7 +103,7 @@ func (c *command) root(version string) *cobra.Command {
 	return cmd
 }
 
-// open connects. Nothing is asked of the API server yet.
+// open returns a session. It sends no request to the API server.
 func (c *command) open() (*session, error) {
 	s, err := c.connect(c)
 	if err != nil {
@@ -115,7 +115,7 @@ func (c *command) open() (*session, error) {
 	return s, nil
 }
 
-// scope is the namespace to list in, "" for all.
+// scope limits a list request to the session's namespace, unless -A is set.
 func (c *command) scope(s *session) client.ListOption {
 	if c.allNamespaces {
 		return client.InNamespace("")
@@ -123,7 +123,7 @@ func (c *command) scope(s *session) client.ListOption {
 	return client.InNamespace(s.namespace)
 }
 
-// within bounds one exchange with the API server.
+// within applies --request-timeout to ctx.
 func (c *command) within(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, c.request)
 }
@@ -152,8 +152,8 @@ func connect(c *command) (*session, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Unless it is told otherwise, the library complains after half a minute, in the
-	// middle of what is being watched, that nobody reads its log.
+	// Without a logger, controller-runtime prints a warning after 30s, in the middle of the progress
+	// output.
 	ctrllog.SetLogger(logr.Discard())
 	cl, err := client.NewWithWatch(cfg, client.Options{Scheme: scheme})
 	if err != nil {
@@ -166,7 +166,7 @@ func connect(c *command) (*session, error) {
 	return &session{WithWatch: cl, pods: proxy{core}, namespace: namespace, config: cfg}, nil
 }
 
-// newScheme knows Kubernetes' own kinds and Mooring's.
+// newScheme returns a scheme with the built-in Kubernetes kinds and Mooring's kinds.
 func newScheme() (*runtime.Scheme, error) {
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
@@ -175,7 +175,7 @@ func newScheme() (*runtime.Scheme, error) {
 	return scheme, nil
 }
 
-// proxy reads pods through the API server's proxy.
+// proxy sends requests through the pods/proxy subresource.
 type proxy struct{ core corev1client.PodsGetter }
 
 func (p proxy) Read(ctx context.Context, namespace, pod, port, path string) ([]byte, error) {

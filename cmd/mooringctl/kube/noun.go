@@ -17,24 +17,25 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// noun is one type of thing that get, describe and wait are about.
+// noun is a resource type that get, describe and wait accept.
 type noun struct {
-	// names are what people may call it: the API's plural, singular and short name, and then
-	// shorter ones, the singular last.
+	// names are the accepted spellings: the API's plural, singular and short name, then aliases. The
+	// last one is the singular used in messages.
 	names []string
-	// one and list are empty objects of the API, nil where it has none.
+	// Object and List are empty API objects. They are nil for instances, which are not an API resource.
 	one  client.Object
 	list client.ObjectList
-	// cluster says that it is in no namespace, and once that it is carried out once: of those
-	// the newest is listed last.
+	// ClusterScoped resources have no namespace. RunsOnce resources run to completion and are listed
+	// oldest first.
 	cluster, once bool
-	// head are the columns of its table; the last ones, as many as wide, are for -o wide.
+	// head are the table headings. wideColumns is the number of trailing columns that only -o wide
+	// shows.
 	head []string
 	wide int
 	row  func(*command, client.Object) []any
 }
 
-// nouns are all types, instances first.
+// nouns returns all resource types, with instances first.
 func nouns() []noun {
 	return []noun{
 		{names: []string{"instances", "in", "pod", "instance"}}, // -o name calls them pods
@@ -80,7 +81,7 @@ func nouns() []noun {
 			one:   &v1alpha1.ChaosTemplate{}, list: &v1alpha1.ChaosTemplateList{},
 			head: []string{"NAMESPACE", "TEMPLATE", "FAULT", "DURATION", "HYPOTHESIS"},
 			row: of(func(_ *command, x *v1alpha1.ChaosTemplate) []any {
-				k, _ := kindOf(x.Spec.Experiment.Fault) // one that is not known is a dash
+				k, _ := kindOf(x.Spec.Experiment.Fault) // an unknown fault is printed as a dash
 				return []any{x.Namespace, x.Name, k.Name, screen.Duration(x.Spec.Experiment.Duration.Duration), x.Spec.Proves}
 			}),
 		},
@@ -108,12 +109,12 @@ func nouns() []noun {
 	}
 }
 
-// of makes a function for one kind of object fit for nouns.
+// of adapts a row function for one Go type to client.Object.
 func of[T client.Object](row func(*command, T) []any) func(*command, client.Object) []any {
 	return func(c *command, o client.Object) []any { return row(c, o.(T)) }
 }
 
-// nounOf finds a type by one of its names, also by those that -o name prints.
+// nounOf finds a type by any of its names, including the form that -o name prints.
 func nounOf(name string) (noun, error) {
 	short, _, _ := strings.Cut(strings.ToLower(name), ".")
 	var known []string
@@ -126,16 +127,16 @@ func nounOf(name string) (noun, error) {
 	return noun{}, fmt.Errorf("unknown type %q: use one of %s", name, strings.Join(known, ", "))
 }
 
-// ours is nounOf for names that stand in this package.
+// ours is Lookup for a constant name that is known to exist.
 func ours(name string) noun {
 	n, _ := nounOf(name)
 	return n
 }
 
-// title is what one of them is called.
+// title returns the singular name used in messages.
 func (n noun) title() string { return n.names[len(n.names)-1] }
 
-// where says in which namespace something is looked for.
+// where returns the namespace part of a "not found" message, or "" if the search was cluster-wide.
 func (c *command) where(s *session, n noun) string {
 	if n.cluster || c.allNamespaces {
 		return ""
@@ -143,8 +144,7 @@ func (c *command) where(s *session, n noun) string {
 	return c.inside(s)
 }
 
-// inside says in which namespace something is looked for, and how to look elsewhere where nobody
-// has named one.
+// inside returns the namespace part of a "not found" message. It suggests -n if that flag is not set.
 func (c *command) inside(s *session) string {
 	if c.namespace == "" {
 		return fmt.Sprintf(" in namespace %q (use -n to choose another)", s.namespace)
@@ -152,7 +152,7 @@ func (c *command) inside(s *session) string {
 	return fmt.Sprintf(" in namespace %q", s.namespace)
 }
 
-// asked reads TYPE [NAME]... or TYPE/NAME..., which are all of one type.
+// asked parses TYPE [NAME]... or TYPE/NAME... All arguments must have the same type.
 func asked(args []string) (noun, []string, error) {
 	what, first, slash := strings.Cut(args[0], "/")
 	n, err := nounOf(what)
@@ -170,7 +170,7 @@ func asked(args []string) (noun, []string, error) {
 	return n, names, nil
 }
 
-// objects lists those in scope, in the order of their table.
+// objects returns the resources of a type in the selected namespaces, in table order.
 func (c *command) objects(ctx context.Context, s *session, n noun, how ...client.ListOption) ([]client.Object, error) {
 	ctx, cancel := c.within(ctx)
 	defer cancel()
@@ -201,7 +201,7 @@ func (c *command) objects(ctx context.Context, s *session, n noun, how ...client
 	return all, nil
 }
 
-// named reads some by name. With an error there are those that were found.
+// named reads resources by name. On error, it still returns those that it found.
 func (c *command) named(ctx context.Context, s *session, n noun, names []string) ([]client.Object, error) {
 	if c.allNamespaces && !n.cluster {
 		return nil, wrong("a name cannot be combined with -A: specify the namespace with -n")
@@ -236,7 +236,7 @@ func (c *command) read(ctx context.Context, s *session, n noun, name string, int
 	return tidy(s, into)
 }
 
-// printObjects prints the table of a noun.
+// printObjects prints resources of one type as a table.
 func (c *command) printObjects(n noun, all []client.Object) error {
 	head := n.head
 	if c.format != "wide" {
@@ -252,8 +252,8 @@ func (c *command) printObjects(n noun, all []client.Object) error {
 	return nil
 }
 
-// ended says whether nothing more will come of an object that is carried out once, and if so,
-// why it did not go as asked.
+// ended reports whether an experiment, resize or workflow has finished. If it finished without success,
+// the error gives the reason.
 func ended(o client.Object) (over bool, why error) {
 	switch x := o.(type) {
 	case *v1alpha1.ChaosExperiment:
@@ -272,7 +272,7 @@ func ended(o client.Object) (over bool, why error) {
 	return false, nil
 }
 
-// conditionsOf are those of any of Mooring's objects.
+// conditionsOf returns the status conditions of a Mooring resource.
 func conditionsOf(o client.Object) []metav1.Condition {
 	switch x := o.(type) {
 	case *v1alpha1.DatabasePolicy:

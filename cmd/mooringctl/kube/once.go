@@ -16,7 +16,7 @@ func (r *reporter) expectError(err error) {
 	}
 }
 
-// tellMessage prints a subject and its message, unless this line was the last one printed about the same thing.
+// tellMessage prints a subject and its message, unless that repeats the last line with the same key.
 func (r *reporter) tellMessage(about, subject, message string) {
 	message = oneLine(message)
 	if message == "" {

@@ -13,13 +13,13 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
 
-// outputHelp says what -o does, of all commands at once.
+// outputHelp documents -o for all commands.
 const outputHelp = `With -o json or -o yaml, a command prints exactly one document on standard output when it finishes:
 the resource as stored in the API server, a List of resources, or the command's result. -o name prints
 TYPE/NAME, which get, describe and wait accept. Progress messages then go to standard error.
 For pipelines, chaos run, chaos report and wait experiment also support -o junit.`
 
-// choose checks -o, and keeps what is for people away from what is for programs.
+// choose validates -o. With a machine-readable format, it redirects all other output to standard error.
 func (c *command) choose(cmd *cobra.Command, args []string) error {
 	switch c.format {
 	case "", "wide":
@@ -34,7 +34,7 @@ func (c *command) choose(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// show prints what a command has found: v for programs, or else text.
+// show prints v in the machine-readable format that -o selects. Without such a format, it calls text.
 func (c *command) show(v any, text func() error) error {
 	if c.document == nil {
 		return text()
@@ -66,7 +66,7 @@ func (c *command) show(v any, text func() error) error {
 	return screen.JSON(c.document, v)
 }
 
-// hand gives programs the object that a command was about. People have read of it.
+// hand prints o if -o selects a machine-readable format. Otherwise it prints nothing.
 func (c *command) hand(s *session, o client.Object) error {
 	if err := tidy(s, o); err != nil {
 		return err
@@ -74,7 +74,8 @@ func (c *command) hand(s *session, o client.Object) error {
 	return c.show(o, func() error { return nil })
 }
 
-// tidy gives an object its kind, which clients leave out, and takes from it who wrote which field.
+// tidy prepares an object for output. It sets the kind, which typed clients omit, and removes
+// managedFields.
 func tidy(s *session, o client.Object) error {
 	kind, err := s.GroupVersionKindFor(o)
 	if err != nil {
@@ -85,7 +86,7 @@ func tidy(s *session, o client.Object) error {
 	return nil
 }
 
-// listOf is several objects in one document, as kubectl prints them.
+// listOf wraps objects in a List, as kubectl does.
 func listOf(all []client.Object) *metav1.List {
 	l := &metav1.List{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "List"}, Items: []runtime.RawExtension{}}
 	for _, o := range all {
@@ -94,7 +95,8 @@ func listOf(all []client.Object) *metav1.List {
 	return l
 }
 
-// namesOf are the names of objects as kubectl writes them; nil where v is none.
+// namesOf returns TYPE/NAME for each resource in v. It returns nil if v is neither a resource nor a
+// list.
 func namesOf(v any) []string {
 	switch v := v.(type) {
 	case client.Object:

@@ -67,8 +67,8 @@ func (c *command) plan(ctx context.Context, file string, timeout time.Duration) 
 	}), err)
 }
 
-// rehearsal reads an experiment or a resize and makes a dry run of it, under a name of its own and
-// with nothing in it that would have it wait.
+// rehearsal reads an experiment or a resize and converts it to a dry run. The dry run gets a generated
+// name, and the fields that would delay it are cleared.
 func rehearsal(file string) (client.Object, noun, error) {
 	d, err := readOne(file, "ChaosExperiment", "InstanceResize")
 	if err != nil {
@@ -93,12 +93,13 @@ func rehearsal(file string) (client.Object, noun, error) {
 	return x, ours("experiments"), nil
 }
 
-// unnamed is for an object beside the one that is meant.
+// unnamed returns metadata with a generated name, so that the dry run does not conflict with the real
+// resource.
 func unnamed(m *metav1.ObjectMeta) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Namespace: m.Namespace, GenerateName: "plan-" + strings.TrimSuffix(cmp.Or(m.Name, m.GenerateName), "-") + "-"}
 }
 
-// discard deletes a dry run, also when somebody has interrupted it.
+// discard deletes a dry run, even after an interrupt.
 func (c *command) discard(ctx context.Context, s *session, n noun, o client.Object) {
 	once, cancel := c.within(context.WithoutCancel(ctx))
 	defer cancel()

@@ -15,10 +15,10 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// reporter prints what is new since the version before, a line each.
+// reporter prints one line for each change in the status of a resource.
 type reporter struct {
 	out io.Writer
-	// now is the clock by which lines have a time, nil where they have none.
+	// now provides the timestamp of each line. If it is nil, lines have no timestamp.
 	now  func() time.Time
 	told map[string]string
 	// elsewhere is text that the command prints in its error or table, and reference points the reader to it.
@@ -31,7 +31,7 @@ func (c *command) reporter() *reporter {
 	return &reporter{out: c.out, now: c.now, told: map[string]string{}}
 }
 
-// tell prints text unless it is what was told about this thing last.
+// tell prints text, unless it repeats the last line with the same key.
 func (r *reporter) tell(about, text string) {
 	text = oneLine(text)
 	if text == "" || r.told[about] == text {
@@ -53,7 +53,7 @@ func (r *reporter) conditions(all []metav1.Condition) {
 	}
 }
 
-// experiment prints what is new of x.
+// experiment prints the changes in the status of an experiment.
 func (r *reporter) experiment(x *v1alpha1.ChaosExperiment) {
 	for _, t := range x.Status.Targets {
 		what := fmt.Sprintf("%s on %s %s", t.Pod, t.Node, strings.ToLower(string(t.State)))
@@ -88,7 +88,7 @@ func (r *reporter) experiment(x *v1alpha1.ChaosExperiment) {
 	}
 }
 
-// summary prints the evidence of an experiment that is over.
+// summary prints the hits, duration and recovery of each target of a finished experiment.
 func (r *reporter) summary(x *v1alpha1.ChaosExperiment) {
 	for _, t := range x.Status.Targets {
 		if t.StartedAt == nil {
@@ -105,8 +105,8 @@ func (r *reporter) summary(x *v1alpha1.ChaosExperiment) {
 	}
 }
 
-// followExperiment prints what becomes of x, which is in the end as it is then. It returns nil
-// only if it ends in one of the phases that are wanted, with nothing left behind.
+// followExperiment prints the progress of an experiment and updates x to its last version. It returns
+// nil only if the experiment ends in a wanted phase and is fully rolled back.
 func (c *command) followExperiment(ctx context.Context, s *session, x *v1alpha1.ChaosExperiment, want ...v1alpha1.ExperimentPhase) error {
 	above, r, bar := c.withBar()
 	defer bar.Close()
@@ -138,8 +138,8 @@ func (c *command) followExperiment(ctx context.Context, s *session, x *v1alpha1.
 	return r.withoutRepeat(experimentWrong(x, want...))
 }
 
-// experimentWrong says why an experiment that is over did not go as asked: it is to end in one of
-// the phases that are wanted, by itself where none is named.
+// experimentWrong returns an error if a finished experiment was not fully rolled back or is not in a
+// wanted phase. The default is Recovered, or DryRun for a dry run.
 func experimentWrong(x *v1alpha1.ChaosExperiment, want ...v1alpha1.ExperimentPhase) error {
 	for _, t := range x.Status.Targets {
 		if len(t.Residue) > 0 {
@@ -157,7 +157,7 @@ func experimentWrong(x *v1alpha1.ChaosExperiment, want ...v1alpha1.ExperimentPha
 	return nil
 }
 
-// experimentProgress is how much of its time an experiment has behind it.
+// experimentProgress returns the elapsed percentage of the experiment's duration.
 func (c *command) experimentProgress(x *v1alpha1.ChaosExperiment) screen.Progress {
 	p := screen.Progress{Step: strings.ToLower(string(experimentPhase(x)))}
 	if experimentOver(x) {

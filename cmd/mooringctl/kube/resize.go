@@ -17,10 +17,10 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// eachTimeout is the API's own default for one instance.
+// eachTimeout is the API's default timeout for resizing one instance.
 const eachTimeout = 2 * time.Minute
 
-// resizeFlags are what `resize` was asked for.
+// resizeFlags holds the flags of resize.
 type resizeFlags struct {
 	file, name, policy, role, cluster, cpu, memory, approval string
 	pods, guards                                             []string
@@ -88,7 +88,7 @@ func (c *command) resize(ctx context.Context, fs *pflag.FlagSet, f resizeFlags) 
 		return err
 	}
 	fmt.Fprintf(c.out, "resize %s/%s created\n", r.Namespace, r.Name)
-	// Following reads only.
+	// From here on, the command only reads.
 	c.writing = false
 	if !f.watch && !r.Spec.DryRun {
 		return c.hand(s, r)
@@ -102,7 +102,7 @@ func (c *command) resize(ctx context.Context, fs *pflag.FlagSet, f resizeFlags) 
 	return errors.Join(c.hand(s, r), err)
 }
 
-// resize is what the flags or the file ask for.
+// resize builds the InstanceResize from the file or the flags.
 func (f resizeFlags) resize(fs *pflag.FlagSet) (*v1alpha1.InstanceResize, error) {
 	r := &v1alpha1.InstanceResize{}
 	if f.file != "" {
@@ -179,7 +179,7 @@ func quantity(q *resource.Quantity) string {
 	return q.String()
 }
 
-// memoryQuantity is quantity for memory. A plain number of bytes gets a unit.
+// memoryQuantity formats a memory quantity. It adds a unit to a plain number of bytes.
 func memoryQuantity(q *resource.Quantity) string {
 	if bytes, err := strconv.ParseInt(quantity(q), 10, 64); err == nil {
 		return screen.Size(bytes)
@@ -187,7 +187,7 @@ func memoryQuantity(q *resource.Quantity) string {
 	return quantity(q)
 }
 
-// resizeOver says whether nothing more will come of it.
+// resizeOver reports whether the resize is in a final phase.
 func resizeOver(r *v1alpha1.InstanceResize) bool {
 	switch cmp.Or(r.Status.Phase, v1alpha1.ResizePending) {
 	case v1alpha1.ResizePending, v1alpha1.ResizeRunning:

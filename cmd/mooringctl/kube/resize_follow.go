@@ -13,8 +13,8 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// followResize prints what becomes of r, which is in the end as it is then. It returns nil only
-// if it was carried out on every target, or with a dry run could be.
+// followResize prints the progress of a resize and updates r to its last version. It returns nil only if
+// the resize or dry run succeeded on every target.
 func (c *command) followResize(ctx context.Context, s *session, r *v1alpha1.InstanceResize) error {
 	above, p, bar := c.withBar()
 	defer bar.Close()
@@ -45,7 +45,7 @@ func (c *command) followResize(ctx context.Context, s *session, r *v1alpha1.Inst
 	return p.withoutRepeat(resizeWrong(r))
 }
 
-// resizeWrong says why a resize that is over did not go as asked.
+// resizeWrong returns an error if a finished resize did not succeed.
 func resizeWrong(r *v1alpha1.InstanceResize) error {
 	want := v1alpha1.ResizeDone
 	if r.Spec.DryRun {
@@ -57,8 +57,7 @@ func resizeWrong(r *v1alpha1.InstanceResize) error {
 	return failed("resize %s ended as %s: %s", r.Name, r.Status.Phase, unmet(r.Status.Conditions))
 }
 
-// withBar returns what to follow something with that takes a while: on a terminal a bar stays
-// below whatever is printed meanwhile.
+// withBar returns a progress bar, with a client and a reporter that print above it on a terminal.
 func (c *command) withBar() (*command, *reporter, *screen.Bar) {
 	r, bar := c.reporter(), screen.NewBar(c.out)
 	r.out = bar
@@ -70,7 +69,7 @@ func (c *command) withBar() (*command, *reporter, *screen.Bar) {
 	return c, r, bar
 }
 
-// progress shows how far something is, without a terminal by a line for each tenth of the way.
+// progress updates the bar. Without a terminal, it prints a line every 10 percent.
 func (r *reporter) progress(bar *screen.Bar, p screen.Progress) {
 	bar.Show(p)
 	if tenth := fmt.Sprint(p.Percent / 10); !bar.Terminal() && p.Percent > 0 && r.told["tenth"] != tenth {
@@ -79,7 +78,7 @@ func (r *reporter) progress(bar *screen.Bar, p screen.Progress) {
 	}
 }
 
-// resizeProgress is how far x is, with the figures of the instance whose turn it is.
+// resizeProgress returns the progress of x, with the metrics of the instance that is being resized.
 func resizeProgress(x *v1alpha1.InstanceResize) screen.Progress {
 	p := screen.Progress{Percent: int(x.Status.Percent), Step: strings.ToLower(string(cmp.Or(x.Status.Phase, v1alpha1.ResizePending)))}
 	if c := meta.FindStatusCondition(x.Status.Conditions, v1alpha1.ResizeComplete); c != nil && !resizeOver(x) {
@@ -103,12 +102,12 @@ func resizeProgress(x *v1alpha1.InstanceResize) screen.Progress {
 		if t.Now.MemoryUsed != nil {
 			p.InUse = t.Now.MemoryUsed.Value()
 		}
-		p.P99, _ = t.Now.P99.Parse() // 0 is not known
+		p.P99, _ = t.Now.P99.Parse() // 0 means unknown
 	}
 	return p
 }
 
-// resize prints what is new of x.
+// resize prints the changes in the status of a resize.
 func (r *reporter) resize(x *v1alpha1.InstanceResize) {
 	for _, t := range x.Status.Targets {
 		what := fmt.Sprintf("%s on %s %s", t.Pod, t.Node, strings.ToLower(string(t.State)))

@@ -42,7 +42,7 @@ func (c *command) resizeApproveCommand() *cobra.Command {
 	}
 }
 
-// resizeSetCommand changes one field of a resize.
+// resizeSetCommand returns a subcommand that sets one field of a resize.
 func (c *command) resizeSetCommand(use, short, says string, set func(*v1alpha1.InstanceResizeSpec)) *cobra.Command {
 	return &cobra.Command{
 		Use:   use + " NAME",
@@ -61,8 +61,8 @@ func (c *command) resizeSetCommand(use, short, says string, set func(*v1alpha1.I
 	}
 }
 
-// changeResize changes the spec of a resize that is not over, and prints what change says, once it is
-// so, and what a controller makes of it.
+// changeResize patches the spec of an unfinished resize and verifies the patch. It then prints the
+// message that change returned, and the controller's response.
 func (c *command) changeResize(ctx context.Context, name string, change func(*v1alpha1.InstanceResize) (string, error), taken func(*v1alpha1.InstanceResizeSpec) bool) error {
 	c.writing = true
 	s, err := c.open()
@@ -87,7 +87,7 @@ func (c *command) changeResize(ctx context.Context, name string, change func(*v1
 	if err != nil {
 		return err
 	}
-	// Where somebody approves another instance at the same moment, neither is lost.
+	// The optimistic lock prevents overwriting a concurrent approval of another instance.
 	if err := s.Patch(once, after, client.MergeFromWithOptions(r, client.MergeFromWithOptimisticLock{}), strict()); err != nil {
 		return c.explain("patch instanceresizes", err)
 	}
@@ -100,8 +100,8 @@ func (c *command) changeResize(ctx context.Context, name string, change func(*v1
 	return errors.Join(c.hand(s, now), unanswered)
 }
 
-// answered waits for a controller to take up a change of a resize, which is then as it is by that time, and
-// prints how it stands.
+// answered waits for the controller to observe a change to the resize. It updates r and prints its
+// phase.
 func (c *command) answered(ctx context.Context, s *session, r *v1alpha1.InstanceResize) error {
 	err := c.takenUp(ctx, takenUpWithin, "instanceresizes", "the change takes effect only when a controller is running; check `"+c.name+" status`", func(ctx context.Context) (bool, error) {
 		now := &v1alpha1.InstanceResize{}
@@ -122,7 +122,8 @@ func (c *command) answered(ctx context.Context, s *session, r *v1alpha1.Instance
 	return nil
 }
 
-// known says that a controller has seen the spec of a resize as it is. Older ones say so in the condition.
+// known reports whether the controller has observed the current spec. Older controllers set
+// observedGeneration only in the condition.
 func known(r *v1alpha1.InstanceResize) bool {
 	x := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ResizeComplete)
 	return r.Status.ObservedGeneration >= r.Generation || x != nil && x.ObservedGeneration >= r.Generation

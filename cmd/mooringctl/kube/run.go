@@ -15,7 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// runFlags are what `chaos run` was asked for.
+// runFlags holds the flags of `chaos run`.
 type runFlags struct {
 	file, name, template, policy, role, cluster, fault, count string
 	onContainerRestart                                        string
@@ -94,7 +94,7 @@ func (c *command) chaosRun(ctx context.Context, fs *pflag.FlagSet, f runFlags) e
 	if x.Spec.Scenario != nil && !x.Spec.DryRun {
 		c.printGuidance(&x.Spec.Scenario.Guidance)
 	}
-	// Following reads only.
+	// From here on, the command only reads.
 	c.writing = false
 	if !f.watch && !x.Spec.DryRun && c.format != formatJUnit {
 		if x.Spec.Canary != nil {
@@ -116,7 +116,7 @@ func (c *command) chaosRun(ctx context.Context, fs *pflag.FlagSet, f runFlags) e
 	return errors.Join(c.hand(s, x), err)
 }
 
-// experiment is what the flags or the file ask for.
+// experiment builds the ChaosExperiment from the file or the flags.
 func (f runFlags) experiment(fs *pflag.FlagSet) (*v1alpha1.ChaosExperiment, error) {
 	x := &v1alpha1.ChaosExperiment{}
 	if f.file != "" {
@@ -155,7 +155,7 @@ func (f runFlags) experiment(fs *pflag.FlagSet) (*v1alpha1.ChaosExperiment, erro
 	return x, f.apply(&x.Spec)
 }
 
-// apply puts into x what the flags say beside the fault.
+// apply copies the flags to x, except for the fault and its parameters.
 func (f runFlags) apply(x *v1alpha1.ChaosExperimentSpec) error {
 	x.Target.Policy, x.Target.Cluster, x.Target.Pods, x.DryRun = f.policy, f.cluster, f.pods, f.dry
 	if f.role != "" {
@@ -202,7 +202,7 @@ func (f runFlags) apply(x *v1alpha1.ChaosExperimentSpec) error {
 	return f.canary.apply(x, f.template != "" && x.Scenario == nil)
 }
 
-// place gives an object from a file or from flags its namespace.
+// place defaults the namespace of o. It fails if the object's namespace conflicts with -n.
 func (c *command) place(s *session, o client.Object) error {
 	if in := o.GetNamespace(); in != "" && c.namespace != "" && in != c.namespace {
 		return wrong("the file specifies namespace %q but --namespace is %q: remove one of them", in, c.namespace)
@@ -221,7 +221,8 @@ func (c *command) create(ctx context.Context, s *session, resource string, o cli
 	return c.explain("create "+resource, s.Create(ctx, o, strict()))
 }
 
-// onlyWith refuses flags that say what a file says.
+// onlyWith rejects flags that cannot be combined with a file. Global flags and those in allowed are
+// accepted.
 func onlyWith(fs *pflag.FlagSet, allowed ...string) error {
 	var extra []string
 	fs.Visit(func(f *pflag.Flag) {
@@ -238,7 +239,7 @@ func onlyWith(fs *pflag.FlagSet, allowed ...string) error {
 	return nil
 }
 
-// fileOf takes a command's one argument for the file that -f names as well.
+// fileOf accepts one optional argument as an alternative to -f, and stores it in file.
 func fileOf(file *string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {

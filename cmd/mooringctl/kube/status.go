@@ -17,18 +17,17 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// screenful is how many agents are listed before only those that are not ready
-// are.
+// screenful is the maximum number of agents to list in full. With more, only unready agents are listed.
 const screenful = 12
 
-// overview is what `status` shows. What could not be read is absent, or null.
+// overview is the output of status. Parts that could not be read are omitted or null.
 type overview struct {
 	Controller *controllerState `json:"controller,omitempty"`
 	Agents     *agentsState     `json:"agents,omitempty"`
-	// Halted says that the kill switch is on.
+	// Halted is true if the kill switch is on.
 	Halted   bool            `json:"halted"`
 	Policies []client.Object `json:"policies"`
-	// Experiments and Resizes are those that are not over.
+	// Experiments and Resizes contain only unfinished resources.
 	Experiments []client.Object `json:"experiments"`
 	Resizes     []client.Object `json:"resizes"`
 }
@@ -36,7 +35,7 @@ type overview struct {
 type controllerState struct {
 	Ready int `json:"ready"`
 	Pods  int `json:"pods"`
-	// Leader is a pod; where there is none, Message says why.
+	// Leader is the name of the leader pod. If there is no leader, Message gives the reason.
 	Leader  string `json:"leader"`
 	Message string `json:"message,omitempty"`
 }
@@ -71,7 +70,7 @@ func (c *command) statusCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			// What one may not see, or what fails, does not hide the rest.
+			// If one part cannot be read, show the other parts anyway.
 			o := &overview{}
 			err = joinDistinct(c.systemStatus(cmd.Context(), s, o), c.workStatus(cmd.Context(), s, o))
 			return errors.Join(c.show(o, func() error { return c.printStatus(s, o) }), err)
@@ -79,8 +78,8 @@ func (c *command) statusCommand() *cobra.Command {
 	}
 }
 
-// systemStatus finds out who leads and which agents there are. Someone who may see
-// the databases only is told so, and that is no error.
+// systemStatus adds the controller and the agents to o. A missing permission causes only a warning,
+// because some users have access only to their database namespaces.
 func (c *command) systemStatus(ctx context.Context, s *session, o *overview) error {
 	ctx, cancel := c.within(ctx)
 	defer cancel()
@@ -148,7 +147,7 @@ func (c *command) agentsState(ctx context.Context, s *session) (*agentsState, er
 	return state, nil
 }
 
-// workStatus finds the policies and what has not ended.
+// workStatus adds the kill switch, the policies and the unfinished operations to o.
 func (c *command) workStatus(ctx context.Context, s *session, o *overview) (err error) {
 	o.Halted = c.halted(ctx, s)
 	if o.Policies, err = c.objects(ctx, s, ours("policies")); err != nil {
@@ -230,7 +229,7 @@ func podReady(p *corev1.Pod) bool {
 	return false
 }
 
-// version is the tag of the pod's image.
+// version returns the tag of the pod's image, or else its digest.
 func version(p *corev1.Pod) string {
 	if len(p.Spec.Containers) == 0 {
 		return ""
@@ -251,7 +250,7 @@ func restarts(p *corev1.Pod) int32 {
 	return n
 }
 
-// podMessage says why a pod is not ready.
+// podMessage returns the reason why a pod is not ready.
 func podMessage(p *corev1.Pod) string {
 	switch {
 	case p.DeletionTimestamp != nil:

@@ -18,7 +18,7 @@ func table(w io.Writer, head ...string) *tabwriter.Writer {
 	return t
 }
 
-// row prints one line; an empty cell is a dash, and no cell breaks the line.
+// row prints a table row on one line. Empty cells are printed as a dash.
 func row(t io.Writer, cells ...any) {
 	s := make([]string, len(cells))
 	for i, cell := range cells {
@@ -30,8 +30,8 @@ func row(t io.Writer, cells ...any) {
 	fmt.Fprintln(t, strings.Join(s, "\t"))
 }
 
-// oneLine keeps what others wrote on one line of a table, and from steering the
-// terminal.
+// oneLine collapses whitespace and removes control characters, so that untrusted text cannot break a
+// table or control the terminal.
 func oneLine(s string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
@@ -41,7 +41,7 @@ func oneLine(s string) string {
 	}, strings.Join(strings.Fields(s), " "))
 }
 
-// age is how long ago t was, as kubectl writes it.
+// age formats the time since t as kubectl does.
 func (c *command) age(t time.Time) string {
 	if t.IsZero() {
 		return ""
@@ -49,7 +49,7 @@ func (c *command) age(t time.Time) string {
 	return duration.HumanDuration(c.now().Sub(t))
 }
 
-// ago is the age of a moment that may not have come.
+// ago is Age for a time that may be nil.
 func (c *command) ago(t *metav1.Time) string {
 	if t == nil {
 		return ""
@@ -57,7 +57,7 @@ func (c *command) ago(t *metav1.Time) string {
 	return c.age(t.Time)
 }
 
-// due is how long it is to a moment that may not be known.
+// due is Until for a metav1.Time.
 func (c *command) due(t *metav1.Time) string {
 	if t == nil {
 		return ""
@@ -65,7 +65,7 @@ func (c *command) due(t *metav1.Time) string {
 	return c.ends(&metav1.MicroTime{Time: t.Time})
 }
 
-// ends is how long it is to t, or that it is past.
+// ends formats the time until t, such as "in 5m" or "past". It returns "" for nil.
 func (c *command) ends(t *metav1.MicroTime) string {
 	if t == nil {
 		return ""
@@ -77,7 +77,7 @@ func (c *command) ends(t *metav1.MicroTime) string {
 	return "in " + duration.HumanDuration(left)
 }
 
-// left says when something ends, after a comma, unless that is not known or past.
+// left returns a suffix such as ", ends in 5m", or "" if t is nil or in the past.
 func (c *command) left(t *metav1.MicroTime) string {
 	if t == nil || !t.After(c.now()) {
 		return ""
@@ -85,7 +85,7 @@ func (c *command) left(t *metav1.MicroTime) string {
 	return ", ends " + c.ends(t)
 }
 
-// unmet is the message of the first condition that is false.
+// unmet returns the reason and message of the first condition that is false.
 func unmet(all []metav1.Condition) string {
 	for _, c := range all {
 		if c.Status == metav1.ConditionFalse {

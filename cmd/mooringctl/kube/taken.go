@@ -7,12 +7,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// strict has the API server refuse what it does not know: one of an older release would
-// leave it out, such as guards, or the abort of a resize.
+// strict makes the API server reject unknown fields. Otherwise an older CRD would silently drop them,
+// such as guards or the abort of a resize.
 func strict() client.FieldValidation { return metav1.FieldValidationStrict }
 
-// readBack reads an object that was just changed into now, which is empty, and fails where the
-// cluster has not taken the change.
+// readBack reads the changed object o into the empty object now. It fails if the callback reports that
+// the change was not stored.
 func (c *command) readBack(ctx context.Context, s *session, resource string, o, now client.Object, taken func() bool) error {
 	if err := s.Get(ctx, client.ObjectKeyFromObject(o), now); err != nil {
 		return c.explain("get "+resource, err)

@@ -7,16 +7,16 @@ import (
 	"time"
 )
 
-// takenUpWithin is how long a controller has to take up a change. One that takes over from another needs
-// most of it.
+// takenUpWithin is how long the controller has to observe a change. A leader failover takes most of that
+// time.
 const takenUpWithin, takenUpEvery = 10 * time.Second, 250 * time.Millisecond
 
-// abortedWithin is as much for the end of an experiment: the controller says that it knows once every agent
-// was asked, and gives each ten seconds.
+// abortedWithin is the timeout for an abort. The controller first calls every agent, with a timeout of
+// 10s each.
 const abortedWithin = takenUpWithin + 10*time.Second
 
-// takenUp waits until a controller has taken up what was changed, which look says. If none does in time, it
-// fails with what that means.
+// takenUp polls until the callback reports that the controller has observed a change. Errors end with
+// the given hint.
 func (c *command) takenUp(ctx context.Context, within time.Duration, resources, means string, look func(context.Context) (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
@@ -39,7 +39,7 @@ func (c *command) takenUp(ctx context.Context, within time.Duration, resources, 
 	}
 }
 
-// otherwise adds to an error what is so all the same, and what can be done.
+// otherwise appends a hint to a Failure, unless the resource was not found.
 func otherwise(err error, means string) error {
 	var f *Failure
 	if !errors.As(err, &f) || errors.Is(err, errNone) {
@@ -48,5 +48,5 @@ func otherwise(err error, means string) error {
 	return &Failure{err: fmt.Errorf("%w; %s", err, means), status: f.status}
 }
 
-// byHand says how faults end without a controller.
+// byHand tells the user how to stop faults without a controller.
 const byHand = "each fault stays active until its deadline; to stop it sooner, run `mooringctl fault stop --all` on its node, or remotely with --agents"

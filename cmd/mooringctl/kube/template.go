@@ -51,7 +51,7 @@ func (c *command) chaosTemplatesCommand() *cobra.Command {
 	}
 }
 
-// template reads one. Where there is none of that name, the error says which there are.
+// template reads a ChaosTemplate. If it does not exist, the error lists the available templates.
 func (c *command) template(ctx context.Context, s *session, name string) (*v1alpha1.ChaosTemplate, error) {
 	once, cancel := c.within(ctx)
 	defer cancel()
@@ -75,12 +75,12 @@ func (c *command) template(ctx context.Context, s *session, name string) (*v1alp
 	return nil, failed("there is no template %q%s%s; %s", name, c.inside(s), there, library(s))
 }
 
-// library says where templates come from.
+// library tells the user how to install the scenario library.
 func library(s *session) string {
 	return fmt.Sprintf("install the scenario library with `kubectl apply -n %s -k deploy/scenarios`", s.namespace)
 }
 
-// fromTemplate is what the template does, changed by what the flags say.
+// fromTemplate returns the template's experiment with the flags applied.
 func (c *command) fromTemplate(ctx context.Context, s *session, f runFlags) (v1alpha1.ChaosExperimentSpec, error) {
 	t, err := c.template(ctx, s, f.template)
 	if err != nil {
@@ -89,7 +89,8 @@ func (c *command) fromTemplate(ctx context.Context, s *session, f runFlags) (v1a
 	return f.of(t, func(p chaos.Param) bool { return slices.Contains(t.Spec.Ask, p.Name) })
 }
 
-// of makes an experiment of a template. Among the flags have to be the parameters that are needed.
+// of builds an experiment from a template. set must contain every parameter for which needed returns
+// true.
 func (f runFlags) of(t *v1alpha1.ChaosTemplate, needed func(chaos.Param) bool) (v1alpha1.ChaosExperimentSpec, error) {
 	x := t.Experiment(f.policy)
 	k, err := kindOf(x.Fault)
@@ -111,7 +112,7 @@ func kindOf(f v1alpha1.Fault) (chaos.Kind, error) {
 	return chaos.Kind{}, errors.New("this CLI does not support the template's fault: upgrade the CLI")
 }
 
-// printTemplate shows what a template is for, what it does and what can be changed.
+// printTemplate prints the purpose, experiment and parameters of a template.
 func (c *command) printTemplate(t *v1alpha1.ChaosTemplate) error {
 	does, err := yaml.Marshal(t.Spec.Experiment)
 	if err != nil {

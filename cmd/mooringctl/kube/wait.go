@@ -16,7 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// goal is what is waited for: the end where condition is empty.
+// goal is the state to wait for. The zero value waits until the resource finishes.
 type goal struct {
 	condition string
 	status    metav1.ConditionStatus
@@ -63,7 +63,7 @@ func (c *command) waitCommand() *cobra.Command {
 	return cmd
 }
 
-// goalOf reads --for.
+// goalOf parses --for.
 func goalOf(text string) (goal, error) {
 	switch text {
 	case "":
@@ -129,8 +129,8 @@ func (c *command) wait(ctx context.Context, args []string, what string, timeout 
 	return errors.Join(errs...)
 }
 
-// await waits until an object is as it should be, and returns it as it is then. The error says
-// why it will not be, or not in time.
+// await waits until a resource reaches the goal, and returns its last version. It fails on timeout, or
+// if the goal can no longer be reached.
 func (c *command) await(ctx context.Context, s *session, n noun, o client.Object, g goal) (client.Object, error) {
 	if done, why := g.reached(o); done {
 		return o, why
@@ -155,7 +155,8 @@ func (c *command) await(ctx context.Context, s *session, n noun, o client.Object
 	return last, errors.Join(tidy(s, last), err)
 }
 
-// reached says whether there is nothing more to wait for, and if so, why it did not come about.
+// reached reports whether the wait is complete. The error is set if the resource finished without
+// reaching the goal.
 func (g goal) reached(o client.Object) (done bool, why error) {
 	over, wrong := ended(o)
 	if g == (goal{}) {
@@ -171,7 +172,7 @@ func (g goal) reached(o client.Object) (done bool, why error) {
 	return false, nil
 }
 
-// String is what something is, once that is reached.
+// String returns the goal as it appears in messages, such as "finished".
 func (g goal) String() string {
 	switch {
 	case g.deleted:

@@ -118,7 +118,7 @@ func (c *command) workflowApproveCommand() *cobra.Command {
 			after.Spec.Approved = append(after.Spec.Approved, step)
 			once, cancel := c.within(cmd.Context())
 			defer cancel()
-			// Where somebody approves another step at the same moment, neither is lost.
+			// The optimistic lock prevents overwriting a concurrent approval of another step.
 			if err := s.Patch(once, after, client.MergeFromWithOptions(w, client.MergeFromWithOptimisticLock{}), strict()); err != nil {
 				return c.explain("patch chaosworkflows", err)
 			}
@@ -174,7 +174,7 @@ func (c *command) workflowAbortCommand() *cobra.Command {
 	}
 }
 
-// workflow reads one by name.
+// workflow opens a session and reads the named workflow.
 func (c *command) workflow(ctx context.Context, name string) (*session, *v1alpha1.ChaosWorkflow, error) {
 	s, err := c.open()
 	if err != nil {
@@ -197,7 +197,7 @@ func workflowMessage(w *v1alpha1.ChaosWorkflow) string {
 	return ""
 }
 
-// workflow prints what is new of w.
+// workflow prints the changes in the status of a workflow.
 func (r *reporter) workflow(w *v1alpha1.ChaosWorkflow) {
 	for _, s := range w.Status.Steps {
 		text := fmt.Sprintf("step %s %s", s.Name, strings.ToLower(string(s.State)))
@@ -214,7 +214,7 @@ func (r *reporter) workflow(w *v1alpha1.ChaosWorkflow) {
 	r.tellMessage("phase", fmt.Sprintf("%s %s", w.Status.Progress, w.Status.Phase), workflowMessage(w))
 }
 
-// workflowWrong says why a workflow that is over did not go as asked.
+// workflowWrong returns an error if a finished workflow did not succeed.
 func workflowWrong(w *v1alpha1.ChaosWorkflow) error {
 	if w.Status.Phase == v1alpha1.WorkflowSucceeded {
 		return nil
@@ -222,8 +222,8 @@ func workflowWrong(w *v1alpha1.ChaosWorkflow) error {
 	return failed("workflow %s ended as %s: %s", w.Name, w.Status.Phase, workflowMessage(w))
 }
 
-// followWorkflow prints what becomes of w, and hands it to programs in the end. It returns nil
-// only if every step went as asked.
+// followWorkflow prints the progress of a workflow, and finally the resource if -o requests it. It
+// returns nil only if every step succeeded.
 func (c *command) followWorkflow(ctx context.Context, s *session, w *v1alpha1.ChaosWorkflow) error {
 	above, r, bar := c.withBar()
 	defer bar.Close()
@@ -257,7 +257,7 @@ func (c *command) followWorkflow(ctx context.Context, s *session, w *v1alpha1.Ch
 	return errors.Join(c.hand(s, last), err)
 }
 
-// workflowProgress is how many of the steps are over.
+// workflowProgress returns the percentage of finished steps.
 func workflowProgress(w *v1alpha1.ChaosWorkflow) screen.Progress {
 	p := screen.Progress{Step: workflowMessage(w)}
 	var done, all int

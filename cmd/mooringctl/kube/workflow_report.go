@@ -78,7 +78,7 @@ func (c *command) drillOf(ctx context.Context, name string) (map[string][]byte, 
 	return m.BinaryData, nil
 }
 
-// printDrill prints a line for each step, and for each experiment below its own.
+// printDrill prints a row for each step, followed by a row for each of its experiments.
 func (c *command) printDrill(d *report.Drill) error {
 	fmt.Fprintf(c.out, "%s: %s\n\n", oneLine(d.Phase), oneLine(d.Text))
 	t := table(c.out, "STEP", "STATE", "TOOK", "RTO", "RPO", "MESSAGE")
@@ -98,7 +98,7 @@ func (c *command) printDrill(d *report.Drill) error {
 	return nil
 }
 
-// took is empty for what has not begun and ended.
+// took formats the time between two timestamps. It returns "" if either is missing.
 func took(began, ended time.Time) string {
 	if began.IsZero() || ended.IsZero() {
 		return ""
