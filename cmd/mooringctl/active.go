@@ -9,7 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/agentpb"
 )
 
-// printActive prints what active probes found; nothing where none are asked for.
+// printActive prints the results of the active probes, if any instance has them enabled.
 func (c *client) printActive(in []*agentpb.Instance) error {
 	in = slices.DeleteFunc(slices.Clone(in), func(i *agentpb.Instance) bool { return i.GetActive() == nil })
 	if len(in) == 0 {
@@ -47,7 +47,7 @@ func yesNo(b *bool) string {
 	return "no"
 }
 
-// probes says how long each kind of probe took last.
+// probes formats the latest duration of each kind of probe.
 func probes(a *agentpb.Active) string {
 	var words []string
 	for _, p := range a.GetProbes() {
@@ -56,7 +56,7 @@ func probes(a *agentpb.Active) string {
 	return strings.Join(words, ", ")
 }
 
-// activeNote is what keeps the probes from telling more.
+// activeNote joins the warnings and errors of an instance's probes.
 func activeNote(a *agentpb.Active) string {
 	words := []string{a.GetStopped(), a.GetNote()}
 	for _, p := range a.GetProbes() {

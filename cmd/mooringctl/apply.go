@@ -20,7 +20,7 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
 
-// apply sends one request and prints what came of it.
+// apply sends one request and prints the result.
 func (c *client) apply(ctx context.Context, r *agentpb.ApplyRequest) error {
 	return c.once(ctx, func(ctx context.Context, a agentpb.AgentClient) error {
 		reply, err := a.Apply(ctx, r)
@@ -31,7 +31,7 @@ func (c *client) apply(ctx context.Context, r *agentpb.ApplyRequest) error {
 	})
 }
 
-// answer prints what came of a request.
+// answer prints the reply to a request in the selected output format.
 func (c *client) answer(r *agentpb.ApplyRequest, reply *agentpb.ApplyReply) error {
 	if c.format == "json" {
 		return c.json(reply)
@@ -243,7 +243,7 @@ func (c *client) faultCommand() *cobra.Command {
 	return cmd
 }
 
-// oneShotWithin is how late a fault that is over at once may happen.
+// oneShotWithin is the default deadline for injecting a one-shot fault.
 const oneShotWithin = 10 * time.Second
 
 func (c *client) faultStartCommand() *cobra.Command {
@@ -344,7 +344,7 @@ func pairs(set []string) (map[string]string, error) {
 	return m, nil
 }
 
-// exactly wants one argument for each name, and says which is missing.
+// exactly requires one argument for each name. Its error names the missing argument.
 func exactly(names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) < len(names) {
@@ -357,7 +357,7 @@ func exactly(names ...string) cobra.PositionalArgs {
 	}
 }
 
-// newUID makes up a name that no other request has.
+// newUID returns a random request ID with the given prefix.
 func newUID(what string) string {
 	return what + "-" + strings.ToLower(rand.Text()[:8])
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
 
-// day is how the flags count.
+// day is the unit of --days and --ca-days.
 const day = 24 * time.Hour
 
-// certsFlags are what `mooringctl certs` was asked for.
+// certsFlags holds the flags of `mooringctl certs`.
 type certsFlags struct {
 	dir, namespace, format string
 	days, caDays           int
@@ -98,7 +98,7 @@ func (f *certsFlags) make(o certs.Options) error {
 	err := certs.Create(f.dir, o)
 	if errors.Is(err, certs.ErrExists) {
 		if f.format != "table" {
-			return nil // printed as they are
+			return nil // print the existing certificates
 		}
 		return fmt.Errorf("%w; use --renew to replace them", err)
 	}
@@ -125,8 +125,8 @@ func (f *certsFlags) printSecrets(out io.Writer) error {
 	return nil
 }
 
-// localError is a failure on this machine, after the command line was
-// understood.
+// localError is a failure that is neither a usage error nor an error from the agent. Its exit status is
+// 1.
 type localError struct{ err error }
 
 func (e *localError) Error() string { return e.err.Error() }

@@ -14,7 +14,7 @@ import (
 // answerWithin is how long a shell waits for the agent when it completes a name.
 const answerWithin = time.Second
 
-// completions are what a shell offers for the arguments of a command, one after the other.
+// completions maps command paths to one completion function per argument.
 func (c *client) completions() map[string][]func(context.Context) []string {
 	kinds := func(context.Context) (names []string) {
 		for _, k := range chaos.Kinds() {
@@ -31,10 +31,10 @@ func (c *client) completions() map[string][]func(context.Context) []string {
 	return all
 }
 
-// complete gives the commands below root their completions.
+// complete registers the completion functions on the subcommands of root.
 func (c *client) complete(root *cobra.Command) {
 	for path, arguments := range c.completions() {
-		cmd, _, _ := root.Find(strings.Fields(path)) // a test says that each is there
+		cmd, _, _ := root.Find(strings.Fields(path)) // a test checks that every path exists
 		cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 			if len(args) >= len(arguments) {
 				return nil, cobra.ShellCompDirectiveNoFileComp
@@ -44,7 +44,7 @@ func (c *client) complete(root *cobra.Command) {
 	}
 }
 
-// instanceNames are the names of this node's instances, and the ids of those that share theirs.
+// instanceNames returns the names of this node's instances, with IDs in place of ambiguous names.
 func (c *client) instanceNames(ctx context.Context) []string {
 	return uniqueNames(c.glance(ctx).GetInstances())
 }
@@ -66,7 +66,7 @@ func uniqueNames(all []*agentpb.Instance) []string {
 	return names
 }
 
-// faultNames are the uids of the faults that can be ended.
+// faultNames returns the UIDs of the faults that have not ended.
 func (c *client) faultNames(ctx context.Context) []string {
 	var names []string
 	for _, f := range c.glance(ctx).GetFaults() {
@@ -77,7 +77,7 @@ func (c *client) faultNames(ctx context.Context) []string {
 	return names
 }
 
-// glance asks for the agent's status. One that does not answer at once has none.
+// glance returns the agent's status, or nil if the agent does not respond within the completion timeout.
 func (c *client) glance(ctx context.Context) (s *agentpb.StatusReply) {
 	ctx, cancel := context.WithTimeout(ctx, answerWithin)
 	defer cancel()

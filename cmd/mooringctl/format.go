@@ -14,13 +14,13 @@ import (
 	"github.com/mooring-dev/mooring/numa"
 )
 
-// size writes bytes as Kubernetes does.
+// size formats bytes with a Kubernetes suffix.
 func size(b int64) string { return screen.Size(b) }
 
 // cores formats millicores as a decimal number of CPUs.
 func cores(m int64) string { return strconv.FormatFloat(float64(m)/1000, 'f', -1, 64) }
 
-// limit is size, with 0 for none.
+// limit formats a memory limit. 0 means no limit.
 func limit(b int64) string {
 	if b == 0 {
 		return "none"
@@ -28,7 +28,7 @@ func limit(b int64) string {
 	return size(b)
 }
 
-// cpu writes millicores as Kubernetes does, with 0 for none.
+// cpu formats a CPU limit in millicores as a Kubernetes quantity. 0 means no limit.
 func cpu(m int64) string {
 	switch {
 	case m == 0:
@@ -39,14 +39,14 @@ func cpu(m int64) string {
 	return fmt.Sprintf("%dm", m)
 }
 
-// confinedTo returns the NUMA nodes that an instance is confined to, none where it may use all.
+// confinedTo returns the NUMA nodes that an instance is pinned to. The set is empty if it is not pinned.
 func confinedTo(i *agentpb.Instance) numa.CPUSet {
 	if i.NumaNode != nil {
 		return numa.NewCPUSet(int(i.GetNumaNode()))
 	}
 	nodes, err := numa.ParseCPUSet(i.GetNumaNodes())
 	if err != nil {
-		return numa.CPUSet{} // no agent sends that
+		return numa.CPUSet{} // agents always send a valid list
 	}
 	return nodes
 }
@@ -60,7 +60,7 @@ func share(i *agentpb.Instance) string {
 	return fmt.Sprintf("%.1f%%", 100*i.GetLocalShare())
 }
 
-// short drops digits nobody reads.
+// short rounds a duration for display.
 func short(d time.Duration) string {
 	switch {
 	case d >= time.Second:

@@ -9,9 +9,9 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
 
-// harmless decodes what an agent answers, and takes out of its texts whatever steers a terminal:
-// some of them, such as the titles of processes, are written by whoever runs a pod, and are read
-// by root. It is encoding.Codec.
+// harmless is a gRPC codec that removes terminal control characters from the strings in the agent's
+// replies. Pod owners control some of these strings, such as process titles, and root reads them in a
+// terminal.
 type harmless struct{}
 
 // Name implements encoding.Codec.
@@ -37,7 +37,7 @@ func (harmless) Unmarshal(b []byte, v any) error {
 	return err
 }
 
-// clean goes over all texts in a value; set takes the place of the value itself.
+// clean sanitizes all strings in v recursively. set replaces v in its parent.
 func clean(v protoreflect.Value, set func(protoreflect.Value)) {
 	switch v := v.Interface().(type) {
 	case string:

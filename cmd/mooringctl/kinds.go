@@ -12,7 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
 
-// kindInfo is what a program is told of a kind of fault.
+// kindInfo is the JSON output for a fault kind.
 type kindInfo struct {
 	Name        string      `json:"name"`
 	Help        string      `json:"help"`
@@ -225,8 +225,8 @@ func (c *client) printConflicts(all []kindInfo) error {
 	return err
 }
 
-// recoverable says whether what a fault of this kind does can be taken back; an
-// agent may know kinds that this program does not.
+// recoverable reports whether a fault kind can be rolled back. It returns true for unknown kinds, which
+// a newer agent may support.
 func recoverable(kind string) bool {
 	k, err := chaos.Find(kind)
 	return err != nil || k.Recoverable()

@@ -1,6 +1,5 @@
-// Command mooringctl asks the agent of this node, over its unix socket, what
-// it sees and tells it what to do. Called as kubectl-mooring it is kubectl's
-// plug-in for a whole cluster. It also makes certificates.
+// Command mooringctl inspects and controls the agent on this node through its Unix socket. When invoked
+// as kubectl-mooring, it is the kubectl plugin for a whole cluster. It also creates TLS certificates.
 package main
 
 import (
@@ -31,25 +30,24 @@ var version = "dev"
 
 func main() { os.Exit(start(os.Args, os.Stdout, os.Stderr)) }
 
-// start runs the tree that the program's name asks for and returns the exit
-// status.
+// start selects the command tree by the name of the executable, runs it and returns the exit status.
 func start(argv []string, stdout, stderr io.Writer) int {
-	// On Windows a name ends in .exe, and kubectl finds both spellings.
+	// Match the prefix, because the name ends in .exe on Windows. kubectl accepts both spellings.
 	base := filepath.Base(argv[0])
 	if strings.HasPrefix(base, "kubectl-mooring") || strings.HasPrefix(base, "kubectl_mooring") {
 		return execute(kube.Command("kubectl mooring", programVersion(), stdout, stderr), "kubectl mooring", argv[1:], stderr)
 	}
-	// By this name kubectl asks what its shell may offer after `kubectl mooring`.
+	// kubectl runs an executable with this name to get shell completions for the plugin.
 	if strings.HasPrefix(base, "kubectl_complete-mooring") {
 		return execute(kube.Command("kubectl mooring", programVersion(), stdout, stderr), "kubectl mooring", append([]string{cobra.ShellCompRequestCmd}, argv[1:]...), stderr)
 	}
 	return run(argv[1:], stdout, stderr)
 }
 
-// run returns the exit status: 0 done, 1 the agent refused or failed, 2 the
-// command line or the request is wrong.
+// run runs mooringctl and returns the exit status: 0 for success, 1 if the agent rejected the request or
+// failed, and 2 for an invalid command line or request.
 func run(args []string, stdout, stderr io.Writer) int {
-	// What a shell may offer after `mooringctl kube` the other tree knows.
+	// The plugin's command tree provides the completions for `mooringctl kube`.
 	if len(args) > 2 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) && args[1] == "kube" {
 		return execute(kube.Command("mooringctl kube", programVersion(), stdout, stderr), "mooringctl kube", append([]string{args[0]}, args[2:]...), stderr)
 	}
@@ -61,8 +59,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	return execute(cmd, "mooringctl", args, stderr)
 }
 
-// kubeCommand is kubectl's plug-in under the program's own name. Flags are its
-// own, too.
+// kubeCommand runs the kubectl plugin as `mooringctl kube`. The plugin parses its own flags.
 func kubeCommand(stdout, stderr io.Writer) *cobra.Command {
 	return &cobra.Command{
 		Use:                "kube",
@@ -109,7 +106,7 @@ func execute(cmd *cobra.Command, name string, args []string, stderr io.Writer) i
 	return 2
 }
 
-// says is the text of an error, parts of which others may have written.
+// says returns an error message without control characters, because it can contain untrusted text.
 func says(err error) string { return screen.CleanLines(err.Error()) }
 
 // agentError is an error that came from the agent or from reaching it.
@@ -120,7 +117,7 @@ type agentError struct {
 
 func (e *agentError) Error() string { return e.text }
 
-// client is one invocation.
+// client holds the global flags and the output stream of one invocation.
 type client struct {
 	out     io.Writer
 	socket  string
@@ -157,13 +154,13 @@ func (c *client) root() *cobra.Command {
 	return cmd
 }
 
-// call connects, runs f and turns its error into one that a person can read.
+// call connects to the agent, runs f and converts gRPC errors to messages for the user.
 func (c *client) call(ctx context.Context, f func(context.Context, agentpb.AgentClient) error) error {
 	if _, err := os.Stat(c.socket); err != nil {
 		return &agentError{codes.Unavailable, fmt.Sprintf("no agent at %s (%v); check that mooring-agent is running and that --socket is correct", c.socket, errors.Unwrap(err))}
 	}
 	options := []grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())}
-	if c.format != "json" { // which is for programs, and has control characters as numbers
+	if c.format != "json" { // JSON output escapes control characters itself
 		options = append(options, grpc.WithDefaultCallOptions(grpc.ForceCodec(harmless{})))
 	}
 	conn, err := grpc.NewClient("unix:"+c.socket, options...)
@@ -190,12 +187,12 @@ func (c *client) call(ctx context.Context, f func(context.Context, agentpb.Agent
 	return err
 }
 
-// once is call for a single request, within the timeout.
+// once is like call, but applies --timeout.
 func (c *client) once(ctx context.Context, f func(context.Context, agentpb.AgentClient) error) error {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
 	return c.call(ctx, f)
 }
 
-// json prints v for programs.
+// json prints v as indented JSON.
 func (c *client) json(v any) error { return screen.JSON(c.out, v) }

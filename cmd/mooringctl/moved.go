@@ -11,11 +11,11 @@ import (
 	"github.com/mooring-dev/mooring/agent/agentpb"
 )
 
-// hearsWithin is how long it may take until something was measured after a move: the first whole
-// step of ten seconds, and the agent's next look.
+// hearsWithin is how long to wait for the latency after a NUMA move. It covers one full 10s measurement
+// interval and the agent's next refresh.
 const hearsWithin = 30 * time.Second
 
-// pin is apply for a placement. It says as well what clients notice where memory moves.
+// pin applies a placement. If memory migrates, it also prints the effect on statement latency.
 func (c *client) pin(ctx context.Context, r *agentpb.ApplyRequest) error {
 	var reply *agentpb.ApplyReply
 	if err := c.once(ctx, func(ctx context.Context, a agentpb.AgentClient) (err error) {
@@ -38,8 +38,8 @@ func (c *client) pin(ctx context.Context, r *agentpb.ApplyRequest) error {
 	return nil
 }
 
-// hearAfter waits until it is known how long statements take after a move, if there were any
-// before. The move itself is over: nobody has to wait for this.
+// hearAfter waits until the agent has measured the statement latency after a move, if there were
+// statements before it. The move is already complete, so a timeout or interrupt is not an error.
 func (c *client) hearAfter(ctx context.Context, reply *agentpb.ApplyReply) {
 	ctx, cancel := context.WithTimeout(ctx, hearsWithin)
 	defer cancel()
@@ -49,7 +49,7 @@ func (c *client) hearAfter(ctx context.Context, reply *agentpb.ApplyReply) {
 			return
 		case <-time.After(lookEvery):
 		}
-		_ = c.call(ctx, func(ctx context.Context, a agentpb.AgentClient) error { // or it is asked again
+		_ = c.call(ctx, func(ctx context.Context, a agentpb.AgentClient) error { // the loop retries on error
 			s, err := a.Status(ctx, &agentpb.StatusRequest{})
 			for _, in := range s.GetInstances() {
 				if in.GetId() == reply.GetInstance() && proto.Equal(in.GetLastMove().GetBegan(), reply.GetLastMove().GetBegan()) && in.LastMove != nil {
@@ -61,7 +61,8 @@ func (c *client) hearAfter(ctx context.Context, reply *agentpb.ApplyReply) {
 	}
 }
 
-// felt says how long an instance's statements took around a move, "" where nothing was measured.
+// felt formats the statement latency before, during and after a move. It returns "" if none was
+// measured.
 func felt(m *agentpb.LastMove) string {
 	var parts []string
 	for _, p := range []struct {
@@ -78,7 +79,7 @@ func felt(m *agentpb.LastMove) string {
 	return "statements: " + strings.Join(parts, ", ")
 }
 
-// printMoves prints what clients noticed of each instance's last move; nothing where none moved.
+// printMoves prints the latency impact of each instance's last NUMA move, if there is one.
 func (c *client) printMoves(in []*agentpb.Instance) {
 	for _, i := range in {
 		if felt := felt(i.GetLastMove()); felt != "" {

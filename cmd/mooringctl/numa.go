@@ -13,26 +13,27 @@ import (
 	"github.com/mooring-dev/mooring/numa"
 )
 
-// numaNodeView is one NUMA node with who is there.
+// numaNodeView describes one NUMA node and its instances.
 type numaNodeView struct {
 	ID   int32  `json:"id"`
 	CPUs string `json:"cpus"`
-	// Cores and Caches say how they belong together: by core, and by last-level cache.
+	// Cores is the number of physical cores. Caches has the CPU list of each last-level cache.
 	Cores      int32    `json:"cores"`
 	Caches     []string `json:"caches"`
 	Interfaces []string `json:"interfaces"`
-	// Reserved are the CPUs that a kubelet keeps for the system.
+	// Reserved lists the CPUs that the kubelet reserves for the system.
 	Reserved string `json:"reserved"`
-	// CPUMillicores are all, and those of them set aside for instances that are
-	// confined to the node.
+	// CPUMillicores is the node's capacity. SetAsideMillicores is the part allocated to pinned
+	// instances.
 	CPUMillicores      int64 `json:"cpuMillicores"`
 	SetAsideMillicores int64 `json:"setAsideMillicores"`
 	TotalBytes         int64 `json:"totalBytes"`
 	FreeBytes          int64 `json:"freeBytes"`
-	// InstanceBytes is the memory that instances have here, wherever they run.
+	// InstanceBytes is the memory of all instances on this NUMA node, including those that run on other
+	// nodes.
 	InstanceBytes int64 `json:"instanceBytes"`
-	// RoomMillicores and RoomBytes are what a newcomer could have, the Stranded ones what of
-	// that is of no use to instances of usual sizes.
+	// RoomMillicores and RoomBytes are the capacity available to a new instance. The Stranded fields are
+	// the part of it that instances of typical sizes cannot use.
 	RoomMillicores     int64              `json:"roomMillicores"`
 	RoomBytes          int64              `json:"roomBytes"`
 	StrandedMillicores int64              `json:"strandedMillicores"`
@@ -40,19 +41,19 @@ type numaNodeView struct {
 	Instances          []numaInstanceView `json:"instances"`
 }
 
-// numaInstanceView is what one instance has on one NUMA node.
+// numaInstanceView describes the resources of one instance on one NUMA node.
 type numaInstanceView struct {
 	ID            string `json:"id"`
 	Name          string `json:"name"`
 	Role          string `json:"role"`
 	CPUMillicores int64  `json:"cpuMillicores"`
 	Bytes         int64  `json:"bytes"`
-	// Confined are the nodes that it is confined to, as a list, or "any".
+	// Confined lists the NUMA nodes that the instance is pinned to, or is "any".
 	Confined string `json:"confined"`
-	// OwnCPUs are those that it has alone among all that are confined, as a list.
+	// OwnCPUs lists the instance's dedicated CPUs, which no other pinned instance uses.
 	OwnCPUs string `json:"ownCpus"`
-	// Disk holds its data, and DiskNodes are the nodes to which that is attached, empty where
-	// nobody knows.
+	// Disk is the instance's data disk. DiskNodes lists the NUMA nodes that the disk is attached to, or
+	// is empty if they are unknown.
 	Disk      string `json:"disk"`
 	DiskNodes string `json:"diskNodes"`
 }
@@ -95,7 +96,7 @@ func (c *client) numaCommand() *cobra.Command {
 	}
 }
 
-// where prints on which nodes an instance's memory lies.
+// where prints the distribution of an instance's memory across NUMA nodes.
 func (c *client) where(ctx context.Context, a agentpb.AgentClient, instance string) error {
 	r, err := a.Where(ctx, &agentpb.WhereRequest{Instance: instance})
 	if err != nil {
@@ -160,7 +161,7 @@ func (c *client) printNodes(nodes []numaNodeView) error {
 		fmt.Fprintf(c.out, "  CPU     [%s] %s of %s CPUs allocated\n", bar(n.CPUMillicores, n.SetAsideMillicores, 0), cores(n.SetAsideMillicores), cores(n.CPUMillicores))
 		fmt.Fprintf(c.out, "  memory  [%s] %s instances (#), %s other processes and cache (+), %s free of %s\n",
 			bar(n.TotalBytes, n.InstanceBytes, others), size(n.InstanceBytes), size(others), size(n.FreeBytes), size(n.TotalBytes))
-		if n.Cores > 0 { // else it has no CPUs, or its agent is older
+		if n.Cores > 0 { // 0 for a node without CPUs, or from an older agent
 			fmt.Fprintf(c.out, "  spare   %s CPUs and %s for new instances, of which %s CPUs and %s are stranded\n",
 				cores(n.RoomMillicores), size(n.RoomBytes), cores(n.StrandedMillicores), size(n.StrandedBytes))
 		}
@@ -178,7 +179,7 @@ func (c *client) printNodes(nodes []numaNodeView) error {
 	return nil
 }
 
-// parts says how the CPUs belong together, and which network devices are there.
+// parts formats the node's cores, caches, reserved CPUs and network interfaces.
 func (n *numaNodeView) parts() string {
 	if n.Cores == 0 {
 		return ""
@@ -213,8 +214,7 @@ func (i *numaInstanceView) disk() string {
 	return i.Disk + ", node " + i.DiskNodes
 }
 
-// bar draws shares of a whole in 40 columns; what there is of a share is seen,
-// however small it is.
+// bar draws two parts of a total in 40 columns. A nonzero part gets at least one column.
 func bar(whole, first, second int64) string {
 	const columns = 40
 	var b strings.Builder

@@ -164,15 +164,15 @@ func (c *client) printPool(p *agentpb.Pool) error {
 	return nil
 }
 
-// proposed is a move that the agent proposes.
+// proposed is a NUMA move that the agent recommends.
 type proposed interface {
 	GetNow() bool
 	GetNotNow() string
 	GetQuietFrom() *timestamppb.Timestamp
 }
 
-// whenMoved says when a move comes about by itself, for a NodePool, or would be least felt where
-// none has it carried out.
+// whenMoved describes when the NodePool will start a move. Without a NodePool, it names the instance's
+// next quiet hour.
 func whenMoved(nodePool string, m proposed) string {
 	switch {
 	case m.GetNow():

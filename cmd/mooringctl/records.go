@@ -46,18 +46,19 @@ func (c *client) recordsCommand() *cobra.Command {
 	return cmd
 }
 
-// comeBack is how often an agent that went away is looked for.
+// comeBack is the interval between attempts to reconnect to the agent.
 const comeBack = 300 * time.Millisecond
 
-// following is how far somebody has come who looks at records.
+// following is the position and state of a record stream, kept across reconnects.
 type following struct {
 	ask *agentpb.RecordsRequest
-	// served says that an agent has streamed, and told is why none does now, as people were told last.
+	// served is true once an agent has accepted the stream. The next field is the last error shown to
+	// the user.
 	served bool
 	told   codes.Code
 }
 
-// followRecords prints records until it is interrupted, and waits for an agent that goes away.
+// followRecords prints records until it is interrupted. It reconnects if the agent restarts.
 func (c *client) followRecords(ctx context.Context, f *following) error {
 	for {
 		err := c.call(ctx, func(ctx context.Context, a agentpb.AgentClient) error { return c.printRecords(ctx, a, f) })
@@ -77,8 +78,8 @@ func (c *client) followRecords(ctx context.Context, f *following) error {
 	}
 }
 
-// printRecords prints records until one side goes away. Names are what clients
-// chose, also those that were refused: they steer no terminal and end no line.
+// printRecords prints records until the stream ends. It removes control characters and line breaks from
+// names, because any database client can choose them, even one whose login fails.
 func (c *client) printRecords(ctx context.Context, a agentpb.AgentClient, f *following) error {
 	stream, err := a.Records(ctx, f.ask)
 	if err != nil {
@@ -88,14 +89,14 @@ func (c *client) printRecords(ctx context.Context, a agentpb.AgentClient, f *fol
 	if c.format != "json" && !f.served {
 		fmt.Fprintf(c.out, row, "TIME", "KIND", "CLASS", "INSTANCE", "USER", "CLIENT", "TOOK", "ROWS", "CODE", "STATEMENT")
 	}
-	if head, _ := stream.Header(); head != nil { // else the reason comes with the first record
+	if head, _ := stream.Header(); head != nil { // without a header, Recv returns the error
 		f.served, f.told = true, codes.OK
 	}
 	for {
 		rec, err := stream.Recv()
 		switch {
 		case ctx.Err() != nil, errors.Is(err, io.EOF), status.Code(err) == codes.DeadlineExceeded:
-			// The agent's clock may end it a little before ours does.
+			// The deadline can expire on the agent slightly before it expires here.
 			return nil
 		case err != nil:
 			return err
@@ -148,5 +149,5 @@ func recordText(rec *agentpb.Record) string {
 	return text + "  [" + strings.Join(notes, ", ") + "]"
 }
 
-// orDash makes a text fit for a terminal, and an empty one visible.
+// orDash sanitizes s for a terminal, and returns a dash if it is empty.
 func orDash(s string) string { return cmp.Or(screen.Clean(s), "-") }

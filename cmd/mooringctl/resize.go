@@ -21,10 +21,10 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// lookEvery is how often the agent is asked how far something is.
+// lookEvery is the interval at which the CLI polls the agent for progress.
 const lookEvery = 500 * time.Millisecond
 
-// watchedBy has a resize watched by the limits of a soak, nil for none.
+// watchedBy copies the soak duration and guards to a resize request. soak may be nil.
 func watchedBy(r *agentpb.Resize, soak *v1alpha1.Soak) error {
 	if soak == nil {
 		return nil
@@ -50,10 +50,10 @@ func watchedBy(r *agentpb.Resize, soak *v1alpha1.Soak) error {
 	return nil
 }
 
-// resize asks for a resize, and shows how far it is where the agent carries it on by itself.
+// resize requests a resize. If the agent runs it in the background, resize shows its progress.
 func (c *client) resize(ctx context.Context, r *agentpb.ApplyRequest) error {
 	var reply *agentpb.ApplyReply
-	var reached peer.Peer // which has no address where nothing was sent
+	var reached peer.Peer // has no address if the request was never sent
 	err := c.once(ctx, func(ctx context.Context, a agentpb.AgentClient) (err error) {
 		reply, err = a.Apply(ctx, r, grpc.Peer(&reached))
 		return err
@@ -71,8 +71,9 @@ func (c *client) resize(ctx context.Context, r *agentpb.ApplyRequest) error {
 	return c.answer(r, reply)
 }
 
-// unanswered finds out from the next agent what came of a request over which one has ended. It is
-// not sent again: a resize that is over at once leaves no uid by which it would be known.
+// unanswered determines the result of a request after the agent exited without responding. It waits for
+// the agent to restart. It does not resend the request, because a single-step resize stores no UID by
+// which the agent could detect the duplicate.
 func (c *client) unanswered(ctx context.Context, r *agentpb.ApplyRequest) error {
 	if c.format != "json" {
 		fmt.Fprintf(c.out, "the agent exited before it responded; waiting up to %s for it to restart\n", screen.Duration(c.timeout))
@@ -95,7 +96,8 @@ func (c *client) unanswered(ctx context.Context, r *agentpb.ApplyRequest) error 
 	case open:
 		return &localError{fmt.Errorf("another resize of %s is in progress: run `mooringctl resize %[1]s` to see its status", id)}
 	}
-	// What takes no steps is not on record: the next agent has kept all of it, or put all back.
+	// A single-step resize leaves no status. The restarted agent has either kept it or rolled it back
+	// completely.
 	has := in.GetResources()
 	if asked.GetCache() || asked.GetSoak() != nil || !hasSize(has, cmp.Or(asked.GetSize(), r.GetSize())) {
 		return &localError{fmt.Errorf("the resize of %s was not applied; it has CPU %s and memory %s: retry the command",
@@ -108,19 +110,20 @@ func (c *client) unanswered(ctx context.Context, r *agentpb.ApplyRequest) error 
 	return nil
 }
 
-// hasSize says that limits are those that were asked for. The kernel keeps memory in whole pages.
+// hasSize reports whether the limits match the requested size. The kernel rounds memory down to whole
+// pages.
 func hasSize(has *agentpb.Resources, want *agentpb.Size) bool {
 	page := int64(os.Getpagesize())
 	return (want.CpuMillicores == nil || soak.SameCPU(has.GetCpuMillicores(), *want.CpuMillicores)) &&
 		(want.MemoryBytes == nil || has.GetMemoryLimitBytes() == *want.MemoryBytes/page*page)
 }
 
-// awaitInstance waits for an agent that knows an instance, for the timeout at most.
+// awaitInstance polls until the agent reports the instance, or until --timeout expires.
 func (c *client) awaitInstance(ctx context.Context, ref string) (*agentpb.Instance, error) {
 	waiting, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
 	for {
-		if found, _ := c.named(waiting, ref); len(found) == 1 { // an error is of an agent that is not there yet
+		if found, _ := c.named(waiting, ref); len(found) == 1 { // an error means that the agent is not running yet
 			return found[0], nil
 		}
 		select {
@@ -132,7 +135,7 @@ func (c *client) awaitInstance(ctx context.Context, ref string) (*agentpb.Instan
 	}
 }
 
-// named asks for the instances that have an id or a name.
+// named returns the instances whose ID or name is ref.
 func (c *client) named(ctx context.Context, ref string) (found []*agentpb.Instance, err error) {
 	err = c.once(ctx, func(ctx context.Context, a agentpb.AgentClient) error {
 		s, err := a.Status(ctx, &agentpb.StatusRequest{})
@@ -146,7 +149,7 @@ func (c *client) named(ctx context.Context, ref string) (found []*agentpb.Instan
 	return found, err
 }
 
-// takeUp shows how far the last resize of an instance is.
+// takeUp shows the progress of the instance's latest resize.
 func (c *client) takeUp(ctx context.Context, ref string) error {
 	found, err := c.named(ctx, ref)
 	switch {
@@ -162,12 +165,12 @@ func (c *client) takeUp(ctx context.Context, ref string) error {
 	return c.followResize(ctx, found[0].GetId(), found[0].GetResizing().GetUid(), false)
 }
 
-// followResize shows how far a resize is until it is over. Whoever runs as the agent carries it
-// on, so one that is away is waited for.
+// followResize shows the progress of a resize until it finishes. It tolerates an agent restart, because
+// the new agent resumes the resize.
 func (c *client) followResize(ctx context.Context, id, uid string, aborted bool) error {
 	out := c.out
 	if c.format == "json" {
-		out = io.Discard // programs get the end alone
+		out = io.Discard // JSON output contains only the final result
 	}
 	bar := screen.NewBar(out)
 	defer bar.Close()
@@ -187,7 +190,7 @@ func (c *client) followResize(ctx context.Context, id, uid string, aborted bool)
 			heard = time.Now()
 			f.print(z)
 			bar.Show(progress(in))
-			// What the instance has is of a look at it afterwards.
+			// Wait for a snapshot taken after the resize ended, so that it has the final limits.
 			if z.GetEnded() != nil && at.After(z.GetEnded().AsTime()) {
 				bar.Close()
 				return c.resized(in, aborted, f.outcome(z))
@@ -200,7 +203,8 @@ func (c *client) followResize(ctx context.Context, id, uid string, aborted bool)
 	}
 }
 
-// resizing asks for an instance, which is nil where the agent does not know it, or is away.
+// resizing returns an instance and the time of its snapshot. The instance is nil if it is unknown or the
+// agent is unreachable.
 func (c *client) resizing(ctx context.Context, id string) (in *agentpb.Instance, at time.Time, err error) {
 	err = c.once(ctx, func(ctx context.Context, a agentpb.AgentClient) error {
 		s, err := a.Status(ctx, &agentpb.StatusRequest{})
@@ -215,10 +219,10 @@ func (c *client) resizing(ctx context.Context, id string) (in *agentpb.Instance,
 	return in, at, err
 }
 
-// follower prints what it has not printed yet.
+// follower prints each step of a resize once.
 type follower struct {
 	out io.Writer
-	// lines says that what goes on is printed, too, as there is no bar.
+	// lines is true if there is no progress bar. The current step is then printed as a line.
 	lines   bool
 	printed int
 	last    string
@@ -256,7 +260,7 @@ func progress(in *agentpb.Instance) screen.Progress {
 	}
 }
 
-// resized prints what came of a resize. One that was aborted is to be taken back.
+// resized prints the result of a resize. For an aborted resize, a completed rollback counts as success.
 func (c *client) resized(in *agentpb.Instance, aborted bool, outcome string) error {
 	z, well := in.GetResizing(), v1alpha1.TargetVerified
 	if aborted {

@@ -39,7 +39,7 @@ func (c *client) statusCommand() *cobra.Command {
 	return cmd
 }
 
-// follow prints each status the agent sends until one side goes away.
+// follow prints each status that the agent sends until the stream ends.
 func (c *client) follow(ctx context.Context, a agentpb.AgentClient) error {
 	stream, err := a.Watch(ctx, &agentpb.WatchRequest{})
 	if err != nil {
@@ -105,9 +105,8 @@ func (c *client) printStatus(s *agentpb.StatusReply) error {
 	return c.printFaults(s.GetFaults())
 }
 
-// control is one line about who steers this node: the policy in force, the
-// controller that was heard last and who writes the limits of pods. It is empty on
-// a node that no controller has found.
+// control formats the active policy digest, the latest controller epoch and the component that writes
+// pod limits. It returns "" if no controller has contacted the node.
 func control(s *agentpb.StatusReply) string {
 	var words []string
 	if d := s.GetPolicyDigest(); d != "" {
@@ -122,8 +121,8 @@ func control(s *agentpb.StatusReply) string {
 	return strings.Join(words, "  ")
 }
 
-// withStatus asks for the agent's status and prints it: as JSON, only what
-// keep leaves of it.
+// withStatus reads the agent's status and prints it with table. For JSON output, keep selects the
+// fields.
 func (c *client) withStatus(ctx context.Context, keep func(*agentpb.StatusReply) *agentpb.StatusReply, table func(*agentpb.StatusReply) error) error {
 	return c.once(ctx, func(ctx context.Context, a agentpb.AgentClient) error {
 		s, err := a.Status(ctx, &agentpb.StatusRequest{})
@@ -187,7 +186,7 @@ func (c *client) printInstances(in []*agentpb.Instance) error {
 			note = i.GetError()
 		}
 		if note == "" && i.GetPolicy() == "" {
-			note = placeNote(i) // those of policies have a table of their own
+			note = placeNote(i) // instances with a policy show this in the policy table
 		}
 		if z := i.GetResizing(); note == "" && z != nil && z.GetEnded() == nil {
 			note = fmt.Sprintf("resizing, %d%%: %s", z.GetPercent(), z.GetStep())
@@ -216,7 +215,7 @@ func driftNote(spec *agentpb.RuntimeSpec) string {
 	return strings.Join(notes, "; ")
 }
 
-// tlsNote says what is missing of the statement text inside TLS.
+// tlsNote explains why statement text in TLS connections is incomplete, or returns "".
 func tlsNote(x *agentpb.TLSText) string {
 	switch {
 	case x == nil || x.GetState() == state.TLSTextOn:
@@ -227,7 +226,7 @@ func tlsNote(x *agentpb.TLSText) string {
 	return "statement text in TLS connections is not captured: " + x.GetDetail()
 }
 
-// placeNote says what is wrong with an instance's place.
+// placeNote returns the problem with an instance's NUMA placement, or "".
 func placeNote(i *agentpb.Instance) string {
 	note := i.GetPlacementError()
 	if shares := i.GetCoresError(); note == "" && shares != "" {
@@ -236,8 +235,7 @@ func placeNote(i *agentpb.Instance) string {
 	return strings.ReplaceAll(note, "\n", "; ")
 }
 
-// printDeclared prints what policies say of the instances; nothing where none
-// does.
+// printDeclared prints the policy settings of the instances that have a policy.
 func (c *client) printDeclared(in []*agentpb.Instance) error {
 	in = slices.DeleteFunc(slices.Clone(in), func(i *agentpb.Instance) bool { return i.GetPolicy() == "" })
 	if len(in) == 0 {
@@ -287,7 +285,8 @@ func (c *client) printFaults(faults []*agentpb.Fault) error {
 		if !recoverable(f.GetKind()) {
 			note += "; cannot be rolled back"
 		}
-		// Of one that ended with its agent nobody knows all hits.
+		// Check the reason, because the hit count is incomplete if the fault ended when its agent
+		// exited.
 		if f.GetPhase() == "ended" && f.GetHits() == 0 && slices.Contains([]string{"deadline", "lease", "stopped"}, f.GetReason()) {
 			note += "; no hits"
 		}
@@ -336,7 +335,7 @@ func (c *client) table(head ...string) *tabwriter.Writer {
 func row(t *tabwriter.Writer, cells ...any) {
 	s := make([]string, len(cells))
 	for i, cell := range cells {
-		s[i] = screen.Clean(fmt.Sprint(cell)) // on one line
+		s[i] = screen.Clean(fmt.Sprint(cell)) // also removes line breaks
 		if s[i] == "" {
 			s[i] = "-"
 		}

@@ -16,7 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/numa/simulate"
 )
 
-// simulation is what a program is told of one.
+// simulation is the JSON output of simulate.
 type simulation struct {
 	simulate.Config
 	Events  int               `json:"events"`
@@ -48,7 +48,7 @@ func (c *client) simulateCommand() *cobra.Command {
 			"  mooringctl simulate --machines 100 --trace events.json -o json",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			s.MemoryBytes = min(gibibytes, 1<<32) << 30 // more would wrap around
+			s.MemoryBytes = min(gibibytes, 1<<32) << 30 // a larger value would overflow
 			if err := s.run(cmd.Context(), trace, way, write); err != nil {
 				return err
 			}
@@ -70,8 +70,8 @@ func (c *client) simulateCommand() *cobra.Command {
 	return cmd
 }
 
-// run replays the trace of a file, or one made for the configuration where file is
-// empty and kept in the file write if that is not, in one way or, where only is empty, in all.
+// run replays the trace in file. If file is empty, it generates a trace and, if write is set, saves it
+// there. It simulates all strategies unless the argument only names one.
 func (s *simulation) run(ctx context.Context, file, only, write string) error {
 	if err := s.Validate(); err != nil {
 		return err
@@ -124,7 +124,7 @@ func (s *simulation) run(ctx context.Context, file, only, write string) error {
 	return nil
 }
 
-// writeTrace writes a new file: one that is there may have been altered by hand.
+// writeTrace never overwrites a file, because the user may have edited it.
 func writeTrace(name string, trace []simulate.Event) error {
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {

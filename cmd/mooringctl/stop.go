@@ -18,7 +18,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/fleet"
 )
 
-// agentPort is where agents serve controllers, unless they are told otherwise.
+// agentPort is the default port on which agents accept controller connections.
 const agentPort = "9751"
 
 func (c *client) faultStopCommand() *cobra.Command {
@@ -71,7 +71,7 @@ func (c *client) faultStopCommand() *cobra.Command {
 	return cmd
 }
 
-// listed puts what a file lists in the place of its @FILE.
+// listed replaces each @FILE argument with the addresses in that file.
 func listed(agents []string) (all []string, err error) {
 	for _, a := range agents {
 		name, file := strings.CutPrefix(a, "@")
@@ -129,7 +129,7 @@ func (c *client) stopAll(ctx context.Context) error {
 	})
 }
 
-// haltAgents ends every fault of other nodes and prints what came of it.
+// haltAgents stops all faults on remote agents and prints the result for each.
 func (c *client) haltAgents(ctx context.Context, o fleet.Options, agents []string) error {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
@@ -151,7 +151,7 @@ func (c *client) haltAgents(ctx context.Context, o fleet.Options, agents []strin
 			results[i].Error = strings.ReplaceAll(fleet.Text(h.Err), "\n", "; ")
 		}
 	}
-	// What did not work stands last, where it is seen.
+	// Print failures last, where the user sees them.
 	slices.SortStableFunc(results, func(a, b result) int { return min(1, len(a.Error)) - min(1, len(b.Error)) })
 	t, failed := c.table("AGENT", "ENDED", "ERROR"), 0
 	for _, r := range results {

@@ -19,7 +19,7 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
 
-// maxCounters is the size of the largest answer: 50 instances of 500 digests.
+// maxCounters is the maximum reply size, enough for 50 instances with 500 digests each.
 const maxCounters = 64 << 20
 
 // top is one invocation of `mooringctl top`.
@@ -31,7 +31,7 @@ type top struct {
 	instance string
 	digests  int
 
-	// old and now are the last two looks that differ.
+	// old and now are the last two distinct samples.
 	old, now *agentpb.CountersReply
 }
 
@@ -92,7 +92,7 @@ func (t *top) run(ctx context.Context, a agentpb.AgentClient) error {
 	if err := t.look(ctx, a); err != nil {
 		return err
 	}
-	// A first frame without rates would say nothing.
+	// Rates need two samples, so wait for the second before the first frame.
 	if err := t.wait(ctx, a); err != nil || ctx.Err() != nil {
 		return err
 	}
@@ -111,8 +111,7 @@ func (t *top) run(ctx context.Context, a agentpb.AgentClient) error {
 	return live.Run(ctx)
 }
 
-// wait looks until there are two different looks; the agent takes a new one at
-// each of its ticks.
+// wait polls until it has two distinct samples. The agent takes one sample per tick.
 func (t *top) wait(ctx context.Context, a agentpb.AgentClient) error {
 	tick := time.NewTicker(t.interval)
 	defer tick.Stop()
@@ -132,7 +131,7 @@ func (t *top) wait(ctx context.Context, a agentpb.AgentClient) error {
 	return nil
 }
 
-// look asks for the counters. An answer as old as the one before is left out.
+// look reads the counters. It ignores a reply with the same timestamp as the previous one.
 func (t *top) look(ctx context.Context, a agentpb.AgentClient) error {
 	ctx, cancel := context.WithTimeout(ctx, t.client.timeout)
 	defer cancel()
@@ -161,7 +160,7 @@ func (t *top) frame(sort string) screen.Frame {
 	return f
 }
 
-// stream prints a JSON object a line, one for each interval.
+// stream prints one line of JSON per interval.
 func (t *top) stream(ctx context.Context, next func(context.Context, string) (screen.Frame, error)) error {
 	tick := time.NewTicker(t.interval)
 	defer tick.Stop()
@@ -192,7 +191,7 @@ func (t *top) print(f *screen.Frame) error {
 	return err
 }
 
-// columns is the width of the terminal behind out, or otherwise.
+// columns returns the terminal width of out, or the fallback if out is not a terminal.
 func columns(out any, otherwise int) int {
 	if f, ok := out.(*os.File); ok {
 		if n, _, err := term.GetSize(int(f.Fd())); err == nil && n > 0 {

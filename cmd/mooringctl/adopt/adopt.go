@@ -127,7 +127,8 @@ func (c *cluster) propose(pods []Pod, existing []*v1alpha1.DatabasePolicy, taken
 	return p
 }
 
-// skipIfCovered also skips a cluster that is covered in part, because a pod with two policies has neither.
+// skipIfCovered also skips a partly covered cluster, because no policy applies to a pod that two
+// policies select.
 func (c *cluster) skipIfCovered(p *Proposal, existing []*v1alpha1.DatabasePolicy) bool {
 	var policies, uncovered []string
 	for _, pod := range c.pods {

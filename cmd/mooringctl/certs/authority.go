@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// skew is how far back a certificate is valid, for clocks that are behind.
+// skew backdates certificates, so that hosts whose clocks are behind accept them.
 const skew = time.Hour
 
 // pair is a certificate with its key.
@@ -23,7 +23,7 @@ type pair struct {
 	key  crypto.Signer
 }
 
-// newAuthority makes a certificate authority that signs itself.
+// newAuthority creates a self-signed CA.
 func newAuthority(now time.Time, life time.Duration) (pair, error) {
 	serial, err := newSerial()
 	if err != nil {
@@ -31,8 +31,7 @@ func newAuthority(now time.Time, life time.Duration) (pair, error) {
 	}
 	return sign(&x509.Certificate{
 		SerialNumber: serial,
-		// The serial in the name tells an old authority from a new one: clients
-		// choose among trusted ones by name first.
+		// The serial number gives each CA a distinct name, because clients look up trusted CAs by name.
 		Subject:               pkix.Name{CommonName: fmt.Sprintf("mooring-ca-%x", serial.Bytes()[:4]), Organization: []string{"Mooring"}},
 		NotBefore:             now.Add(-skew),
 		NotAfter:              now.Add(life),
@@ -43,8 +42,7 @@ func newAuthority(now time.Time, life time.Duration) (pair, error) {
 	}, nil)
 }
 
-// issue signs a certificate for one DNS name and one purpose. It ends with the
-// authority at the latest.
+// issue signs a certificate for one DNS name and one key usage. It expires no later than the CA.
 func (a pair) issue(name string, usage x509.ExtKeyUsage, now time.Time, life time.Duration) (pair, error) {
 	serial, err := newSerial()
 	if err != nil {
@@ -66,8 +64,8 @@ func (a pair) issue(name string, usage x509.ExtKeyUsage, now time.Time, life tim
 	}, &a)
 }
 
-// sign makes a key for the certificate and has by sign it, or itself when by is
-// nil.
+// sign generates a key and a certificate signed by the given CA. If the CA is nil, the certificate is
+// self-signed.
 func sign(tmpl *x509.Certificate, by *pair) (pair, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -88,8 +86,8 @@ func sign(tmpl *x509.Certificate, by *pair) (pair, error) {
 	return pair{cert: cert, key: key}, nil
 }
 
-// newSerial makes up a serial number of 126 random bits that begins with a bit
-// set, so that its first bytes are never zero.
+// newSerial returns a serial number with 126 random bits. The bit above them is set, so that the number
+// has a fixed length.
 func newSerial() (*big.Int, error) {
 	n, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 126))
 	if err != nil {
@@ -116,7 +114,7 @@ func encodeKey(key crypto.Signer) ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
 }
 
-// decodeCerts reads every certificate of a PEM file. None is an error.
+// decodeCerts parses all certificates in a PEM file. It fails if there are none.
 func decodeCerts(data []byte) ([]*x509.Certificate, error) {
 	var out []*x509.Certificate
 	for {
@@ -140,8 +138,8 @@ func decodeCerts(data []byte) ([]*x509.Certificate, error) {
 	return out, nil
 }
 
-// decodePair reads a key and, after it, its certificate. Both are in one file so
-// that they are replaced as one.
+// decodePair parses a key followed by its certificate. They share a file so that they are replaced
+// atomically.
 func decodePair(data []byte) (pair, error) {
 	block, rest := pem.Decode(data)
 	if block == nil || block.Type != "PRIVATE KEY" {

@@ -24,14 +24,13 @@ const (
 	caKey    = "ca.key"
 )
 
-// Options say what to make. All are required.
+// Options configures the certificates. All fields are required.
 type Options struct {
 	// AgentName and ControllerName are the DNS names in the two certificates.
 	AgentName, ControllerName string
-	// Life is how long the certificates are valid, CALife how long a new
-	// authority is.
+	// Life is the validity of the two certificates. CALife is the validity of a new CA.
 	Life, CALife time.Duration
-	// Now is the time by which they are made.
+	// Now is the time of issue.
 	Now time.Time
 }
 
@@ -47,8 +46,8 @@ func (o Options) validate() error {
 	return nil
 }
 
-// Create makes an authority and both certificates in dir, which it makes. It
-// returns an error that wraps ErrExists, and changes nothing, when dir holds any.
+// Create creates dir with a CA and both certificates. If dir already contains certificates, it changes
+// nothing and returns an error that wraps ErrExists.
 func Create(dir string, o Options) error {
 	if err := o.validate(); err != nil {
 		return err
@@ -68,8 +67,8 @@ func Create(dir string, o Options) error {
 	return writeAll(dir, []*x509.Certificate{ca.cert}, ca, o)
 }
 
-// Renew makes both certificates anew, with new keys, under the authority of dir.
-// Authorities that are trusted stay trusted, except those that have expired.
+// Renew reissues both certificates with new keys, signed by the CA in dir. It removes expired CAs from
+// the trust bundle.
 func Renew(dir string, o Options) error {
 	if err := o.validate(); err != nil {
 		return err
@@ -90,9 +89,8 @@ func Renew(dir string, o Options) error {
 	return writeAll(dir, kept, ca, o)
 }
 
-// NewCA makes a new authority in dir, which is trusted from now on beside the
-// old one. The two certificates stay: they are to be renewed when both sides
-// have read the new ca.crt.
+// NewCA creates a CA in dir and adds it to the trust bundle. It keeps the two certificates. Renew them
+// after the agents and the controller have loaded the new ca.crt.
 func NewCA(dir string, o Options) error {
 	if err := o.validate(); err != nil {
 		return err
@@ -108,8 +106,8 @@ func NewCA(dir string, o Options) error {
 	return writeTrust(dir, append([]*x509.Certificate{ca.cert}, trusted...), &ca)
 }
 
-// DropOldCA leaves only the authority that signs now as trusted. It refuses
-// when one of the certificates was signed by another.
+// DropOldCA removes all CAs except the signing CA from the trust bundle. It fails if another CA signed
+// one of the certificates.
 func DropOldCA(dir string) error {
 	ca, _, err := readAuthority(dir)
 	if err != nil {
@@ -127,7 +125,7 @@ func DropOldCA(dir string) error {
 	return writeTrust(dir, []*x509.Certificate{ca.cert}, nil)
 }
 
-// readAuthority reads the authority of dir that signs, and all that are trusted.
+// readAuthority returns the signing CA and all trusted CAs in dir.
 func readAuthority(dir string) (pair, []*x509.Certificate, error) {
 	trusted, err := readCerts(filepath.Join(dir, "ca", caFile))
 	if err != nil {
@@ -157,7 +155,7 @@ func readCerts(path string) ([]*x509.Certificate, error) {
 	return certs, nil
 }
 
-// writeAll writes the authority and both certificates anew.
+// writeAll issues both certificates and writes them together with the CA.
 func writeAll(dir string, trusted []*x509.Certificate, ca pair, o Options) error {
 	agent, err := ca.issue(o.AgentName, x509.ExtKeyUsageServerAuth, o.Now, o.Life)
 	if err != nil {
@@ -185,9 +183,8 @@ func writeAll(dir string, trusted []*x509.Certificate, ca pair, o Options) error
 	return nil
 }
 
-// writeTrust writes ca.crt everywhere, and the authority's key with its
-// certificate where one is given. The key comes last: until it is there, the old
-// authority signs.
+// writeTrust writes ca.crt to all three directories and, if ca is not nil, the CA's key pair. The key is
+// written last, so the old CA remains the signer until the new one is trusted.
 func writeTrust(dir string, trusted []*x509.Certificate, ca *pair) error {
 	bundle := encodeCerts(trusted...)
 	for _, where := range []string{"agent", "controller", "ca"} {
@@ -209,8 +206,7 @@ func writeTrust(dir string, trusted []*x509.Certificate, ca *pair) error {
 	return replace(filepath.Join(dir, "ca", caKey), append(key, encodeCerts(ca.cert)...), 0o600)
 }
 
-// replace writes a file beside its name and renames it, so that nobody reads
-// half of it. It makes the directory, for its owner only.
+// replace writes a file atomically. If necessary, it creates the directory with mode 0700.
 func replace(path string, data []byte, mode fs.FileMode) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return fmt.Errorf("create directory: %w", err)

@@ -1,18 +1,15 @@
-// Package certs makes the certificates with which agents and controller know
-// one another: an authority of their own, a server certificate for all agents
-// and a client certificate for the controller.
+// Package certs creates the certificates for mutual TLS between the agents and the controller: a private
+// CA, one server certificate for all agents, and a client certificate for the controller.
 //
-// It is not a certificate manager: nothing runs, nothing is renewed by itself.
-// A cluster that has cert-manager needs none of this.
+// It does not renew certificates automatically. A cluster with cert-manager does not need it.
 //
-// A directory holds agent/ and controller/, each with tls.crt, tls.key and
-// ca.crt as in a Secret of type kubernetes.io/tls, and ca/ with the authority's
-// key. Keys are readable by their owner only. Every file is written beside its
-// name and then renamed, so that a reader sees the old one or the new one; when
-// a step fails, what was written before stays, and the same call can be
-// repeated. The authority is changed in three steps (NewCA, Renew, DropOldCA),
-// between which both sides are to read their files, so that at no time does one
-// side present what the other does not yet trust.
+// The output directory contains agent/ and controller/, each with tls.crt, tls.key and ca.crt as in a
+// Secret of type kubernetes.io/tls, and ca/ with the CA's key. Only the owner can read the keys. Each
+// file is replaced atomically. If a step fails, the files written so far remain, and the call can be
+// repeated.
 //
-// Functions may be called from any goroutine, for different directories.
+// CA rotation has three steps: NewCA, Renew and DropOldCA. The agents and the controller must reload
+// their files between steps, so that neither presents a certificate that the other does not trust yet.
+//
+// Concurrent calls are safe if they use different directories.
 package certs

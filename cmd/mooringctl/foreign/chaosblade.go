@@ -10,8 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// bladeFaults are the scenarios of ChaosBlade that Mooring has, by target and action, with who
-// reads their matchers.
+// bladeFaults maps the target and action of each supported ChaosBlade scenario to the function that
+// converts it.
 func bladeFaults() map[string]func(*draft, fields) {
 	shape := func(kind string) func(*draft, fields) {
 		return func(d *draft, m fields) {
@@ -34,7 +34,7 @@ func bladeFaults() map[string]func(*draft, fields) {
 	}
 }
 
-// bladeAliases are other names of them.
+// bladeAliases maps alternative scenario names to the keys of bladeFaults.
 func bladeAliases() map[string]string {
 	return map[string]string{"cpu load": "cpu fullload", "cpu fl": "cpu fullload", "process k": "process kill", "process f": "process stop"}
 }
@@ -83,7 +83,7 @@ func (d *draft) bladeExperiment(e fields) {
 
 const bladeOnly = "ignored: this option configures ChaosBlade itself"
 
-// matchers reads the list of names and values as members of one object.
+// matchers converts a list of name-value matchers to the fields of one object.
 func (d *draft) matchers(e fields) fields {
 	m := d.fields(e.at("matchers"), map[string]any{})
 	for _, f := range e.list("matchers") {
@@ -96,7 +96,7 @@ func (d *draft) matchers(e fields) fields {
 	return m
 }
 
-// bladeTarget reads which pods are meant.
+// bladeTarget converts the matchers that select pods.
 func (d *draft) bladeTarget(m fields) {
 	d.inNamespace(m.at("namespace"), cmp.Or(m.text("namespace"), "default"))
 	d.target.Pods = words(m.text("names"))
@@ -119,7 +119,7 @@ func (d *draft) bladeTarget(m fields) {
 			metav1.AddLabelToSelector(d.target.Selector, key, values[key][0])
 			continue
 		}
-		// Of one label any value will do.
+		// A label with several values matches any of them.
 		d.target.Selector.MatchExpressions = append(d.target.Selector.MatchExpressions,
 			metav1.LabelSelectorRequirement{Key: key, Operator: metav1.LabelSelectorOpIn, Values: values[key]})
 	}
@@ -136,7 +136,7 @@ func (d *draft) bladeTarget(m fields) {
 	m.drop("ignored: Mooring always selects instances at random", "random")
 }
 
-// words splits a list at its commas.
+// words splits a list at commas and spaces.
 func words(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })
 }

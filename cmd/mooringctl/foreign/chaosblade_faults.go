@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// received is said where the other tool delays what is sent.
+// received is the warning for faults that affect outgoing packets in the original tool.
 const received = "the instance's incoming packets are affected instead of its outgoing packets"
 
-// bladeTraffic reads which connections are meant, and adds that to the parameters.
+// bladeTraffic converts the matchers that select connections, and adds them to params.
 func (d *draft) bladeTraffic(m fields, params map[string]string) map[string]string {
 	params["peers"] = d.peers(m.at("destination-ip"), words(m.text("destination-ip")))
 	local, remote := m.text("local-port"), m.text("remote-port")
@@ -33,10 +33,10 @@ func (d *draft) bladeLoss(m fields) {
 	d.add("net-loss", d.bladeTraffic(m, map[string]string{"percent": m.text("percent"), "direction": "from"}))
 }
 
-// maxPorts is how many a fault can name.
+// maxPorts is the maximum number of ports in a fault.
 const maxPorts = 16
 
-// ports reads numbers and ranges such as 8000-8003.
+// ports expands a list of ports and port ranges, such as 8000-8003.
 func (d *draft) ports(path, text string) string {
 	var all []int
 	for _, word := range words(text) {
@@ -62,7 +62,7 @@ func (d *draft) ports(path, text string) string {
 	return strings.Join(out, ",")
 }
 
-// milliseconds reads a time in them.
+// milliseconds converts a matcher in milliseconds to a duration string.
 func milliseconds(m fields, name string) string {
 	if s := m.text(name); s != "" {
 		return s + "ms"
@@ -82,8 +82,8 @@ func (d *draft) bladeReorder(m fields) {
 	}
 }
 
-// bladeDrop reads rules of a firewall, in which source and destination change sides with the
-// direction.
+// bladeDrop converts a firewall rule. The direction determines whether the peer is the source or the
+// destination.
 func (d *draft) bladeDrop(m fields) {
 	direction, peer, self := "", "", ""
 	switch way := m.text("network-traffic"); way {

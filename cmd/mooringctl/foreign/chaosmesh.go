@@ -27,7 +27,7 @@ func meshKinds() map[string]meshKind {
 	}
 }
 
-// mesh reads the spec of one kind.
+// mesh converts the spec of a Chaos Mesh experiment of the given kind.
 func (d *draft) mesh(kind string, spec fields) {
 	d.path = spec.path
 	spec.spare("remote clusters are not supported: remove this field and apply the result in that cluster", "remoteCluster")
@@ -52,7 +52,7 @@ func (d *draft) meshEmbedded(parent fields, typeField, kind string) {
 	d.mesh(kind, parent.object(member))
 }
 
-// meshMode reads how many pods are hit.
+// meshMode converts mode and value to the number of targets.
 func (d *draft) meshMode(spec fields) {
 	mode, value := spec.text("mode"), spec.text("value")
 	path := spec.at("value")
@@ -77,7 +77,7 @@ func (d *draft) meshMode(spec fields) {
 
 const byLabel = "Mooring selects pods only by label and name: use labelSelectors or pods"
 
-// meshSelector reads which pods are meant.
+// meshSelector converts the pod selector.
 func (d *draft) meshSelector(s fields) {
 	spaces := s.texts("namespaces")
 	pods := s.object("pods")

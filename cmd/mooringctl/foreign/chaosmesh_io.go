@@ -95,7 +95,7 @@ func (d *draft) meshErrno(spec fields, methods []string, percent, below string) 
 	d.add(kind, params)
 }
 
-// always handles the percentage of a fault that affects every operation.
+// always checks the percent field for a fault that always affects every operation.
 func (d *draft) always(spec fields, percent string) {
 	if percent != "" && percent != "100" {
 		d.widen(spec.at("percent"), "this fault affects all operations instead of "+percent+"%", "remove percent")

@@ -13,7 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// onlyInterface refuses an interface that not all connections of a pod go through.
+// onlyInterface rejects any interface other than eth0, because it would carry only part of the pod's
+// traffic.
 func (d *draft) onlyInterface(path, name string) {
 	if name != "" && name != "eth0" {
 		d.refuse(path, "Mooring cannot restrict a fault to interface %s: remove this field", name)
@@ -31,7 +32,7 @@ func (d *draft) meshNetwork(spec fields) {
 	for _, name := range []string{"device", "targetDevice"} {
 		d.onlyInterface(spec.at(name), spec.text(name))
 	}
-	// Chaos Mesh does all of these at once, whichever of them the action names.
+	// Chaos Mesh applies all of these impairments together, regardless of which one the action names.
 	shapes := []string{"delay", "loss", "duplicate", "corrupt", "rate"}
 	switch {
 	case action == "partition":
@@ -75,7 +76,7 @@ func (d *draft) meshNetwork(spec fields) {
 	d.badLine(line, params)
 }
 
-// meshShape reads one thing that is done to packets, in the parameters of net-impair.
+// meshShape converts one impairment, such as delay or loss, to parameters of net-impair.
 func (d *draft) meshShape(shape string, s fields, line map[string]string) {
 	s.drop(uncorrelated, "correlation")
 	switch shape {
@@ -104,7 +105,8 @@ func (d *draft) meshShape(shape string, s fields, line map[string]string) {
 	}
 }
 
-// badLine adds the fault that does what line says: one of its own where that is one thing.
+// badLine adds the fault for a set of impairments: a specific kind if one matches, and otherwise
+// net-impair.
 func (d *draft) badLine(line, traffic map[string]string) {
 	kind, params := "net-impair", line
 	switch names := strings.Join(slices.Sorted(maps.Keys(line)), " "); names {
@@ -201,7 +203,7 @@ func (d *draft) peerNamespace(s fields) string {
 	return namespace
 }
 
-// peers reads addresses and networks.
+// peers validates IP addresses and CIDR ranges, and returns them as a sorted list.
 func (d *draft) peers(path string, all []string) string {
 	var out []string
 	for _, word := range all {

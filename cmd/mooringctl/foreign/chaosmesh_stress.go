@@ -41,7 +41,8 @@ func (d *draft) meshStress(spec fields) {
 	}
 }
 
-// workers is required, because a stressor without workers does nothing in Chaos Mesh.
+// workers returns the workers field. It is required, because a stressor without workers does nothing in
+// Chaos Mesh.
 func (d *draft) workers(stressor fields) int64 {
 	n, given := stressor.whole("workers", 1, 8192)
 	if !given {

@@ -242,7 +242,7 @@ func workflowStep(s step, run []string, local map[string]bool) v1alpha1.Workflow
 
 var notInName = regexp.MustCompile(`[^a-z0-9]+`)
 
-// shortName makes a valid step or experiment name, with space for the number that free appends.
+// shortName returns a valid step or experiment name that is short enough for a numeric suffix.
 func shortName(name string) string {
 	name = notInName.ReplaceAllString(strings.ToLower(name), "-")
 	return strings.Trim(name[:min(len(name), 29)], "-")

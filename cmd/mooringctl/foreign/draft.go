@@ -29,7 +29,8 @@ type draft struct {
 	target  v1alpha1.ChaosTarget
 	// deadline limits the duration of a workflow step.
 	duration, deadline time.Duration
-	// These locate the experiment, its duration and a count above one in the file.
+	// These are the field paths of the experiment, its duration and its target count, for use in
+	// messages. countPath is set only if the count may exceed the default safety limit.
 	path, durationPath, countPath string
 	// faults become one experiment each.
 	faults   []fault
@@ -37,22 +38,23 @@ type draft struct {
 	workflow *workflow
 }
 
-// fault is a kind of package chaos with its parameters.
+// fault is a fault kind from package chaos, with its parameters.
 type fault struct {
 	kind   string
 	params map[string]string
 }
 
-// add adds a fault; parameters that are empty are left to their default.
+// add appends a fault. Empty parameters keep their defaults.
 func (d *draft) add(kind string, params map[string]string) {
 	maps.DeleteFunc(params, func(_, value string) bool { return value == "" })
 	d.faults = append(d.faults, fault{kind, params})
 }
 
-// pauseAnnotation is how Chaos Mesh is told to hold an experiment.
+// pauseAnnotation pauses an experiment in Chaos Mesh.
 const pauseAnnotation = "experiment.chaos-mesh.org/pause"
 
-// metadata reads the name, and leaves out what a server wrote.
+// metadata reads the name, namespace and pause annotation. It ignores the fields that the API server
+// sets.
 func (d *draft) metadata(m fields) {
 	d.name = cmp.Or(m.text("name"), strings.TrimSuffix(m.text("generateName"), "-"))
 	d.home = m.text("namespace")
@@ -67,7 +69,7 @@ func (d *draft) metadata(m fields) {
 	m.drop("not copied", "labels", "ownerReferences")
 }
 
-// inNamespace chooses among the namespaces that pods are selected in.
+// inNamespace chooses the experiment's namespace from those in the selector.
 func (d *draft) inNamespace(path string, all ...string) {
 	slices.Sort(all)
 	all = slices.Compact(all)
@@ -116,7 +118,7 @@ func withSeconds(text string) string {
 	return text
 }
 
-// inContainer refuses containers that are not known to be the database server's.
+// inContainer rejects any container other than the one that --container names.
 func (d *draft) inContainer(path string, names []string) {
 	for _, name := range names {
 		if name != d.options.Container {
@@ -125,7 +127,7 @@ func (d *draft) inContainer(path string, names []string) {
 	}
 }
 
-// count sets how many instances are hit, as a number or with a % behind it.
+// count sets the number of targets. unit is "%" for a percentage, or empty.
 func (d *draft) count(path, value, unit string) {
 	n, err := strconv.ParseUint(value, 10, 31)
 	most := uint64(1_000_000)

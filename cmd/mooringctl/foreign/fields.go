@@ -16,7 +16,7 @@ type fields struct {
 	known *[]string
 }
 
-// fields begins to read an object, and remembers it until the draft is done.
+// fields wraps an object for reading, and records it so that unread fields can be reported later.
 func (d *draft) fields(path string, members map[string]any) fields {
 	f := fields{d, path, maps.Clone(members), new([]string)}
 	d.open = append(d.open, f)
@@ -40,7 +40,7 @@ func (f fields) take(name string) any {
 // skip discards the remaining members of an object that is already rejected or ignored as a whole.
 func (f fields) skip() { clear(f.left) }
 
-// scalar writes a text, a number or a truth value as text; nothing is empty.
+// scalar formats a string, number or Boolean. It returns "" for nil, and false for other types.
 func scalar(v any) (string, bool) {
 	switch v := v.(type) {
 	case nil:
@@ -57,7 +57,7 @@ func scalar(v any) (string, bool) {
 	return "", false
 }
 
-// text takes a single value.
+// text consumes a scalar field and returns it as a string.
 func (f fields) text(name string) string {
 	s, ok := scalar(f.take(name))
 	if !ok {
@@ -66,7 +66,7 @@ func (f fields) text(name string) string {
 	return s
 }
 
-// whole takes a whole number from low to high, and says whether it is there.
+// whole consumes an integer field in the range low to high, and reports whether it was set.
 func (f fields) whole(name string, low, high int64) (int64, bool) {
 	s := f.text(name)
 	if s == "" {
@@ -79,7 +79,7 @@ func (f fields) whole(name string, low, high int64) (int64, bool) {
 	return n, true
 }
 
-// texts takes a list of values; a single one is a list of one.
+// texts consumes a list of scalars. It also accepts a single scalar.
 func (f fields) texts(name string) []string {
 	v := f.take(name)
 	list, ok := v.([]any)
@@ -98,7 +98,7 @@ func (f fields) texts(name string) []string {
 	return out
 }
 
-// object takes an object; one that is not there has no members.
+// object consumes a nested object. A missing object is treated as empty.
 func (f fields) object(name string) fields {
 	v := f.take(name)
 	members, ok := v.(map[string]any)
@@ -108,7 +108,7 @@ func (f fields) object(name string) fields {
 	return f.d.fields(f.at(name), members)
 }
 
-// list takes a list of objects.
+// list consumes a list of objects.
 func (f fields) list(name string) []fields {
 	v := f.take(name)
 	items, ok := v.([]any)
@@ -127,7 +127,7 @@ func (f fields) list(name string) []fields {
 	return out
 }
 
-// labels takes an object whose members are single values.
+// labels consumes a map of strings.
 func (f fields) labels(name string) map[string]string {
 	o := f.object(name)
 	if len(o.left) == 0 {
@@ -144,11 +144,10 @@ func (f fields) labels(name string) map[string]string {
 	return out
 }
 
-// names are those of the members that nobody took.
+// names returns the sorted names of the unread fields.
 func (f fields) names() []string { return slices.Sorted(maps.Keys(f.left)) }
 
-// drop takes members that are known and not carried over, and says why of those that say
-// something.
+// drop consumes known fields that are not converted, and warns about each one that has an effect.
 func (f fields) drop(why string, names ...string) {
 	for _, name := range names {
 		if v := f.take(name); !blank(v) {
@@ -157,10 +156,11 @@ func (f fields) drop(why string, names ...string) {
 	}
 }
 
-// spare refuses the draft for members that spare somebody and cannot be carried over.
+// spare rejects the experiment if one of the named fields is set. These fields restrict the fault in a
+// way that Mooring cannot express.
 func (f fields) spare(why string, names ...string) {
 	for _, name := range names {
-		// A no or a 0 may spare somebody, too.
+		// Even false or 0 can be a restriction.
 		v := f.take(name)
 		if s, single := scalar(v); single && s != "" || !single && !blank(v) {
 			f.d.refuse(f.at(name), "%s", why)
@@ -168,7 +168,7 @@ func (f fields) spare(why string, names ...string) {
 	}
 }
 
-// blank says whether a value is as good as none.
+// blank reports whether a value is empty, zero or false.
 func blank(v any) bool {
 	switch v := v.(type) {
 	case []any:

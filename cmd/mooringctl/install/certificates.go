@@ -39,7 +39,7 @@ func certificateAccess(namespace string) access {
 
 // identity is the TLS Secret of the agents or of the controller.
 type identity struct {
-	name   string // of the workload
+	name   string // the name of the workload
 	usage  x509.ExtKeyUsage
 	secret *corev1.Secret // has no resource version if it does not exist
 }

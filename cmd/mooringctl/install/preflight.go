@@ -37,7 +37,7 @@ type access struct {
 
 func need(target *object, verbs ...string) access { return access{target: target, verbs: verbs} }
 
-// detectionAccess is what detect needs.
+// detectionAccess returns the permissions that detect needs.
 func detectionAccess(namespace string) []access {
 	return []access{
 		need(reference("apps/v1", "DaemonSet", "", ""), "list"),

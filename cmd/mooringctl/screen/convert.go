@@ -8,7 +8,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/trend"
 )
 
-// Samples reads an agent's counters.
+// Samples converts an agent's counters to one sample per instance.
 func Samples(r *agentpb.CountersReply) []trend.Sample {
 	out := make([]trend.Sample, 0, len(r.GetInstances()))
 	for _, in := range r.GetInstances() {

@@ -1,8 +1,7 @@
-// Package screen draws what `mooringctl top`, `explain`, `profile` and `advise` show:
-// rates of two looks at an agent's counters, a page of findings, a week by the hour
-// and what follows from it. JSON is the one form that all commands have for programs.
+// Package screen renders the output of `mooringctl top`, `explain`, `profile` and `advise`: rates
+// between two samples of an agent's counters, findings, weekly usage and sizing recommendations. It also
+// writes the JSON output of all commands.
 //
-// What databases and their clients wrote (texts of statements, names, error
-// codes) goes through Clean before it reaches a terminal: nothing in it can
-// move the cursor, and a wide character takes the two cells it needs.
+// Text from databases and their clients, such as statements, names and error codes, passes through Clean
+// before it reaches a terminal, so it cannot move the cursor. Wide characters count as two columns.
 package screen

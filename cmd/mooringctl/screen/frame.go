@@ -11,16 +11,16 @@ import (
 	"github.com/mooring-dev/mooring/agent/trend"
 )
 
-// Frame is one look at a node. Times are in seconds and rates per second.
+// Frame is one refresh of `mooringctl top`. Times are in seconds and rates are per second.
 type Frame struct {
 	Time     time.Time `json:"time"`
 	Node     string    `json:"node"`
 	Agent    string    `json:"agent"`
 	Probe    string    `json:"probe"`
 	Interval float64   `json:"intervalSeconds"`
-	// Lost is how often statements or connections went uncounted in the interval,
-	// Partial how often a statement was counted without its text, its record or
-	// its error code; both on the whole node.
+	// Lost is the number of statements or connections that the probe missed in the interval. Partial is
+	// the number of statements counted without their text, record or error code. Both cover the whole
+	// node.
 	Lost      uint64     `json:"lost"`
 	Partial   uint64     `json:"partlyCounted"`
 	Instances []Instance `json:"instances"`
@@ -29,14 +29,14 @@ type Frame struct {
 	Running []Running `json:"running,omitempty"`
 }
 
-// Instance is what one did in the interval; what is not measured is null.
+// Instance is the activity of one instance in the interval. Values that are not measured are null.
 type Instance struct {
 	ID     string `json:"id"`
 	Name   string `json:"name"`
 	Engine string `json:"engine"`
-	// New says that it was not there at the interval's begin: it has no rates.
+	// New is true if the instance appeared during the interval, so it has no rates yet.
 	New bool `json:"new,omitempty"`
-	// Restarted says that its server was restarted in the interval.
+	// Restarted is true if the server restarted during the interval.
 	Restarted         bool     `json:"restarted,omitempty"`
 	Timed             bool     `json:"statementsTimed"`
 	Calls             float64  `json:"calls"`
@@ -53,7 +53,8 @@ type Instance struct {
 	Blocked           *float64 `json:"blockedShare"`
 	OpenTransactions  int      `json:"openTransactions"`
 	OldestTransaction float64  `json:"oldestTransactionSeconds"`
-	// Waits are average numbers of waiters, by wait: see trend.Lately for over which time.
+	// Waits is the average number of waiters for each type of wait. See trend.Lately for the time
+	// window.
 	Waits     map[string]float64 `json:"waits"`
 	FsyncMean *float64           `json:"fsyncMeanSeconds"`
 	// ErrorsUnknown marks Errors as a lower bound. UnreadShare is the fraction of requests whose
@@ -66,13 +67,13 @@ type Instance struct {
 	Split
 }
 
-// Digest is what one digest did in the interval.
+// Digest is the activity of one statement digest in the interval.
 type Digest struct {
 	Instance  string  `json:"instance"`
 	ID        string  `json:"digest"`
 	Operation string  `json:"operation,omitempty"`
 	Load      float64 `json:"load"`
-	// Share is its part of its instance's load.
+	// Share is the digest's fraction of the instance's load.
 	Share   float64 `json:"share"`
 	Calls   float64 `json:"calls"`
 	Mean    float64 `json:"meanSeconds"`
@@ -82,20 +83,20 @@ type Digest struct {
 	Text    string  `json:"text,omitempty"`
 	// ErrorsUnknown marks Errors and RowsPer as lower bounds.
 	ErrorsUnknown bool `json:"errorsUnknown,omitempty"`
-	// Batched is the part of Calls whose time, rows and errors are those of a batch. TimeUnknown says that
-	// there were no other calls, so Mean, P99, RowsPer and Errors are not known.
+	// Batched is the part of Calls whose time, rows and errors are attributed to a batch. TimeUnknown is
+	// true if all calls were batched, so Mean, P99, RowsPer and Errors are unknown.
 	Batched     float64 `json:"batched,omitempty"`
 	TimeUnknown bool    `json:"timeUnknown,omitempty"`
 	Split
 	name string
 }
 
-// Sorts are what a frame can be sorted by. Names are sorted upwards, figures
-// downwards.
+// Sorts returns the sort keys of a frame. Names sort in ascending order, and metrics in descending
+// order.
 func Sorts() []string { return []string{"load", "calls", "errors", "mean", "p99", "name"} }
 
-// Build makes a frame of two looks at the same node. An instance that was not
-// there at the first has no rates yet.
+// Build computes a frame from two samples of the same node. An instance that is missing from the older
+// sample has no rates.
 func Build(old, now []trend.Sample, digests int, by string) Frame {
 	was := make(map[string]*trend.Sample, len(old))
 	for i := range old {
@@ -133,7 +134,8 @@ func instanceOf(n *trend.Sample, s *trend.Summary) Instance {
 		Gaps: s.Unread.SampledGaps(s.Total.Calls, state.Engine(n.Engine), n.TLSShare), TLSShare: n.TLSShare,
 		Split: splitOf(s, s.Total),
 	}
-	// Some are read less often than frames are drawn, and would be nothing in most.
+	// The agent samples some waits less often than frames are drawn. Use its last sampling window for
+	// them, or most frames would show zero.
 	lately := s
 	if l := n.Lately; l != nil {
 		fsync := l.Waits[trend.Fsync]
@@ -171,7 +173,7 @@ func instanceOf(n *trend.Sample, s *trend.Summary) Instance {
 	return in
 }
 
-// share is a/b, nil where b says nothing.
+// share returns a/b, or nil if b is not positive.
 func share(a, b float64) *float64 {
 	if b <= 0 {
 		return nil
@@ -204,7 +206,8 @@ func digestsOf(n *trend.Sample, s *trend.Summary) []Digest {
 	return out
 }
 
-// sort orders both lists. Equal figures go by name, so that lines do not jump.
+// sort orders the instances and digests. Ties are sorted by name, so that rows keep their position
+// between frames.
 func (f *Frame) sort(by string) {
 	slices.SortStableFunc(f.Instances, func(a, b Instance) int {
 		var c int
@@ -240,7 +243,7 @@ func (f *Frame) sort(by string) {
 	})
 }
 
-// Lines draws the frame, each line at most so many columns wide.
+// Lines renders the frame and truncates each line to the given width.
 func (f *Frame) Lines(columns int) []string {
 	head := fmt.Sprintf("node %s  agent %s  probe %s  %s  over %s", f.Node, f.Agent, f.Probe, f.Time.Local().Format(time.TimeOnly), span(toSpan(f.Interval)))
 	if f.Lost > 0 {
@@ -335,7 +338,7 @@ func (f *Frame) digestLines(columns int) []string {
 	return t.lines()
 }
 
-// waitLines shows how many were waiting on average, and for what.
+// waitLines renders the average number of waiters for each resource.
 func (f *Frame) waitLines() []string {
 	t := table{head: []string{"WAITING FOR", "THROTTLED", "RUN QUEUE", "I/O", "MEMORY", "FSYNC", "CLIENT", "FSYNC MEAN"}, left: map[int]bool{0: true}}
 	for _, in := range f.Instances {

@@ -10,13 +10,13 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// JSON writes v for programs: one document, indented. Of an agent's answer every field is
-// there, also an empty one, and enumerations have their names.
+// JSON writes v as one indented JSON document. For protobuf messages, it includes empty fields and
+// prints enums by name.
 func JSON(out io.Writer, v any) error {
 	return document(out, v, func(b *bytes.Buffer, text []byte) error { return json.Indent(b, text, "", "  ") })
 }
 
-// JSONLine is JSON on a line of its own, for commands that go on.
+// JSONLine writes v as a single line of JSON, for streaming commands.
 func JSONLine(out io.Writer, v any) error { return document(out, v, json.Compact) }
 
 func document(out io.Writer, v any, form func(*bytes.Buffer, []byte) error) error {
@@ -29,7 +29,7 @@ func document(out io.Writer, v any, form func(*bytes.Buffer, []byte) error) erro
 	}
 	var b bytes.Buffer
 	if err == nil {
-		// What protojson puts between words differs from build to build, on purpose.
+		// Reformat the text, because protojson deliberately varies its whitespace between builds.
 		err = form(&b, text)
 	}
 	if err != nil {

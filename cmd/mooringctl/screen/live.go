@@ -13,28 +13,28 @@ import (
 )
 
 const (
-	enter = "\x1b[?1049h\x1b[?25l" // the alternate screen, without a cursor
+	enter = "\x1b[?1049h\x1b[?25l" // switch to the alternate screen and hide the cursor
 	leave = "\x1b[?25h\x1b[?1049l"
 	home  = "\x1b[H"
-	wipe  = "\x1b[K"  // to the end of the line
-	rest  = "\x1b[0J" // to the end of the screen
+	wipe  = "\x1b[K"  // erase to the end of the line
+	rest  = "\x1b[0J" // erase to the end of the screen
 )
 
-// plain is the width of what goes to no terminal.
+// plain is the line width when the output is not a terminal.
 const plain = 1 << 20
 
-// Live draws a frame again and again.
+// Live redraws a frame at a fixed interval.
 type Live struct {
 	Out io.Writer
-	// In is where keys come from; nil takes none.
+	// In is the keyboard input. It may be nil.
 	In       *os.File
 	Interval time.Duration
 	Sort     string
-	// Next takes a fresh look and makes a frame of it, sorted as asked.
+	// Next takes a new sample and returns its frame in the given sort order.
 	Next func(ctx context.Context, sort string) (Frame, error)
 }
 
-// terminal returns the file behind Out where that is one.
+// terminal returns Out as a file if it is a terminal, and otherwise nil.
 func (l *Live) terminal() *os.File {
 	f, ok := l.Out.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) {
@@ -43,8 +43,8 @@ func (l *Live) terminal() *os.File {
 	return f
 }
 
-// Run draws until ctx ends or somebody presses q. Without a terminal it prints
-// frames one below the other.
+// Run draws frames until ctx is canceled or the user presses q. Without a terminal, it prints the frames
+// in sequence.
 func (l *Live) Run(ctx context.Context) (err error) {
 	tty := l.terminal()
 	ctx, cancel := context.WithCancel(ctx)
@@ -65,8 +65,8 @@ func (l *Live) Run(ctx context.Context) (err error) {
 	return l.loop(ctx, tty, keys)
 }
 
-// read passes keys on. It ends with the process, or with the first key after
-// ctx did: a terminal's read cannot be interrupted.
+// read forwards key presses. A terminal read cannot be interrupted, so after ctx is canceled, it runs
+// until the next key press or until the process exits.
 func read(ctx context.Context, in io.Reader, keys chan<- byte) {
 	one := make([]byte, 1)
 	for {
@@ -107,7 +107,7 @@ func (l *Live) loop(ctx context.Context, tty *os.File, keys <-chan byte) error {
 	}
 }
 
-// press acts on a key; false ends. In raw mode Ctrl-C comes as a key, too.
+// press handles a key and returns false to quit. In raw mode, Ctrl-C also arrives as a key.
 func (l *Live) press(key byte) bool {
 	switch key {
 	case 'q', 3, 4:
@@ -119,8 +119,7 @@ func (l *Live) press(key byte) bool {
 	return true
 }
 
-// size is that of a terminal, or the usual one where it does not tell: a serial
-// line says 0 by 0.
+// size returns the terminal size, or 80x24 if it is unknown. A serial console reports 0x0.
 func size(columns, rows int, err error) (int, int) {
 	if err != nil || columns <= 0 || rows <= 0 {
 		return 80, 24
@@ -138,7 +137,7 @@ func (l *Live) draw(f *Frame, tty *os.File) error {
 	if len(lines) > rows {
 		lines = lines[:max(rows, 0)]
 	}
-	// In raw mode a line feed does not return the carriage.
+	// In raw mode, each line feed needs an explicit carriage return.
 	_, err := io.WriteString(l.Out, home+strings.Join(lines, wipe+"\r\n")+wipe+rest)
 	return err
 }

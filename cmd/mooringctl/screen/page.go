@@ -11,8 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
-// WritePage prints what Explain answered, each line at most so many columns
-// wide.
+// WritePage prints the reply of the Explain RPC, wrapped to the given width.
 func WritePage(w io.Writer, r *agentpb.ExplainReply, columns int, zone *time.Location) error {
 	var b strings.Builder
 	clock := func(t *timestamppb.Timestamp) string {

@@ -12,18 +12,18 @@ import (
 	"github.com/mooring-dev/mooring/agent/profile"
 )
 
-// Progress is how far something is that takes a while, and what an instance has and does
-// meanwhile. Figures that are 0 are not known.
+// Progress is the state of a long operation, with the instance's current limits and usage. A metric of 0
+// means unknown.
 type Progress struct {
 	Percent int
-	// Step says what is going on.
+	// Step describes the current step.
 	Step          string
-	CPU, CPUUsed  float64 // processors
+	CPU, CPUUsed  float64 // cores
 	Memory, InUse int64   // bytes
 	P99           time.Duration
 }
 
-// String is a line for people.
+// String formats the progress as one line.
 func (p Progress) String() string {
 	parts := []string{fmt.Sprintf("%3d%%", p.Percent), Clean(p.Step)}
 	if p.CPU > 0 {
@@ -38,7 +38,7 @@ func (p Progress) String() string {
 	return strings.Join(parts, "  ")
 }
 
-// blocks is how many columns the bar itself has.
+// blocks is the width of the bar in columns, without its text.
 const blocks = 20
 
 func (p Progress) bar(columns int) string {
@@ -46,16 +46,16 @@ func (p Progress) bar(columns int) string {
 	return Cut(strings.Repeat("█", done)+strings.Repeat("░", blocks-done)+" "+p.String(), columns)
 }
 
-// Bar keeps a bar at the foot of a terminal, below the lines that are written to it. Without a
-// terminal there are only the lines.
+// Bar keeps a progress bar below the lines that are written to it. If the output is not a terminal, it
+// prints only the lines.
 type Bar struct {
 	out io.Writer
-	// columns is the width of the terminal, 0 where there is none.
+	// columns returns the terminal width, or 0 if the output is not a terminal.
 	columns func() int
 	shown   string
 }
 
-// NewBar returns one that draws nothing yet.
+// NewBar returns a Bar that stays hidden until Show is called.
 func NewBar(out io.Writer) *Bar {
 	b := &Bar{out: out, columns: func() int { return 0 }}
 	if f, ok := out.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
@@ -67,10 +67,10 @@ func NewBar(out io.Writer) *Bar {
 	return b
 }
 
-// Terminal says whether there is one, so that the bar can be seen.
+// Terminal reports whether the output is a terminal, which the bar requires.
 func (b *Bar) Terminal() bool { return b.columns() > 0 }
 
-// Show draws the bar anew.
+// Show redraws the bar.
 func (b *Bar) Show(p Progress) {
 	if columns := b.columns(); columns > 0 {
 		b.draw(p.bar(columns - 1))
@@ -86,7 +86,7 @@ func (b *Bar) Write(lines []byte) (int, error) {
 	return n, err
 }
 
-// Close takes the bar away.
+// Close erases the bar.
 func (b *Bar) Close() { b.draw("") }
 
 func (b *Bar) draw(line string) {

@@ -14,11 +14,12 @@ import (
 const (
 	// maxRunningLines bounds the running statements on the screen. JSON has all of them.
 	maxRunningLines = 5
-	// minStatementWidth is the least room in which a shortened statement is more useful than its beginning.
+	// minStatementWidth is the minimum width for abbreviating a statement. In fewer columns, plain
+	// truncation is more useful.
 	minStatementWidth = 48
 )
 
-// Split is where the time of the statements that finished in the interval went.
+// Split breaks down the time of the statements that finished in the interval by wait class.
 type Split struct {
 	// ByClass is the load of each wait class. It is nil if no time was split.
 	ByClass       map[state.WaitClass]float64 `json:"loadByWaitClass,omitempty"`
@@ -59,7 +60,7 @@ func (s Split) share(class state.WaitClass) float64 {
 	return s.ByClass[class] / total
 }
 
-// mainClasses names the largest class, and the second if it has a tenth of the time.
+// mainClasses formats the two largest wait classes. It omits a class with less than 10% of the time.
 func (s Split) mainClasses() string {
 	classes := state.WaitClasses()
 	slices.SortStableFunc(classes, func(a, b state.WaitClass) int { return cmp.Compare(s.ByClass[b], s.ByClass[a]) })
@@ -82,7 +83,8 @@ func runningOf(n *trend.Sample) (out []Running) {
 	return out
 }
 
-// splitLines is the table of the instances' time split, followed by an empty line; nothing if none has one.
+// splitLines renders the instances' time by wait class, followed by an empty line. It returns nil if
+// there is no data.
 func (f *Frame) splitLines() []string {
 	t := table{
 		head: []string{"STATEMENT TIME", "CPU", "RUN QUEUE", "DISK", "CLIENT", "ASLEEP", "UNATTRIBUTED", "READ MiB/S", "ABANDONED/S"},
@@ -104,7 +106,8 @@ func (f *Frame) splitLines() []string {
 	return append(t.lines(), "")
 }
 
-// runningLines is the table of running statements, followed by an empty line; nothing if there are none.
+// runningLines renders the running statements, followed by an empty line. It returns nil if there are
+// none.
 func (f *Frame) runningLines(columns int) []string {
 	if len(f.Running) == 0 {
 		return nil
@@ -120,7 +123,7 @@ func (f *Frame) runningLines(columns int) []string {
 	return append(t.lines(), "")
 }
 
-// fitStatements shortens the statements in the last column to the room that the others leave.
+// fitStatements abbreviates the statements in the last column to fit the remaining width.
 func (t *table) fitStatements(columns int) {
 	last := len(t.head) - 1
 	room := columns - Width(t.lines()[0]) + Width(t.head[last])

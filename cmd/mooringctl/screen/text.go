@@ -9,9 +9,8 @@ import (
 	"golang.org/x/text/width"
 )
 
-// Clean makes a text from outside harmless on a terminal: blanks of all sorts
-// become spaces; whatever steers a terminal or the direction of writing, and
-// what is no character at all, becomes "?".
+// Clean makes untrusted text safe for a terminal. All whitespace becomes spaces. Control characters,
+// bidirectional overrides and invalid UTF-8 become "?".
 func Clean(s string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -24,7 +23,7 @@ func Clean(s string) string {
 	}, s)
 }
 
-// CleanLines is Clean for a text whose lines stay apart.
+// CleanLines is like Clean, but keeps line breaks.
 func CleanLines(s string) string {
 	lines := strings.Split(s, "\n")
 	for i := range lines {
@@ -33,7 +32,7 @@ func CleanLines(s string) string {
 	return strings.Join(lines, "\n")
 }
 
-// cells is how many columns a rune takes.
+// cells returns the width of a rune in terminal columns.
 func cells(r rune) int {
 	if unicode.In(r, unicode.Mn, unicode.Me) {
 		return 0
@@ -45,7 +44,7 @@ func cells(r rune) int {
 	return 1
 }
 
-// Width is how many columns a clean text takes.
+// Width returns the width of sanitized text in terminal columns.
 func Width(s string) int {
 	n := 0
 	for _, r := range s {
@@ -54,7 +53,7 @@ func Width(s string) int {
 	return n
 }
 
-// Cut shortens a clean text to at most so many columns.
+// Cut truncates sanitized text to the given number of columns.
 func Cut(s string, columns int) string {
 	if Width(s) <= columns {
 		return s
@@ -71,8 +70,8 @@ func Cut(s string, columns int) string {
 	return s
 }
 
-// wrap breaks a clean text at spaces into lines of at most so many columns; a
-// longer word is cut in pieces.
+// wrap breaks sanitized text at spaces into lines of the given width. It splits words that are longer
+// than a line.
 func wrap(s string, columns int) []string {
 	columns = max(columns, 8)
 	var lines []string
@@ -102,7 +101,7 @@ func wrap(s string, columns int) []string {
 	return lines
 }
 
-// writeLine wraps a text; first stands before its first line.
+// writeLine writes wrapped text. first is the prefix of the first line.
 func writeLine(b *strings.Builder, columns int, indent, first, text string) {
 	for _, l := range wrap(Clean(text), columns-len(indent)-len(first)) {
 		fmt.Fprintln(b, indent+first+l)
@@ -110,8 +109,7 @@ func writeLine(b *strings.Builder, columns int, indent, first, text string) {
 	}
 }
 
-// table aligns cells by the columns they take; numbers, which is all but the
-// named columns, to the right.
+// table aligns cells by their display width. Columns are right-aligned unless they are listed in left.
 type table struct {
 	head []string
 	left map[int]bool
@@ -152,7 +150,7 @@ func (t *table) lines() []string {
 	return out
 }
 
-// number writes a figure in few characters.
+// number formats a number compactly.
 func number(f float64) string {
 	switch {
 	case f == 0:
@@ -169,7 +167,7 @@ func number(f float64) string {
 
 func percent(share float64) string { return fmt.Sprintf("%.1f%%", share*100) }
 
-// span writes a duration in few characters.
+// span formats a duration compactly.
 func span(d time.Duration) string {
 	switch {
 	case d <= 0:
@@ -186,7 +184,7 @@ func span(d time.Duration) string {
 	return fmt.Sprintf("%.3gµs", float64(d)/1e3)
 }
 
-// dash is the figure where it is known, "-" where not.
+// dash returns the value if it is known, and otherwise "-".
 func dash(known bool, figure string) string {
 	if !known {
 		return "-"

@@ -5,7 +5,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// unknown replaces a figure that the agent could not read.
+// unknown replaces a value that the agent could not read.
 const unknown = "unknown"
 
 // Unread converts an agent's count of unread requests. Older agents send none, but they count
@@ -26,7 +26,7 @@ func repliesUnread(digest string, engine state.Engine, u state.Unread) bool {
 	return digest == state.DigestTLS || digest == compressed && u.Compressed > 0
 }
 
-// lowerBound formats a figure that may be incomplete.
+// lowerBound formats a count that may be incomplete.
 func lowerBound(v float64, incomplete bool) string {
 	switch {
 	case !incomplete:
@@ -37,7 +37,7 @@ func lowerBound(v float64, incomplete bool) string {
 	return ">=" + number(v)
 }
 
-// gapLines say what is unknown about each instance, and how to make it visible.
+// gapLines lists what the agent cannot measure for each instance, and how to fix that.
 func (f *Frame) gapLines() []string {
 	var lines []string
 	for _, in := range f.Instances {

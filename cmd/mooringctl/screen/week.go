@@ -11,16 +11,16 @@ import (
 	"github.com/mooring-dev/mooring/agent/profile"
 )
 
-// shades draw an hour's share of the highest, by height and so without colour.
+// shades show an hour's usage relative to the peak. They differ in height, so the chart needs no color.
 var shades = []rune("▁▂▃▄▅▆▇█")
 
-// unknownHour draws one of which too little is known.
+// unknownHour marks an hour with too little data.
 const unknownHour = '·'
 
 var weekdays = []string{"Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"}
 
-// WriteWeek draws the week of one resource, a line a day, and the highest figures of all
-// resources below.
+// WriteWeek charts the weekly usage of one resource with one line per day, followed by the peaks of all
+// resources.
 func WriteWeek(w io.Writer, r *agentpb.ProfileReply, resource string) error {
 	i := slices.IndexFunc(r.GetResources(), func(x *agentpb.ProfiledResource) bool { return x.GetName() == resource })
 	if i < 0 {
@@ -54,7 +54,7 @@ func WriteWeek(w io.Writer, r *agentpb.ProfileReply, resource string) error {
 	return err
 }
 
-// highest is the busiest hour's figure.
+// highest returns the p95 usage of the busiest hour.
 func highest(x *agentpb.ProfiledResource) float64 {
 	top := 0.0
 	for _, h := range x.GetHours() {
@@ -104,7 +104,7 @@ func weekRow(r *agentpb.ProfileReply, x *agentpb.ProfiledResource) []string {
 	}
 }
 
-// amount writes a figure of a resource in its unit.
+// amount formats a value in the unit of its resource.
 func amount(resource string, v float64) string {
 	switch resource {
 	case profile.CPU.String():
@@ -120,7 +120,7 @@ func amount(resource string, v float64) string {
 	return number(v) + "/s"
 }
 
-// WriteAdvice prints what Advise answered, each line at most so many columns wide.
+// WriteAdvice prints the reply of the Advise RPC, wrapped to the given width.
 func WriteAdvice(w io.Writer, r *agentpb.AdviseReply, columns int) error {
 	var b strings.Builder
 	line := func(indent, first, text string) { writeLine(&b, columns, indent, first, text) }
