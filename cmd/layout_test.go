@@ -22,6 +22,9 @@ import (
 
 const module = "github.com/mooring-dev/mooring"
 
+// plugin is the prefix of the kubectl plugin's internal packages.
+const plugin = "cmd/mooringctl/kube/internal/"
+
 // arrows says which packages of ours each package may import outside its
 // tests. A package that is not here fails the test: add it on purpose.
 var arrows = map[string][]string{
@@ -130,7 +133,27 @@ var arrows = map[string][]string{
 	"cmd/mooringctl/foreign":         {"chaos", "cmd/mooringctl/manifest", "controller/faults", "controller/v1alpha1"},
 	"cmd/mooringctl/manifest":        {"controller/crd", "controller/v1alpha1"},
 	"cmd/mooringctl/install":         {"cmd/mooringctl/certs", "controller/v1alpha1", "deploy"},
-	"cmd/mooringctl/kube":            {"agent/operators", "cmd/mooringctl/adopt", "chaos", "cmd/mooringctl/foreign", "cmd/mooringctl/install", "cmd/mooringctl/manifest", "cmd/mooringctl/screen", "controller/faults", "controller/report", "controller/v1alpha1"},
+	"cmd/mooringctl/kube":            {plugin + "plugin", plugin + "root", plugin + "specflags"},
+	plugin + "cmd/adopt":             {"cmd/mooringctl/adopt", plugin + "display", plugin + "plugin", plugin + "resources", plugin + "system"},
+	plugin + "cmd/advise":            {plugin + "display", plugin + "plugin", plugin + "system", "cmd/mooringctl/screen"},
+	plugin + "cmd/chaos":             {"chaos", "cmd/mooringctl/foreign", plugin + "cmd/workflow", plugin + "display", plugin + "plugin", plugin + "progress", plugin + "reports", plugin + "resources", plugin + "scenario", plugin + "specflags", "cmd/mooringctl/screen", "controller/report"},
+	plugin + "cmd/explain":           {"chaos", plugin + "display", plugin + "plugin", plugin + "scenario", "cmd/mooringctl/manifest", "cmd/mooringctl/screen", "controller/faults", "controller/report"},
+	plugin + "cmd/get":               {"agent/operators", "cmd/mooringctl/adopt", plugin + "display", plugin + "plugin", plugin + "progress", plugin + "resources", plugin + "scenario", plugin + "system"},
+	plugin + "cmd/install":           {"cmd/mooringctl/install", plugin + "display", plugin + "plugin", plugin + "system", "cmd/mooringctl/screen"},
+	plugin + "cmd/resize":            {plugin + "plugin", plugin + "progress", plugin + "resources", plugin + "specflags", "cmd/mooringctl/screen"},
+	plugin + "cmd/status":            {plugin + "display", plugin + "plugin", plugin + "resources", plugin + "system", "cmd/mooringctl/screen"},
+	plugin + "cmd/wait":              {plugin + "plugin", plugin + "progress", plugin + "reports", plugin + "resources"},
+	plugin + "cmd/workflow":          {plugin + "display", plugin + "plugin", plugin + "progress", plugin + "reports", plugin + "resources", "cmd/mooringctl/screen", "controller/report"},
+	plugin + "display":               {"cmd/mooringctl/screen"},
+	plugin + "plugin":                {"cmd/mooringctl/manifest", "cmd/mooringctl/screen"},
+	plugin + "plugintest":            {plugin + "plugin", plugin + "root", plugin + "system", "controller/report"},
+	plugin + "progress":              {plugin + "display", plugin + "plugin", plugin + "reports", plugin + "resources", "cmd/mooringctl/screen", "controller/faults"},
+	plugin + "reports":               {plugin + "display", plugin + "plugin", plugin + "resources", "controller/report"},
+	plugin + "resources":             {plugin + "display", plugin + "plugin", plugin + "specflags", "cmd/mooringctl/screen"},
+	plugin + "root":                  {plugin + "cmd/adopt", plugin + "cmd/advise", plugin + "cmd/chaos", plugin + "cmd/explain", plugin + "cmd/get", plugin + "cmd/install", plugin + "cmd/resize", plugin + "cmd/status", plugin + "cmd/wait", plugin + "plugin", plugin + "reports", plugin + "resources", plugin + "specflags", plugin + "system"},
+	plugin + "scenario":              {"chaos", plugin + "display", plugin + "plugin", plugin + "resources", plugin + "specflags", "controller/faults"},
+	plugin + "specflags":             {"chaos", "cmd/mooringctl/screen", "controller/faults"},
+	plugin + "system":                {"cmd/mooringctl/adopt", plugin + "plugin"},
 	"deploy":                         {},
 	"deploy/monitoring":              {},
 	"cmd/vmtest":                     {},
@@ -169,8 +192,8 @@ var owners = map[string][]string{
 	"github.com/prometheus/procfs":           {"numa", "agent/pods", "agent/resource"},
 	"github.com/shirou/gopsutil/v3":          {"agent/pods"},
 	"github.com/prometheus/client_golang":    {"exporter", "controller", "controller/internal/experiment", "controller/internal/extender", "controller/internal/nodepool", "controller/internal/reporting", "controller/internal/topology", "controller/internal/webhook"},
-	"k8s.io/client-go":                       {"agent/pods", "cmd/mooringctl/install", "cmd/mooringctl/kube", "cmd/e2e", "cmd/e2e/testbed", "cmd/scale", "cmd/mooring-controller", "controller", "controller/internal/kube", "controller/internal/policy", "controller/internal/web", "controller/internal/webhook", "controller/canary", "cmd/e2e/failover"},
-	"sigs.k8s.io/controller-runtime":         {"cmd/mooring-controller", "cmd/mooringctl/install", "cmd/mooringctl/kube", "cmd/e2e", "cmd/e2e/testbed", "cmd/scale", "controller", "controller/internal/admission", "controller/internal/disruption", "controller/internal/experiment", "controller/internal/fixture", "controller/internal/inventory", "controller/internal/killswitch", "controller/internal/kube", "controller/internal/leader", "controller/internal/nodepool", "controller/internal/policy", "controller/internal/reporting", "controller/internal/resize", "controller/internal/schedule", "controller/internal/topology", "controller/internal/web", "controller/internal/webhook", "controller/internal/workflow", "controller/canary", "cmd/e2e/failover"},
+	"k8s.io/client-go":                       {"agent/pods", "cmd/mooringctl/install", plugin + "plugin", "cmd/e2e", "cmd/e2e/testbed", "cmd/scale", "cmd/mooring-controller", "controller", "controller/internal/kube", "controller/internal/policy", "controller/internal/web", "controller/internal/webhook", "controller/canary", "cmd/e2e/failover"},
+	"sigs.k8s.io/controller-runtime":         {"cmd/mooring-controller", "cmd/mooringctl/install", plugin + "cmd/adopt", plugin + "cmd/chaos", plugin + "cmd/get", plugin + "cmd/install", plugin + "cmd/resize", plugin + "cmd/status", plugin + "cmd/wait", plugin + "cmd/workflow", plugin + "plugin", plugin + "plugintest", plugin + "progress", plugin + "resources", plugin + "root", plugin + "scenario", plugin + "system", "cmd/e2e", "cmd/e2e/testbed", "cmd/scale", "controller", "controller/internal/admission", "controller/internal/disruption", "controller/internal/experiment", "controller/internal/fixture", "controller/internal/inventory", "controller/internal/killswitch", "controller/internal/kube", "controller/internal/leader", "controller/internal/nodepool", "controller/internal/policy", "controller/internal/reporting", "controller/internal/resize", "controller/internal/schedule", "controller/internal/topology", "controller/internal/web", "controller/internal/webhook", "controller/internal/workflow", "controller/canary", "cmd/e2e/failover"},
 	"google.golang.org/grpc":                 {"agent", "agent/agentpb", "agent/cri", "agent/podresources", "cmd/mooringctl", "cmd/bench", "cmd/demo", "cmd/scale", "controller/fleet", "controller/internal/experiment", "controller/internal/inventory", "controller/internal/resize", "agent/internal/nodetest"},
 	"github.com/coreos/go-systemd/v22":       {"agent/service"},
 	"github.com/containerd/nri":              {"agent/cri", "agent/internal/nodetest"},
@@ -185,7 +208,7 @@ var owners = map[string][]string{
 	"github.com/xdg-go/scram":                {"agent/active"},
 	"gopkg.in/natefinch/lumberjack.v2":       {"agent/record"},
 	"golang.org/x/time":                      {"agent/record", "controller/internal/policy"},
-	"github.com/stretchr/testify":            {"", "bpf/kerneltest", "agent/internal/nodetest"},
+	"github.com/stretchr/testify":            {"", "bpf/kerneltest", "agent/internal/nodetest", plugin + "plugintest"},
 	"pgregory.net/rapid":                     {""},
 	"github.com/robfig/cron/v3":              {"cmd/mooringctl/manifest", "controller/internal/schedule"},
 	"github.com/minio/minio-go/v7":           {"controller/archive"},
@@ -195,7 +218,7 @@ var owners = map[string][]string{
 	"golang.org/x/crypto/x509roots/fallback": {"controller/archive"},
 	"golang.org/x/term":                      {"cmd/mooringctl", "cmd/mooringctl/screen"},
 	"golang.org/x/text":                      {"cmd/mooringctl/screen"},
-	"github.com/spf13/cobra":                 {"cmd/internal/clidoc", "cmd/internal/daemon", "cmd/mooring-agent", "cmd/mooringctl", "cmd/mooringctl/kube", "cmd/mooring-controller", "cmd/compat"},
+	"github.com/spf13/cobra":                 {"cmd/internal/clidoc", "cmd/internal/daemon", "cmd/mooring-agent", "cmd/mooringctl", "cmd/mooringctl/kube", plugin + "cmd/adopt", plugin + "cmd/advise", plugin + "cmd/chaos", plugin + "cmd/explain", plugin + "cmd/get", plugin + "cmd/install", plugin + "cmd/resize", plugin + "cmd/status", plugin + "cmd/wait", plugin + "cmd/workflow", plugin + "plugin", plugin + "reports", plugin + "resources", plugin + "root", "cmd/mooring-controller", "cmd/compat"},
 }
 
 // starters may start other programs. Everything else that needs one is wrong. Of what

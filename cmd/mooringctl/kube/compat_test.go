@@ -16,15 +16,21 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/mooring-dev/mooring/cmd/compat"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/advise"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/explain"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/get"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/status"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/plugintest"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/resources"
 	"github.com/mooring-dev/mooring/controller/report"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
 func TestCompatCommands(t *testing.T) {
 	facts := compat.CommandFacts("kubectl mooring", Command("kubectl mooring", "v1", io.Discard, io.Discard))
-	for _, n := range nouns() {
-		for _, name := range n.names {
-			facts = append(facts, "TYPE "+name+" = "+n.names[0])
+	for _, n := range resources.Types() {
+		for _, name := range n.Names {
+			facts = append(facts, "TYPE "+name+" = "+n.Names[0])
 		}
 	}
 	compat.Check(t, "commands", facts)
@@ -72,13 +78,13 @@ func TestCompatJSONOutput(t *testing.T) {
 	// The runs show which document a command prints, and the types show all its fields.
 	// Package deploy checks the fields of the custom resources.
 	facts := slices.Concat(
-		compat.TypeShape[adviceList](t, "advise, all fields:"),
+		compat.TypeShape[advise.Result](t, "advise, all fields:"),
 		compat.TypeShape[report.Report](t, "chaos report, all fields:"),
 		compat.TypeShape[report.Drill](t, "chaos workflow report, all fields:"),
-		compat.TypeShape[health](t, "doctor, all fields:"),
-		compat.TypeShape[story](t, "explain, all fields:"),
-		compat.TypeShape[instanceList](t, "instances, all fields:"),
-		compat.TypeShape[overview](t, "status, all fields:"),
+		compat.TypeShape[status.Health](t, "doctor, all fields:"),
+		compat.TypeShape[explain.Explanation](t, "explain, all fields:"),
+		compat.TypeShape[get.InstanceList](t, "instances, all fields:"),
+		compat.TypeShape[status.Overview](t, "status, all fields:"),
 	)
 	dir := t.TempDir()
 	const head = "apiVersion: mooring.dev/v1alpha1\nmetadata: {name: new}\n"
@@ -93,7 +99,7 @@ func TestCompatJSONOutput(t *testing.T) {
 		assert.True(t, covered || !cmd.HasParent(), "add the command %q to compatJSONRuns", path)
 		for _, args := range runs {
 			line := strings.TrimSpace(path + " " + args)
-			stdout, stderr, err := compatCluster(t).run(t.Context(), strings.Fields(expand.Replace(line)+" -o json")...)
+			stdout, stderr, err := compatCluster(t).Run(t.Context(), strings.Fields(expand.Replace(line)+" -o json")...)
 			if !assert.NotEmpty(t, stdout, "%s: %v: %s", line, err, stderr) {
 				continue
 			}
@@ -113,7 +119,7 @@ func TestCompatJSONOutput(t *testing.T) {
 }
 
 // compatCluster has objects in such states that no command has to wait for a controller.
-func compatCluster(t *testing.T) *cluster {
+func compatCluster(t *testing.T) *plugintest.Cluster {
 	named := func(name string) metav1.ObjectMeta { return metav1.ObjectMeta{Namespace: "shop", Name: name} }
 	_, experimentReport, err := (&report.Report{Version: 1}).Pack()
 	require.NoError(t, err)
@@ -127,7 +133,7 @@ func compatCluster(t *testing.T) *cluster {
 		}
 		return err
 	}}
-	return newCluster(t, answer, append(system(), policy(),
+	return plugintest.NewCluster(t, answer, append(plugintest.SystemObjects(), plugintest.Policy(),
 		&corev1.ConfigMap{ObjectMeta: named("experiment"), BinaryData: experimentReport},
 		&corev1.ConfigMap{ObjectMeta: named("workflow"), BinaryData: workflowReport},
 		&v1alpha1.ChaosTemplate{ObjectMeta: named("slow")},

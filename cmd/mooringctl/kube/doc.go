@@ -1,20 +1,24 @@
-// Package kube is the tree of commands for a whole cluster: `kubectl mooring`,
-// also `mooringctl kube`. It reads and writes Mooring's custom resources with the
-// caller's own kubeconfig and rights, and reads an agent's metrics through the
-// API server.
+// Package kube is the kubectl plugin: `kubectl mooring`, also available as `mooringctl kube`. It reads and
+// writes Mooring's custom resources with the user's kubeconfig and permissions, and reads the agents'
+// metrics through the API server.
 //
-// It talks to neither agents nor controller: what it prints of an experiment or
-// a resize is what the controller wrote into its status. A command that follows
-// one ends when the object says that it is over; until then an API server that
-// does not answer is asked again. To stop following changes nothing.
+// The plugin never connects to the agents or the controller directly. It reports the progress of an
+// experiment or a resize from the resource's status. Interrupting a watch does not stop the operation.
 //
-// A Command is for one run in one goroutine. Errors of a run are *Failure and
-// carry the exit status; any other error is about the command line.
+// Execute a Command only once, from one goroutine. A *Failure carries the exit status. Any other error is a
+// usage error.
 //
-// Each command prints for people and, with -o, for programs: it ends in hand or
-// show, and what else it writes is kept out of their document.
+// # Layout
 //
-// To add a command: a file with a method of command that returns a
-// *cobra.Command, and its name in Command. To add a resource: a noun, by which
-// get, describe, wait and the shell know it.
+// Each command group is a package in internal/cmd, with its own flags and tests. Package internal/root
+// assembles them and passes each the shared client from internal/plugin. The other internal packages
+// contain code that several groups use. The tests in this directory cover behavior that is common to all
+// commands.
+//
+// # Adding a command
+//
+// Create a package in internal/cmd with a function NewCommand(*plugin.Client), and add it to root.New.
+// Print the result with Client.Print or Client.PrintObject, which implement -o. Test it with package
+// plugintest. To add a resource type to get, describe, wait and shell completion, add it to
+// resources.Types.
 package kube

@@ -14,6 +14,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/plugin"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/plugintest"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/root"
 	"github.com/mooring-dev/mooring/controller/report"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
@@ -54,16 +57,16 @@ func TestEveryCommandHasJSONAndNothingElseForPrograms(t *testing.T) {
 		"chaos import": "-f ../foreign/testdata/mesh-delay.yaml --policy orders", "chaos templates": "primary-frozen",
 		"chaos workflow run": "../../../deploy/examples/payday-drill.yaml", "chaos workflow list": "", "chaos workflow watch": "done", "chaos workflow approve": "drill look", "chaos workflow abort": "drill", "chaos workflow report": "done",
 	}
-	for _, path := range leaves((&command{name: "kubectl mooring"}).root("v1")) {
+	for _, path := range leaves(root.New(&plugin.Client{Name: "kubectl mooring"}, "v1")) {
 		if path == "uninstall" {
 			continue // it has no result to print and rejects -o
 		}
 		t.Run(path, func(t *testing.T) {
 			require.Contains(t, args, path, "a command without -o json?")
-			objects := append(busy(), append(system(), append(scenarios(t), append(reported(t, "lag", 0.5), drill, done, practised)...)...)...)
-			c := newCluster(t, atOnce(), objects...)
-			c.metrics.text = metricsPage
-			out, _, err := c.run(t.Context(), append(strings.Fields(path+" "+args[path]), "-o", "json")...)
+			objects := append(plugintest.BusyCluster(), append(plugintest.SystemObjects(), append(plugintest.Scenarios(t), append(plugintest.ExperimentWithReport(t, "lag", 0.5), drill, done, practised)...)...)...)
+			c := plugintest.NewCluster(t, finishImmediately(), objects...)
+			c.Metrics.Text = plugintest.MetricsPage
+			out, _, err := c.Run(t.Context(), append(strings.Fields(path+" "+args[path]), "-o", "json")...)
 			require.NoError(t, err)
 			var document map[string]any
 			require.NoError(t, json.Unmarshal([]byte(out), &document), out)
@@ -72,8 +75,8 @@ func TestEveryCommandHasJSONAndNothingElseForPrograms(t *testing.T) {
 	}
 }
 
-// atOnce is a controller by which each experiment is over as soon as it is there.
-func atOnce() interceptor.Funcs {
+// finishImmediately is a controller by which each experiment is over as soon as it is there.
+func finishImmediately() interceptor.Funcs {
 	return interceptor.Funcs{Create: func(ctx context.Context, w client.WithWatch, o client.Object, opts ...client.CreateOption) error {
 		if err := w.Create(ctx, o, opts...); err != nil {
 			return err
@@ -91,65 +94,16 @@ func atOnce() interceptor.Funcs {
 }
 
 func TestOutputForPrograms(t *testing.T) {
-	c := newCluster(t, atOnce())
-	out, errs, err := c.run(t.Context(), "chaos", "run", file(t, suspended), "--watch", "-o", "name")
+	c := plugintest.NewCluster(t, finishImmediately())
+	out, errs, err := c.Run(t.Context(), "chaos", "run", plugintest.TempFile(t, plugintest.SuspendedExperiment), "--watch", "-o", "name")
 	require.NoError(t, err)
 	require.Equal(t, "chaosexperiment.mooring.dev/f\n", out)
 	require.Contains(t, errs, "experiment bank/f created")
-	_, _, err = c.run(t.Context(), "status", "-o", "name")
+	_, _, err = c.Run(t.Context(), "status", "-o", "name")
 	require.ErrorContains(t, err, "does not support -o name")
-	_, _, err = c.run(t.Context(), "status", "-o", "xml")
-	require.Equal(t, 2, exit(err))
-	_, _, err = c.run(t.Context(), "chaos", "run", "a.yaml", "-f", "b.yaml")
-	require.Equal(t, 2, exit(err))
+	_, _, err = c.Run(t.Context(), "status", "-o", "xml")
+	require.Equal(t, 2, plugintest.ExitStatus(err))
+	_, _, err = c.Run(t.Context(), "chaos", "run", "a.yaml", "-f", "b.yaml")
+	require.Equal(t, 2, plugintest.ExitStatus(err))
 	require.ErrorContains(t, err, "two files")
-}
-
-func TestRunIsFollowedToItsReport(t *testing.T) {
-	began, ended := metav1.NewMicroTime(time.Now().Add(-time.Minute)), metav1.NowMicro()
-	pack := func(outcome, text string) *corev1.ConfigMap {
-		_, data, err := (&report.Report{Name: "x", Verdict: report.Verdict{Outcome: outcome, Text: text}}).Pack()
-		require.NoError(t, err)
-		return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "x-report"}, BinaryData: data}
-	}
-	without := status(v1alpha1.ExperimentRecovered)
-	without.StartedAt, without.EndedAt = &began, &ended
-	with := without
-	with.Report, with.ReportURL = "x-report", "s3://b/x.html"
-	for name, row := range map[string]struct {
-		report client.Object
-		status int
-		says   []string
-	}{
-		"well":      {pack("recovered", "The databases felt it."), 0, []string{"The databases felt it.", "ConfigMap x-report", "chaos report x -n shop", "s3://b/x.html"}},
-		"not well":  {pack("notRecovered", "1 of 1 targets did not work as before."), 1, []string{"did not work as before"}},
-		"not there": {&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "other"}}, 0, []string{"cannot show the verdict"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			c := newCluster(t, controller(t, without, with), row.report)
-			out, errs, err := c.run(t.Context(), "chaos", "run", "--name", "x", "--policy", "orders", "--fault", "freeze", "--duration", "2s", "--watch")
-			require.Equal(t, row.status, exit(err), "%v", err)
-			for _, s := range row.says {
-				require.Contains(t, out+errs, s)
-			}
-		})
-	}
-	c := newCluster(t, controller(t, without))
-	_, errs, err := c.run(t.Context(), "chaos", "run", "--name", "x", "--policy", "orders", "--fault", "freeze", "--duration", "2s", "--watch", "--timeout", "500ms")
-	require.NoError(t, err, "it recovered, whatever becomes of its report")
-	require.Contains(t, errs, "the report is not ready yet")
-}
-
-func TestTheBarOfAnExperimentGoesByItsTime(t *testing.T) {
-	noon := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	c := &command{now: func() time.Time { return noon }}
-	at := func(d time.Duration) *metav1.MicroTime { return &metav1.MicroTime{Time: noon.Add(d)} }
-	x := experiment("x")
-	require.Equal(t, "  0%  pending", c.experimentProgress(x).String())
-	x.Status.Phase, x.Status.StartedAt, x.Status.Deadline = v1alpha1.ExperimentActive, at(-30*time.Second), at(90*time.Second)
-	require.Equal(t, " 25%  active, ends in 90s", c.experimentProgress(x).String())
-	x.Status.Deadline = at(-time.Second)
-	require.Equal(t, "100%  active", c.experimentProgress(x).String())
-	x.Status.Phase = v1alpha1.ExperimentRecovered
-	require.Equal(t, "100%  recovered", c.experimentProgress(x).String())
 }

@@ -1,0 +1,3 @@
+package advise
+
+type Size = size

@@ -1,0 +1,3 @@
+package get
+
+type Instance = instance

@@ -1,0 +1,187 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/display"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/plugin"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/resources"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/system"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+// Health is the output of doctor for one node.
+type Health struct {
+	Node  string      `json:"node"`
+	Agent *agentState `json:"agent,omitempty"`
+	// Built is the version that the agent reports. Probe is the mode of its statement probe.
+	Built string `json:"built"`
+	Probe string `json:"probe"`
+	// Problems has one sentence for each problem of the agent.
+	Problems     []string     `json:"problems"`
+	Capabilities []capability `json:"capabilities"`
+	// Complaints are the status messages of policies and experiments about pods on this node.
+	Complaints []statusMessage `json:"complaints"`
+}
+
+// capability is the result of one of the agent's capability checks.
+type capability struct {
+	Name   string `json:"name"`
+	OK     bool   `json:"ok"`
+	Detail string `json:"detail"`
+}
+
+type statusMessage struct {
+	Object  string `json:"object"`
+	Pod     string `json:"pod"`
+	Message string `json:"message"`
+}
+
+// NewDoctorCommand returns the doctor command.
+func NewDoctorCommand(c *plugin.Client) *cobra.Command {
+	return &cobra.Command{
+		Use:   "doctor NODE",
+		Short: "Check a node's capabilities and report problems",
+		Long: "doctor reads the metrics of the node's agent through the API server. It lists the capabilities that\n" +
+			"are available, the options that are switched off and the problems on the node, and ends with a\n" +
+			"verdict. The agent tests each capability when it starts, and a capability is available only if that\n" +
+			"test succeeded.",
+		Args:    cobra.ExactArgs(1),
+		Example: "  " + c.Name + " doctor worker-1",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			s, err := c.Open()
+			if err != nil {
+				return err
+			}
+			// Show the messages of policies and experiments even if the agent does not respond. They are
+			// most useful in that case.
+			h := &Health{Node: args[0], Problems: []string{}, Capabilities: []capability{}, Complaints: []statusMessage{}}
+			err = plugin.JoinDistinct(checkAgent(cmd.Context(), c, s, h), addStatusMessages(cmd.Context(), c, s, h))
+			return errors.Join(c.Print(h, func() error { return printHealth(c, h, err != nil) }), err)
+		},
+	}
+}
+
+// checkAgent adds the state, capabilities and problems of the node's agent to h.
+func checkAgent(ctx context.Context, c *plugin.Client, s *plugin.Session, h *Health) error {
+	ctx, cancel := c.WithTimeout(ctx)
+	defer cancel()
+	p, err := system.AgentOn(ctx, c, s, h.Node)
+	if err != nil {
+		return err
+	}
+	h.Agent = agentStateOf(p)
+	f, err := system.ReadMetrics(ctx, c, s, p)
+	if err != nil {
+		return err
+	}
+	h.Built, h.Probe = cmp.Or(f.FirstLabel("mooring_build_info", "version"), "?"), cmp.Or(f.FirstLabel("db_probe_mode", "mode"), "?")
+	h.Problems = append(h.Problems, problems(f)...)
+	details := map[string]string{}
+	for _, m := range f["mooring_capability_info"].GetMetric() {
+		details[system.Label(m, "name")] = system.Label(m, "detail")
+	}
+	for _, m := range f["mooring_capability"].GetMetric() {
+		name := system.Label(m, "name")
+		h.Capabilities = append(h.Capabilities, capability{Name: name, OK: m.GetGauge().GetValue() == 1, Detail: details[name]})
+	}
+	slices.SortFunc(h.Capabilities, func(a, b capability) int { return cmp.Compare(a.Name, b.Name) })
+	return nil
+}
+
+// problems returns the problems that an agent reports in its metrics.
+func problems(f system.Metrics) []string {
+	var all []string
+	if v, ok := f.Value("mooring_snapshot_present"); ok && v == 0 {
+		all = append(all, "the agent has not finished its first scan of the node")
+	}
+	if v, ok := f.Value("mooring_snapshot_age_seconds"); ok && v > 10 {
+		all = append(all, fmt.Sprintf("the agent's main loop is stuck: its snapshot is %s old", screen.Duration(time.Duration(v)*time.Second)))
+	}
+	if v, _ := f.Value("mooring_journal_damaged"); v > 0 {
+		all = append(all, "the journal was damaged and has been moved aside: faults from before the agent restarted may not have been rolled back")
+	}
+	for _, m := range f["mooring_fault_stuck"].GetMetric() {
+		if m.GetGauge().GetValue() > 0 {
+			all = append(all, fmt.Sprintf("the rollback of %s on %s/%s could not be verified: inspect that instance", system.Label(m, "kind"), system.Label(m, "namespace"), system.Label(m, "pod")))
+		}
+	}
+	for _, m := range f["mooring_collector_success"].GetMetric() {
+		if m.GetGauge().GetValue() == 0 {
+			all = append(all, fmt.Sprintf("collector %s failed in its last run", system.Label(m, "collector")))
+		}
+	}
+	return all
+}
+
+func printHealth(c *plugin.Client, h *Health, incomplete bool) error {
+	found := screen.Checkup{Incomplete: incomplete}
+	problem := func(subject, detail string) {
+		found.Problems = append(found.Problems, screen.Problem{Subject: subject, Detail: display.OneLine(detail)})
+	}
+	if a := h.Agent; a != nil {
+		fmt.Fprintf(c.Out, "node %s  agent %s  version %s  ready %s  restarts %d\n", h.Node, a.Pod, a.Version, display.YesNo(a.Ready), a.Restarts)
+		if h.Built != "" {
+			fmt.Fprintf(c.Out, "build %s  statement probe %s\n", h.Built, h.Probe)
+		}
+		fmt.Fprintln(c.Out)
+		if !a.Ready {
+			problem("agent", "not ready"+display.Prefixed(": ", a.Message))
+		}
+	}
+	for _, x := range h.Capabilities {
+		found.Capabilities = append(found.Capabilities, screen.Capability(x))
+	}
+	for _, p := range h.Problems {
+		problem("agent", p)
+	}
+	for _, x := range h.Complaints {
+		problem(x.Object, x.Pod+display.Prefixed(": ", x.Message))
+	}
+	return screen.WriteCheckup(c.Out, found)
+}
+
+// addStatusMessages adds to h the status messages of policies and experiments about pods on the node.
+func addStatusMessages(ctx context.Context, c *plugin.Client, s *plugin.Session, h *Health) error {
+	ctx, cancel := c.WithTimeout(ctx)
+	defer cancel()
+	var policies v1alpha1.DatabasePolicyList
+	err := s.List(ctx, &policies, client.InNamespace(""))
+	var experiments v1alpha1.ChaosExperimentList
+	if err == nil {
+		err = s.List(ctx, &experiments, client.InNamespace(""))
+	}
+	if apierrors.IsForbidden(err) {
+		fmt.Fprintln(c.ErrOut, "cannot show policy and experiment messages for this node: you need permission to list them in all namespaces")
+		return nil
+	}
+	if err != nil {
+		return c.APIError("list databasepolicies and chaosexperiments", err)
+	}
+	for _, p := range policies.Items {
+		for _, in := range p.Status.Instances {
+			if in.Node == h.Node && !in.Ready {
+				h.Complaints = append(h.Complaints, statusMessage{"policy " + p.Namespace + "/" + p.Name, in.Pod, in.Message})
+			}
+		}
+	}
+	for i := range experiments.Items {
+		x := &experiments.Items[i]
+		for _, target := range x.Status.Targets {
+			if target.Node == h.Node && target.Message != "" && !resources.ExperimentFinished(x) {
+				h.Complaints = append(h.Complaints, statusMessage{"experiment " + x.Namespace + "/" + x.Name, target.Pod, target.Message})
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,3 @@
+package wait
+
+var ReadDryRun = readDryRun

@@ -1,0 +1,4 @@
+package root
+
+var CompletionTimeout = completionTimeout
+var Completions = completions

@@ -1,0 +1,102 @@
+// Package scenario reads and prints ChaosTemplates, and builds experiments from them.
+package scenario
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	"github.com/mooring-dev/mooring/chaos"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/display"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/plugin"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/resources"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/specflags"
+	"github.com/mooring-dev/mooring/controller/faults"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+// Get reads a ChaosTemplate. If it does not exist, the error lists the available templates.
+func Get(ctx context.Context, c *plugin.Client, s *plugin.Session, name string) (*v1alpha1.ChaosTemplate, error) {
+	requestCtx, cancel := c.WithTimeout(ctx)
+	defer cancel()
+	t := &v1alpha1.ChaosTemplate{}
+	err := s.Get(requestCtx, client.ObjectKey{Namespace: s.Namespace, Name: name}, t)
+	if !apierrors.IsNotFound(err) {
+		return t, c.APIError("get chaostemplates", err)
+	}
+	all, err := resources.List(ctx, c, s, resources.Known("templates"))
+	if err != nil {
+		return nil, err
+	}
+	there := ""
+	if len(all) > 0 {
+		var names []string
+		for i := range all {
+			names = append(names, all[i].GetName())
+		}
+		there = "; available templates: " + strings.Join(names, ", ")
+	}
+	return nil, plugin.Failf("there is no template %q%s%s; %s", name, c.InNamespace(s), there, LibraryHint(s))
+}
+
+// LibraryHint tells the user how to install the scenario library.
+func LibraryHint(s *plugin.Session) string {
+	return fmt.Sprintf("install the scenario library with `kubectl apply -n %s -k deploy/scenarios`", s.Namespace)
+}
+
+// Experiment builds an experiment from a template. set must contain every parameter for which needed returns
+// true.
+func Experiment(t *v1alpha1.ChaosTemplate, policy string, set []string, needed func(chaos.Param) bool) (v1alpha1.ChaosExperimentSpec, error) {
+	x := t.Experiment(policy)
+	k, err := specflags.KindOf(x.Fault)
+	if err != nil {
+		return x, plugin.Failf("template %q: %w", t.Name, err)
+	}
+	if err := specflags.SetParams(&x.Fault, k, set, needed); err != nil {
+		return x, plugin.Invalidf("template %q: %w", t.Name, err)
+	}
+	return x, nil
+}
+
+// Print prints the purpose, experiment and parameters of a template.
+func Print(c *plugin.Client, t *v1alpha1.ChaosTemplate) error {
+	does, err := yaml.Marshal(t.Spec.Experiment)
+	if err != nil {
+		return fmt.Errorf("print: %w", err)
+	}
+	PrintGuidance(c, &t.Spec.Guidance)
+	fmt.Fprintf(c.Out, "\nExperiment:\n  %s\n", strings.ReplaceAll(strings.TrimSpace(string(does)), "\n", "\n  "))
+	run := fmt.Sprintf("%s chaos run -n %s --template %s --policy POLICY", c.Name, t.Namespace, t.Name)
+	k, _ := specflags.KindOf(t.Spec.Experiment.Fault)
+	var more []string
+	for _, p := range k.Params {
+		if slices.Contains(t.Spec.Ask, p.Name) {
+			run += " " + specflags.ExampleOf(p)
+			continue
+		}
+		more = append(more, fmt.Sprintf("  %s  %s", specflags.ExampleOf(p), p.Help))
+	}
+	if faults.Traffic(&t.Spec.Experiment.Fault) != nil {
+		for _, h := range specflags.PeersHelp() {
+			more = append(more, "  "+h)
+		}
+	}
+	fmt.Fprintf(c.Out, "\nTo run it:\n  %s\n", run)
+	if len(more) > 0 {
+		fmt.Fprintf(c.Out, "\nTo change the fault:\n%s\n", strings.Join(more, "\n"))
+	}
+	return nil
+}
+
+// PrintGuidance prints the hypothesis, expected result and emergency steps of a template.
+func PrintGuidance(c *plugin.Client, g *v1alpha1.Guidance) {
+	fmt.Fprintf(c.Out, "\nHypothesis:\n  %s\n\nExpected result:\n  %s\n\nEmergency steps:\n", display.OneLine(g.Proves), display.OneLine(g.Expect))
+	for i, step := range g.Emergency {
+		fmt.Fprintf(c.Out, "  %d. %s\n", i+1, display.OneLine(step))
+	}
+}

@@ -1,0 +1,70 @@
+package system
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+
+	dto "github.com/prometheus/client_model/go"
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/plugin"
+)
+
+// MaxConcurrentQueries limits how many agents are queried concurrently.
+const MaxConcurrentQueries = 16
+
+// ReadMetrics reads all metrics of an agent through the API server.
+func ReadMetrics(ctx context.Context, c *plugin.Client, s *plugin.Session, agent *corev1.Pod) (Metrics, error) {
+	return ReadMetricsAt(ctx, c, s, agent, "metrics")
+}
+
+// ReadMetricsAt reads the metrics that an agent serves at path.
+func ReadMetricsAt(ctx context.Context, c *plugin.Client, s *plugin.Session, agent *corev1.Pod, path string) (Metrics, error) {
+	data, err := s.Pods.Read(ctx, c.SystemNamespace, agent.Name, metricsPort, path)
+	switch {
+	case apierrors.IsServiceUnavailable(err), apierrors.IsInternalError(err):
+		return nil, plugin.Failf("agent %s on node %q is not responding on port %s: %w; see `kubectl -n %s logs %s`", agent.Name, agent.Spec.NodeName, metricsPort, err, c.SystemNamespace, agent.Name)
+	case err != nil:
+		return nil, c.APIError("read metrics of "+agent.Name, err)
+	}
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	m, err := parser.TextToMetricFamilies(bytes.NewReader(data))
+	if err != nil {
+		return nil, plugin.Failf("read metrics of %s: %w", agent.Name, err)
+	}
+	return m, nil
+}
+
+// Metrics are the metrics of one agent, by name.
+type Metrics map[string]*dto.MetricFamily
+
+// Label returns the value of a label, or "" if it is missing.
+func Label(m *dto.Metric, name string) string {
+	for _, l := range m.GetLabel() {
+		if l.GetName() == name {
+			return l.GetValue()
+		}
+	}
+	return ""
+}
+
+// FirstLabel returns a label value from the first series of a metric family.
+func (f Metrics) FirstLabel(family, name string) string {
+	if m := f[family].GetMetric(); len(m) > 0 {
+		return Label(m[0], name)
+	}
+	return ""
+}
+
+// Value returns the value of the first series of a metric family, and whether that series exists.
+func (f Metrics) Value(family string) (float64, bool) {
+	m := f[family].GetMetric()
+	if len(m) == 0 {
+		return 0, false
+	}
+	return cmp.Or(m[0].GetGauge().GetValue(), m[0].GetCounter().GetValue(), m[0].GetUntyped().GetValue()), true
+}
