@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Failure says why the active probe is failing. It is empty if the latest attempt of each kind
-// succeeded, or if there has been none.
+// Failure returns the reason why the active probe is failing. It is empty if the latest attempt of each
+// kind succeeded, or if there has been no attempt.
 func (a *Active) Failure() string {
 	var reasons []string
 	for _, p := range a.GetProbes() {

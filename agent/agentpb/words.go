@@ -1,5 +1,5 @@
 package agentpb
 
-// WritesCpuset is in the placement error of an instance whose agent has given way to another writer,
-// after the name of that. The controller, which may be of another release, knows it by these words.
+// WritesCpuset follows the name of the conflicting program in a placement error, after the agent has
+// stopped enforcing the cpuset. Do not change it: controllers of other releases match this text.
 const WritesCpuset = " writes its cpuset "

@@ -10,22 +10,22 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// A cgroup's burst is how much CPU time it may save up in periods in which it leaves some of its limit,
-// and use above its limit in later ones (Documentation/scheduler/sched-bwc.rst). The kernel takes no
-// burst above the limit, and no limit below the burst. Before Linux 6.10 each write of cpu.max leaves
-// a thousandth of it (49217ea147df). So it is no part of a resize, but is taken away before one and
-// given again after it.
+// CPU burst lets a cgroup save unused quota and spend it above its limit in later periods
+// (Documentation/scheduler/sched-bwc.rst). The kernel rejects any write that would leave the burst above
+// the limit. Before Linux 6.10, each write to cpu.max also divides the burst by 1000 (commit
+// 49217ea147df). The burst is therefore cleared before a resize and set again afterwards.
 
-// Burst is the burst of a cgroup as it is and as it is to be.
+// Burst is a planned write to a cgroup's CPU burst.
 type Burst struct {
 	change.FileChange
-	// Lost says that it is to have some, and has none or what a write of its limit has left.
+	// Lost is true if a burst is wanted, but the current value is 0 or was reduced by a write to
+	// cpu.max.
 	Lost bool
 }
 
-// PlanBurst returns the writes by which the cgroup may save up a percentage of its CPU limit, 0 to 100;
-// none where it has that. With parents the cgroup above is a pod's, whose limit would else hold it
-// back. A burst without a limit is an error, and so is one on a kernel that has none.
+// PlanBurst returns the writes that set the CPU burst to a percentage (0 to 100) of the CPU limit. It
+// skips values that are already correct. If parents is true, it also sets the burst of the pod's cgroup,
+// which would otherwise throttle the container. A burst requires a CPU limit and kernel support.
 func (g *Group) PlanBurst(percent int64, parents bool) ([]Burst, error) {
 	at, err := g.changeable("cpu")
 	if err != nil {
@@ -73,7 +73,7 @@ func (f *FS) burstFile() string {
 	return "cpu.max.burst"
 }
 
-// readBurst returns the burst of a cgroup with a limit in millicores, 0 on a kernel that has none.
+// readBurst returns the CPU burst in millicores, or 0 without a limit or kernel support.
 func (f *FS) readBurst(dir string, limit cpuLimit) (int64, error) {
 	if limit.quota <= 0 {
 		return 0, nil

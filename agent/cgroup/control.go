@@ -13,21 +13,21 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// control is what Files knows of one control file.
+// control describes how to validate, read and compare the values of one control file.
 type control struct {
 	class change.Class
-	// check refuses a value the file could never hold.
+	// check rejects a value that is invalid for the file.
 	check func(value string) error
-	// same says whether the kernel, asked for want, took it when it shows got.
+	// same reports whether got, as read from the kernel, is equivalent to the written value want.
 	same func(got, want string) bool
-	// effective names the file that shows what a cpuset came to, on version 2.
+	// effective names the file that shows the effective cpuset on cgroup v2.
 	effective string
-	// part returns what the content of a file with a line for each device says of
-	// the keys that like names; nil where the first line is the value.
+	// part is set for files with one line per device. It extracts the current values of the device and
+	// keys named in the argument "like". If part is nil, the value is the first line of the file.
 	part func(content, like string) string
 }
 
-// controlOf is the allow-list: a file it does not know is never written.
+// controlOf is the allowlist of control files that Files may write.
 func controlOf(file string) (control, bool) {
 	switch file {
 	case "cpu.max":
@@ -60,7 +60,7 @@ func checkCPUMax(v string) error {
 	return err
 }
 
-// sameCPUMax compares quotas, and periods where one was asked for.
+// sameCPUMax compares the quotas, and also the periods if want specifies one.
 func sameCPUMax(got, want string) bool {
 	g, errG := parseCPUMax(got)
 	w, errW := parseCPUMax(want)
@@ -77,7 +77,7 @@ func checkNumber(v string) error {
 	return nil
 }
 
-// sameNumber compares numbers; every negative CFS quota means none.
+// sameNumber compares numbers. All negative CFS quotas are equal: they mean unlimited.
 func sameNumber(got, want string) bool {
 	g, errG := strconv.ParseInt(got, 10, 64)
 	w, errW := strconv.ParseInt(want, 10, 64)
@@ -128,16 +128,16 @@ func oneOf(values ...string) func(string) error {
 	}
 }
 
-// checkEffective compares a cpuset on version 2 with what the kernel made of
-// it: a set the cgroup above does not allow is taken without complaint and
-// replaced by that cgroup's. An empty set is "as above" and cannot fail.
+// checkEffective verifies that the effective cpuset equals want. cgroup v2 accepts a set that the parent
+// does not allow, and silently uses the parent's set. An empty set inherits from the parent and always
+// passes.
 func checkEffective(dir string, c control, want string) error {
 	if c.effective == "" || want == "" {
 		return nil
 	}
 	got, err := readValue(filepath.Join(dir, c.effective))
 	if isMissing(err) {
-		return nil // version 1 refuses such a set when it is written
+		return nil // cgroup v1 rejects such a set on write
 	}
 	if err != nil {
 		return err
@@ -148,7 +148,7 @@ func checkEffective(dir string, c control, want string) error {
 	return nil
 }
 
-// explain adds to an error of the kernel what it means for this file.
+// explain wraps a kernel error with its likely cause for this file.
 func explain(file string, err error) error {
 	var meaning string
 	memory := strings.HasPrefix(file, "memory.")

@@ -7,11 +7,10 @@ import (
 	"strings"
 )
 
-// ioMaxKeys are the limits that io.max knows (tg_set_limit in
-// block/blk-throttle.c).
+// ioMaxKeys returns the limits that io.max supports (tg_set_limit in block/blk-throttle.c).
 func ioMaxKeys() []string { return []string{"rbps", "wbps", "riops", "wiops"} }
 
-// checkIOMax wants "8:0 rbps=1048576 wiops=max": a device and any of its keys.
+// checkIOMax accepts a device followed by limits, such as "8:0 rbps=1048576 wiops=max".
 func checkIOMax(v string) error {
 	f := strings.Fields(v)
 	if len(f) < 2 || checkDevice(f[0]) != nil {
@@ -27,9 +26,8 @@ func checkIOMax(v string) error {
 	return nil
 }
 
-// partOfIOMax returns the line of the device that like is for, with the keys that
-// like has and in their order. A device without a line, and a key that a line does
-// not have, is not limited. Writing such a part leaves the other keys as they are.
+// partOfIOMax extracts from content the device and keys named in the argument "like", in the same order.
+// A missing device or key is returned as "max". Writing the result leaves other keys unchanged.
 func partOfIOMax(content, like string) string {
 	wanted := strings.Fields(like)
 	if len(wanted) == 0 {
@@ -57,15 +55,15 @@ func partOfIOMax(content, like string) string {
 	return strings.Join(wanted, " ")
 }
 
-// unchangedIOMax returns what puts back those limits of wrote that a device still has,
-// and false where it has none of them.
+// unchangedIOMax returns the old values of the limits that still have the value that Mooring wrote. It
+// returns false if another program has changed all of them.
 func unchangedIOMax(now, wrote, old string) (string, bool) {
 	has := strings.Fields(now)
 	ours := slices.DeleteFunc(strings.Fields(wrote), func(item string) bool { return !slices.Contains(has, item) })
 	return partOfIOMax(old, strings.Join(ours, " ")), len(ours) > 1
 }
 
-// checkThrottle wants "8:0 1048576", as the files of version 1 do; 0 is no limit.
+// checkThrottle accepts the cgroup v1 format, such as "8:0 1048576". 0 means unlimited.
 func checkThrottle(v string) error {
 	device, value, _ := strings.Cut(v, " ")
 	if _, err := strconv.ParseUint(value, 10, 64); err != nil || checkDevice(device) != nil {
@@ -74,7 +72,7 @@ func checkThrottle(v string) error {
 	return nil
 }
 
-// partOfThrottle returns the line of the device that like is for.
+// partOfThrottle returns the line of content for the device named in the argument "like".
 func partOfThrottle(content, like string) string {
 	device, _, _ := strings.Cut(like, " ")
 	for line := range strings.Lines(content) {

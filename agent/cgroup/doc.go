@@ -1,49 +1,40 @@
-// Package cgroup is the typed layer over the control files of the cgroups that
-// database instances live in: it reads limits and use, plans changes of
-// limits, cpuset and freezer as lists of file writes, and carries single
-// writes out with a check before and after.
+// Package cgroup reads and writes the cgroup control files of database instances. It reads limits and
+// usage, plans changes to limits, cpusets and the freezer as lists of file writes, and verifies each
+// write.
 //
-// It knows both versions of the interface. Which one holds the cpu and memory
-// controllers is found out once by New; a Group then hides the difference.
+// It supports cgroup v1 and v2. New detects which version has the cpu and memory controllers, and Group
+// hides the difference.
 //
 // # What it never does
 //
-// It never creates an instance's cgroup, never removes one and never moves a
-// process. It never writes cgroup.subtree_control: on version 2 that would
-// take a controller away from, or force one upon, every neighbour. It writes
-// only the files on the list in files.go. It decides nothing: whether a limit
-// may be lowered is CheckMemory's arithmetic and its caller's decision. The
-// one directory it makes is "mooring.probe", for the probes of doctor, and
-// that is removed again at once.
+// The package never creates or removes an instance's cgroup, and never moves a process. It never writes
+// cgroup.subtree_control, which would affect all sibling cgroups. Files writes only the files listed in
+// control.go. The caller decides whether to lower a limit, with the help of CheckMemory. The only cgroup
+// that the package creates is the temporary "mooring.probe", for capability probes.
 //
 // # Reading, planning, writing
 //
-// Group.Stat reads, and the methods of lower.go return the files whose limits a
-// fault lowers. Group.PlanResize, PlanPin and PlanFreeze read and return
-// changes in the order in which they must be made; nothing is written. Files
-// carries out one change at a time. Each change names the inode of the
-// directory that it is meant for, and that directory is opened first and the
-// file within it, so that a cgroup made again under the same name is never
-// written to by mistake.
+// Group.Stat reads limits and usage. The methods in lower.go return the files whose limits a
+// fault lowers. Group.PlanResize, PlanPin and PlanFreeze return ordered changes without writing
+// anything. Files applies one change at a time. It opens the directory, checks the inode recorded in the
+// change and then opens the file, so it never writes to a recreated cgroup with the same name.
 //
-// Control files are opened for writing only, with neither O_CREAT nor O_TRUNC,
-// and by plain system calls: the os package sets O_NONBLOCK on them, because
-// they can be polled, and to recent kernels that means "set the memory limit
-// and do not reclaim" (memory_max_write in mm/memcontrol.c).
+// Control files are opened write-only, without O_CREAT or O_TRUNC, using raw system calls. The os
+// package would set O_NONBLOCK because the files are pollable. With that flag, recent kernels set a
+// memory limit without reclaiming memory (memory_max_write in mm/memcontrol.c).
 //
 // # Concurrency
 //
-// FS and Group are immutable and may be shared. A Limits has files open until it is closed. Files holds nothing, but two
-// changes to one file must not run at the same time; the executor sees to it.
+// FS and Group are immutable and may be shared. Limits keeps files open until it is closed. Files is
+// stateless, but two changes to one file must not run concurrently. The executor ensures this.
 //
 // # Failure
 //
-// What the kernel cannot do is an error that names the file, the value and
-// what the kernel's errno means there. A cgroup that has disappeared is
-// ErrGone, except to Revert, for which it is success.
+// A kernel error is reported with the file, the value and the meaning of the errno. A removed cgroup
+// results in ErrGone, except that Revert treats it as success.
 //
 // # Adding a control file
 //
-// Add it to control in control.go with its syntax and its notion of equality,
-// and plan it in a file named after what it does.
+// Add the file to controlOf in control.go, with functions that validate and compare its values. Put the
+// planning code in a file named after the feature.
 package cgroup

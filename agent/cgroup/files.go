@@ -17,21 +17,16 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// Files carries out changes of the classes File and Freeze. It implements
-// change.Handler. The zero value is ready for use.
+// Files is the change.Handler for the classes File and Freeze. The zero value is ready for use.
 //
-// Apply and Revert block while the kernel works: lowering memory.max reclaims
-// first, lowering memory.high does for a second, and freezing is waited for, for up
-// to two seconds. When Apply fails the file may already hold the new value; Revert
-// puts the old one back.
+// Apply and Revert can block. Lowering memory.max waits for reclaim, lowering memory.high reclaims for
+// up to one second, and freezing waits up to two seconds. If Apply fails, the file may already contain
+// the new value. Revert restores the old one.
 type Files struct {
-	// Yield has Revert write to a file of class File only while that holds what
-	// Apply wrote: whoever has set another value since wants that one. Of the limits
-	// of a disk each counts for itself. It is for changes that stay open for long, as
-	// a fault's do.
+	// Yield makes Revert skip a change of class File if another program has changed the value since
+	// Apply. Each disk limit is checked separately. Use it for long-lived changes, such as faults.
 	Yield bool
-	// Write writes a value to an open control file; nil is the kernel's way.
-	// Tests put a file system without control files behind it.
+	// Write, if set, replaces the write to an open control file. Tests use it to simulate the kernel.
 	Write func(fd int, file, value string) error
 }
 
@@ -40,8 +35,8 @@ var (
 	_ change.Verifier = Files{}
 )
 
-// Prepare checks that the file is on the allow-list, that it exists in the
-// very cgroup the change names and that the value makes sense, and fills Old.
+// Prepare checks that the file is on the allowlist, that it exists in the cgroup with the recorded ID,
+// and that the value is valid. It sets Old.
 func (h Files) Prepare(c *change.Change) error {
 	t, err := h.target(*c)
 	if err != nil {
@@ -86,9 +81,9 @@ func (h Files) Apply(c change.Change) error {
 	return h.set(t, c.File.New)
 }
 
-// Verify says whether a limit is still what Apply wrote: a container runtime writes all that it
-// has on record of a container whenever it is asked to change any of it. Cpusets are looked
-// after by whoever holds a placement.
+// Verify checks that a limit still has the value that Apply wrote. A container runtime rewrites all
+// limits of a container when it updates any of them. Cpusets are skipped, because the placement
+// reconciler enforces them.
 func (h Files) Verify(c change.Change) error {
 	if strings.HasPrefix(filepath.Base(c.File.Path), "cpuset.") {
 		return nil
@@ -100,8 +95,7 @@ func (h Files) Verify(c change.Change) error {
 	return err
 }
 
-// Revert writes Old and reads it back. A cgroup that is gone, or another under
-// its name, holds nothing of ours.
+// Revert writes Old and reads it back. A removed or recreated cgroup counts as reverted.
 func (h Files) Revert(c change.Change) error {
 	t, err := h.target(c)
 	if err != nil {
@@ -137,8 +131,8 @@ func ignoreGone(err error) error {
 	return err
 }
 
-// Read returns what the file of a change holds now of that which New names, in the
-// form of Old. The error wraps ErrGone when the cgroup is another one by now.
+// Read returns the current value of the setting that c changes, in the format of c.Old. The error wraps
+// ErrGone if the cgroup was removed or recreated.
 func Read(c change.FileChange) (string, error) {
 	class := change.File
 	if control, ok := controlOf(filepath.Base(c.Path)); ok {
@@ -158,7 +152,7 @@ func Read(c change.FileChange) (string, error) {
 	return value, nil
 }
 
-// Same says whether two values of the file of a change mean the same to the kernel.
+// Same reports whether a and b are equivalent values for the file of c.
 func Same(c change.FileChange, a, b string) bool {
 	control, ok := controlOf(filepath.Base(c.Path))
 	return ok && control.same(a, b)
@@ -191,8 +185,8 @@ func (Files) target(c change.Change) (target, error) {
 	return t, nil
 }
 
-// read returns the value of the file, or of one with a line for each device what
-// it says of the keys that like names.
+// read returns the value of the file. For a file with one line per device, it returns only the device
+// and keys named in its argument.
 func (t target) read(like string) (string, error) {
 	if t.control.part == nil {
 		return readValue(t.path)
@@ -204,18 +198,17 @@ func (t target) read(like string) (string, error) {
 	return t.control.part(string(content), like), nil
 }
 
-// survivable refuses to put back a memory limit of version 2 that lies below
-// what is in use by now: the kernel would kill for it, and a database that is
-// over its old limit is better than one that is dead. Version 1 refuses such a
-// write itself, with EBUSY.
+// survivable returns an error if the old memory.max is below the current unreclaimable usage. Restoring
+// it would OOM-kill the database, which is worse than keeping the higher limit. On cgroup v1, the kernel
+// itself rejects such a write with EBUSY.
 func (t target) survivable(old string) error {
 	limit, err := strconv.ParseInt(old, 10, 64)
 	if t.file != "memory.max" || err != nil {
-		return nil // no limit at all
+		return nil // not a numeric memory limit
 	}
 	keys, err := readKeys(filepath.Join(t.dir, "memory.stat"))
 	if err != nil {
-		return nil // gone, or without memory: set says so
+		return nil // Files.set reports a missing cgroup or controller
 	}
 	if used := keys["anon"] + keys["shmem"] + keys["sock"] + kernelInUse(keys); used > limit {
 		return fmt.Errorf("restore %s: %s are in use and the previous limit is %s: reduce the database's cache or set a higher limit; nothing was written",
@@ -224,8 +217,8 @@ func (t target) survivable(old string) error {
 	return nil
 }
 
-// open opens the control file for writing in the directory that the change is
-// meant for, whatever now has its name. The caller closes the descriptor.
+// open opens the control file for writing, after checking that the cgroup was not recreated. The caller
+// closes the descriptor.
 func (t target) open() (int, error) {
 	dir, err := unix.Open(t.dir, unix.O_PATH|unix.O_DIRECTORY|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
 	if err != nil {
@@ -249,8 +242,7 @@ func (t target) open() (int, error) {
 	return fd, nil
 }
 
-// missing tells a cgroup that went away while its file was opened from one
-// whose controller was switched off.
+// missing explains a missing control file: either the cgroup was removed or its controller is disabled.
 func (t target) missing(err error) error {
 	if id, idErr := inode(t.dir); idErr != nil || id != t.id {
 		return gone(err)
@@ -258,7 +250,7 @@ func (t target) missing(err error) error {
 	return fmt.Errorf("the controller is not enabled for this cgroup: %w", err)
 }
 
-// set writes a value and checks that the kernel took it.
+// set writes a value and checks that the kernel applied it.
 func (h Files) set(t target, value string) error {
 	fd, err := t.open()
 	if err != nil {
@@ -283,11 +275,10 @@ func (h Files) set(t target, value string) error {
 	return nil
 }
 
-// inherited returns what a cpuset of version 2 has when it is empty: all that
-// the cgroup above has. The kernel takes an empty set only for a cgroup
-// without processes (validate_change in kernel/cgroup/cpuset.c), so an
-// instance that runs gets the list itself. It has the same CPUs then, but does
-// not follow when the cgroup above changes.
+// inherited returns the parent's effective cpuset on cgroup v2. The kernel does not allow clearing the
+// cpuset of a cgroup that has processes (validate_change in kernel/cgroup/cpuset.c), so a running
+// instance gets this list instead. The CPUs are the same, but later changes to the parent are not
+// inherited.
 func (t target) inherited() (string, bool) {
 	if t.control.effective == "" {
 		return "", false
@@ -322,10 +313,9 @@ func (t target) goneOr(err error) error {
 	return err
 }
 
-// writeControl writes a value in one call. An empty value is written as a
-// line, since the kernel never sees a write of nothing. EINTR means that the
-// kernel gave up reclaiming because a signal came, as Go's runtime sends them,
-// and that nothing was set.
+// writeControl writes a value in one system call. It appends a newline because the kernel ignores empty
+// writes. It retries on EINTR, which means that a signal (usually from the Go runtime) interrupted
+// reclaim before the value was set.
 func writeControl(fd int, file, value string) error {
 	line := []byte(value + "\n")
 	write := func() (int, error) { return unix.Write(fd, line) }
@@ -345,21 +335,19 @@ func writeControl(fd int, file, value string) error {
 	}
 }
 
-// reclaiming is how long a write of memory.high may go on reclaiming. The limit holds
-// from its beginning on, and a signal ends the reclaim alone (memory_high_write in
-// mm/memcontrol.c). Left to itself it would go on for as long as it finds anything,
-// past the end of a fault too.
+// reclaiming limits how long a write to memory.high may reclaim memory. The new limit applies
+// immediately, and a signal stops only the reclaim (memory_high_write in mm/memcontrol.c). Without a
+// timeout, the write could block beyond the end of a fault.
 const reclaiming = time.Second
 
-// hurry makes a system call and interrupts it when it takes longer than limit: by the
-// signal with which Go's runtime stops its own threads, and which means nothing to it
-// when it comes unasked.
+// hurry makes a system call and interrupts it after limit. It uses SIGURG, the Go runtime's preemption
+// signal, because the runtime tolerates extra ones.
 func hurry(limit time.Duration, call func() (int, error)) (int, error) {
 	return interrupted(limit, 10*time.Millisecond, func() bool { return true }, call)
 }
 
-// interrupted is hurry for a call that is to end when something is enough, which is first asked
-// after one time and then at a pace.
+// interrupted makes a system call and interrupts it when enough returns true. The two durations are the
+// delay before the first check and the interval between checks.
 func interrupted(first, pace time.Duration, enough func() bool, call func() (int, error)) (int, error) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -368,14 +356,14 @@ func interrupted(first, pace time.Duration, enough func() bool, call func() (int
 	defer watch.Wait()
 	defer close(done)
 	watch.Go(func() {
-		// Again and again: one that comes just before the call interrupts nothing.
+		// Repeat the signal: it has no effect if it arrives just before the call.
 		for wait := first; ; wait = pace {
 			select {
 			case <-done:
 				return
 			case <-time.After(wait):
 				if enough() {
-					_ = unix.Tgkill(os.Getpid(), thread, unix.SIGURG) // the thread is there until done
+					_ = unix.Tgkill(os.Getpid(), thread, unix.SIGURG) // the thread exists until done is closed
 				}
 			}
 		}

@@ -17,8 +17,8 @@ const (
 	freezePoll    = 5 * time.Millisecond
 )
 
-// PlanFreeze returns the write that stops all processes of the cgroup and of
-// those below it. Version 2 needs Linux 5.2.
+// PlanFreeze returns the write that freezes the cgroup and its descendants. On cgroup v2, it requires
+// Linux 5.2.
 func (g *Group) PlanFreeze() (change.FileChange, error) {
 	at, err := g.changeable("freezer")
 	if err != nil {
@@ -30,8 +30,8 @@ func (g *Group) PlanFreeze() (change.FileChange, error) {
 	return at.file("cgroup.freeze", "1"), nil
 }
 
-// awaitFreezer waits until the cgroup has come to the state that was written,
-// given as the value of the control file. It blocks for up to freezeTimeout.
+// awaitFreezer waits up to freezeTimeout for the cgroup to reach the state that was written to the
+// control file.
 func awaitFreezer(dir, file, value string) error {
 	deadline := time.Now().Add(freezeTimeout)
 	for {
@@ -47,9 +47,8 @@ func awaitFreezer(dir, file, value string) error {
 	}
 }
 
-// freezerState reads what the kernel has made of value: on version 2 from
-// cgroup.events, on version 1 from the file itself, which reads FREEZING in
-// between.
+// freezerState returns the freezer's state and whether it has reached value. On cgroup v2 it reads
+// cgroup.events. On v1 it reads freezer.state, which shows FREEZING during the transition.
 func freezerState(dir, file, value string) (state string, done bool, err error) {
 	if file == "freezer.state" {
 		state, err = readValue(filepath.Join(dir, file))
@@ -78,8 +77,8 @@ func isFrozenValue(file, value string) bool {
 	return file == "cgroup.freeze" && value == "1" || file == "freezer.state" && value == "FROZEN"
 }
 
-// frozenAlready refuses a freeze of what somebody else has frozen: undoing
-// ours would leave it so, and undoing theirs is not ours to do.
+// frozenAlready returns an error if another program has frozen the cgroup. A rollback would then either
+// leave the cgroup frozen or undo that program's freeze.
 func frozenAlready(file, now string) error {
 	if file == "freezer.state" && now != "THAWED" || file == "cgroup.freeze" && now != "0" {
 		return fmt.Errorf("%s is already %q: another program has frozen this cgroup", file, now)

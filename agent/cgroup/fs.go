@@ -14,22 +14,20 @@ import (
 	"github.com/containerd/cgroups/v3"
 )
 
-// ErrGone says that a cgroup no longer exists, or that another one was made
-// under its name.
+// ErrGone means that a cgroup was removed, or was recreated under the same name.
 var ErrGone = errors.New("cgroup is gone")
 
 // FS is one mounted cgroup file system tree.
 type FS struct {
 	root string
 	mode cgroups.CGMode
-	// version holds cpu and memory; on version 2, tree is where its root is.
+	// version is the cgroup version of the cpu and memory controllers. tree is the cgroup v2 root.
 	version int
 	tree    string
 }
 
-// New finds out what is mounted at root, normally "/sys/fs/cgroup": version 2
-// alone (unified), version 1 with a directory for each controller, or both
-// side by side with version 2 at "unified" (hybrid). It reads a few files.
+// New detects the cgroup layout at root, normally "/sys/fs/cgroup": v2 only (unified), v1 with one
+// directory per controller (legacy), or v1 with v2 in the subdirectory "unified" (hybrid).
 func New(root string) (*FS, error) {
 	f := &FS{root: filepath.Clean(root)}
 	if isFile(filepath.Join(f.root, "cgroup.controllers")) {
@@ -48,8 +46,8 @@ func New(root string) (*FS, error) {
 	if f.mode == cgroups.Legacy && !cpu1 && !mem1 {
 		return nil, fmt.Errorf("no cgroup controllers at %q: mount the host's cgroup file system there", root)
 	}
-	// A controller lives in one hierarchy only, so those that version 1 lacks
-	// must be found in version 2, and both in the same.
+	// A controller belongs to only one hierarchy. If cpu and memory are not both in v1, they must both
+	// be in v2.
 	if f.mode == cgroups.Hybrid && !cpu1 && !mem1 {
 		have, err := readWords(filepath.Join(f.tree, "cgroup.controllers"))
 		if err != nil {
@@ -63,10 +61,10 @@ func New(root string) (*FS, error) {
 	return nil, fmt.Errorf("the cpu and memory cgroup controllers at %q use different cgroup versions", root)
 }
 
-// Version returns which hierarchy holds the cpu and memory controllers: 1 or 2.
+// Version returns the cgroup version of the cpu and memory controllers: 1 or 2.
 func (f *FS) Version() int { return f.version }
 
-// Mode returns how the hierarchies are mounted, in words.
+// Mode returns "unified", "hybrid" or "legacy".
 func (f *FS) Mode() string {
 	switch f.mode {
 	case cgroups.Unified:
@@ -78,8 +76,8 @@ func (f *FS) Mode() string {
 	}
 }
 
-// mounted says whether a version 1 controller is mounted under its own name,
-// as all distributions do (with a symbolic link where several share a mount).
+// mounted reports whether a cgroup v1 controller is mounted under its own name. All distributions do
+// this, using symbolic links if controllers share a mount.
 func (f *FS) mounted(controller string) bool {
 	return isFile(filepath.Join(f.root, controller, "cgroup.procs"))
 }
@@ -92,11 +90,10 @@ func (f *FS) hierarchy(controller string) string {
 	return filepath.Join(f.root, controller)
 }
 
-// Open returns the existing cgroup at the given paths, which are those of
-// /proc/PID/cgroup: by controller on version 1 (cpu and memory are required),
-// and under the key "" on version 2. The root of a hierarchy holds everything
-// on the node and is refused, except that cpuset, freezer and the like may be
-// there on version 1: then they can be read but not changed.
+// Open returns the existing cgroup at the given paths from /proc/PID/cgroup. The keys are controller
+// names on cgroup v1 (cpu and memory are required) and "" on v2. The root cgroup is rejected, because it
+// covers the whole node. On v1, other controllers such as cpuset may be at the root, and are then
+// read-only.
 func (f *FS) Open(paths map[string]string) (*Group, error) {
 	required := []string{"memory", "cpu"}
 	if f.version == 2 {
@@ -127,8 +124,8 @@ func (f *FS) Open(paths map[string]string) (*Group, error) {
 	return g, nil
 }
 
-// uses says whether paths of Open under this key concern us: on a hybrid
-// system some are of the other version, and many controllers are of no use.
+// uses reports whether Open needs the path of this controller. It excludes unused controllers and, on a
+// hybrid system, the other cgroup version.
 func (f *FS) uses(controller string) bool {
 	if f.version == 2 {
 		return controller == ""
@@ -140,9 +137,8 @@ func (f *FS) uses(controller string) bool {
 	return false
 }
 
-// findUsage looks for cpuacct where no path was given for it: whoever makes a
-// cgroup for cpu makes one of the same name for cpuacct, mostly in the same
-// mount. Without it a Stat lacks the CPU time and nothing else.
+// findUsage locates the cpuacct cgroup if no path was given for it. It normally has the same path as the
+// cpu cgroup. Without it, Stat omits only the CPU time.
 func (f *FS) findUsage(g *Group) {
 	if _, ok := g.places["cpuacct"]; ok || f.version == 2 {
 		return
@@ -159,9 +155,8 @@ func forController(controller string) string {
 	return "for " + controller + " "
 }
 
-// Dirs returns the directories of a cgroup whose paths are those of Open, by the
-// same keys. Nothing is read: whether they are there, and still the same, is not
-// known.
+// Dirs converts cgroup paths, as passed to Open, to directories with the same keys. It does not check
+// whether the cgroups still exist.
 func (f *FS) Dirs(paths map[string]string) map[string]string {
 	dirs := make(map[string]string, len(paths))
 	for controller, p := range paths {

@@ -18,12 +18,11 @@ import (
 // its methods return ErrGone.
 type Group struct {
 	fs     *FS
-	places map[string]place // by controller; "" on version 2
+	places map[string]place // by controller; "" on cgroup v2
 }
 
-// ID returns the inode number of the cgroup's directory, of the memory
-// controller's on version 1. On version 2 it is what
-// bpf_get_current_cgroup_id returns.
+// ID returns the inode number of the cgroup's directory. On cgroup v1, that is the memory controller's
+// directory. On v2, the ID equals the result of bpf_get_current_cgroup_id.
 func (g *Group) ID() uint64 { return g.main().id }
 
 // Path returns the path below the hierarchy's root.
@@ -36,8 +35,7 @@ func (g *Group) main() place {
 	return g.places["memory"]
 }
 
-// Procs returns the processes of the cgroup and of the cgroups below it,
-// ascending.
+// Procs returns the sorted PIDs of the cgroup and its descendants.
 func (g *Group) Procs() ([]int, error) {
 	if err := g.check(); err != nil {
 		return nil, err
@@ -49,7 +47,7 @@ func (g *Group) Procs() ([]int, error) {
 	return g.procs(controller)
 }
 
-// check says whether the cgroup is still the one that was opened.
+// check returns ErrGone if the cgroup was removed or recreated since Open.
 func (g *Group) check() error {
 	at := g.main()
 	id, err := inode(at.dir)
@@ -93,7 +91,7 @@ func (g *Group) procs(controller string) ([]int, error) {
 	return slices.Compact(pids), nil
 }
 
-// manager2 opens the cgroup with the library, which reads nothing yet.
+// manager2 returns a containerd cgroup v2 manager. It reads no files.
 func (g *Group) manager2() (*cgroup2.Manager, error) {
 	m, err := cgroup2.Load(g.main().path, cgroup2.WithMountpoint(g.fs.tree))
 	if err != nil {
@@ -102,7 +100,7 @@ func (g *Group) manager2() (*cgroup2.Manager, error) {
 	return m, nil
 }
 
-// manager1 opens the directories of some controllers with the library.
+// manager1 returns a containerd cgroup v1 manager for the given controllers.
 func (g *Group) manager1(controllers ...string) (cgroup1.Cgroup, error) {
 	hierarchy := func() ([]cgroup1.Subsystem, error) {
 		var s []cgroup1.Subsystem
@@ -137,8 +135,8 @@ func (g *Group) manager1(controllers ...string) (cgroup1.Cgroup, error) {
 	return m, nil
 }
 
-// changeable returns the place of a controller if it may be changed: it is not
-// the root of its hierarchy and holds no process that is not the instance's.
+// changeable returns a controller's directory if it is safe to change: it is not the root cgroup and
+// contains only the instance's processes.
 func (g *Group) changeable(controller string) (place, error) {
 	if err := g.check(); err != nil {
 		return place{}, err
@@ -157,10 +155,9 @@ func (g *Group) changeable(controller string) (place, error) {
 	return at, g.alone(controller, at)
 }
 
-// alone refuses a version 1 controller whose cgroup holds other processes than
-// the memory controller's does: each hierarchy is a tree of its own, and
-// systemd for one puts services together in the trees it does not need.
-// Processes come and go, so a difference counts only when it stays.
+// alone returns an error if a v1 controller's cgroup contains processes outside the instance's memory
+// cgroup. The v1 hierarchies are independent, and systemd lets services share a cgroup in hierarchies
+// that it does not need. The check is retried because processes may start or exit during it.
 func (g *Group) alone(controller string, at place) error {
 	if controller == "memory" {
 		return nil
@@ -185,7 +182,7 @@ func (g *Group) alone(controller string, at place) error {
 		controller, at.path, g.Path(), stranger)
 }
 
-// controllerKey names the hierarchy of a controller in places.
+// controllerKey returns the map key for a controller: its name on cgroup v1, "" on v2.
 func (g *Group) controllerKey(controller string) string {
 	if g.fs.version == 2 {
 		return ""
@@ -193,8 +190,7 @@ func (g *Group) controllerKey(controller string) string {
 	return controller
 }
 
-// ancestors returns the directories above a place, nearest first, the root of
-// the hierarchy last. Their inode numbers are filled in.
+// ancestors returns the ancestor cgroups with their inode numbers, from the parent up to the root.
 func (g *Group) ancestors(controller string, at place) ([]place, error) {
 	var above []place
 	for p := at.path; p != "/"; {
@@ -208,13 +204,13 @@ func (g *Group) ancestors(controller string, at place) ([]place, error) {
 	return above, nil
 }
 
-// file is a change of one control file.
+// file returns a change that writes value to the named control file.
 func (p place) file(name, value string) change.FileChange {
 	return change.FileChange{Path: filepath.Join(p.dir, name), CgroupID: p.id, New: value}
 }
 
-// gone maps the two ways in which the kernel says that a directory went away
-// to ErrGone, and leaves other errors alone.
+// gone wraps ENOENT and ENODEV, which both indicate a removed cgroup, in ErrGone. It returns other
+// errors unchanged.
 func gone(err error) error {
 	if err != nil && (errors.Is(err, fs.ErrNotExist) || isNoDevice(err)) {
 		return fmt.Errorf("%w: %w", ErrGone, err)

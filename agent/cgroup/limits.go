@@ -11,27 +11,26 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// LimitFiles is how many files a Limits has open at most.
+// LimitFiles is the maximum number of files that one Limits keeps open.
 const LimitFiles = 5
 
-// Limits says again and again what a cgroup may use. Its control files stay open: to read one
-// is a single system call then, and takes an eighth of the time. Use Group.OpenLimits.
+// Limits reads a cgroup's limits for frequent polling. It keeps the control files open, so each read is
+// one system call and eight times as fast. Create it with Group.OpenLimits.
 //
-// What the cgroup has no file for is an error that wraps fs.ErrNotExist, and everything is
-// ErrGone once it has disappeared, whatever has its name then. Reading is safe for concurrent
-// use.
+// If a control file is missing, the error wraps fs.ErrNotExist. After the cgroup is removed or
+// recreated, reads return ErrGone. Reads are safe for concurrent use.
 type Limits struct {
 	version int
 	files   map[string]int // descriptors by name
 }
 
-// limitFiles are the files of each controller by version.
+// limitFiles lists the control files by cgroup version and controller.
 var limitFiles = map[int]map[string][]string{
 	1: {"cpu": {"cpu.cfs_quota_us", "cpu.cfs_period_us"}, "memory": {"memory.limit_in_bytes"}, "cpuset": {"cpuset.effective_cpus", "cpuset.effective_mems"}},
 	2: {"cpu": {"cpu.max"}, "memory": {"memory.max"}, "cpuset": {"cpuset.cpus.effective", "cpuset.mems.effective"}},
 }
 
-// LimitPaths names the files that hold the cgroup's limits of CPU and memory.
+// LimitPaths returns the paths of the cgroup's CPU and memory limit files.
 func (g *Group) LimitPaths() []string {
 	var paths []string
 	for _, controller := range []string{"cpu", "memory"} {
@@ -63,13 +62,13 @@ func (g *Group) OpenLimits() (*Limits, error) {
 			l.files[name] = fd
 		}
 	}
-	if err := g.check(); err != nil { // the files may be those of another one
+	if err := g.check(); err != nil { // the cgroup may have been recreated
 		return nil, errors.Join(err, l.Close())
 	}
 	return l, nil
 }
 
-// Close closes the files. Nothing is to be read any more.
+// Close closes the files. Do not read afterwards.
 func (l *Limits) Close() error {
 	var errs []error
 	for _, fd := range l.files {
@@ -79,7 +78,7 @@ func (l *Limits) Close() error {
 	return errors.Join(errs...)
 }
 
-// CPUMillicores is the CPU limit, 0 for none.
+// CPUMillicores returns the CPU limit, or 0 if unlimited.
 func (l *Limits) CPUMillicores() (int64, error) {
 	if l.version == 2 {
 		text, err := l.read("cpu.max")
@@ -97,7 +96,7 @@ func (l *Limits) CPUMillicores() (int64, error) {
 	return cpuLimit{quota: quota, period: period}.millicores(), err
 }
 
-// MemoryBytes is the memory limit, 0 for none.
+// MemoryBytes returns the memory limit, or 0 if unlimited.
 func (l *Limits) MemoryBytes() (int64, error) {
 	name := "memory.max"
 	if l.version == 1 {
@@ -114,7 +113,7 @@ func (l *Limits) MemoryBytes() (int64, error) {
 	return n, err
 }
 
-// CPUs and MemoryNodes are the effective cpuset as kernel lists.
+// CPUs and MemoryNodes return the effective cpuset in the kernel's list format.
 func (l *Limits) CPUs() (string, error) {
 	if l.version == 1 {
 		return l.read("cpuset.effective_cpus")
@@ -143,7 +142,7 @@ func (l *Limits) read(name string) (string, error) {
 	if !ok {
 		return "", fmt.Errorf("read %s: %w", name, unix.ENOENT)
 	}
-	var b [4096]byte // a page, as much as the kernel ever returns of these
+	var b [4096]byte // the kernel returns at most one page for these files
 	for {
 		n, err := unix.Pread(fd, b[:], 0)
 		if errors.Is(err, unix.EINTR) {

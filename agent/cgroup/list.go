@@ -14,7 +14,7 @@ const maxListed = 1<<16 - 1
 // span is an inclusive range of CPU or node numbers.
 type span struct{ first, last int }
 
-// list is a set of CPUs or nodes as ranges: ascending, apart from one another.
+// list is a set of CPUs or NUMA nodes, stored as sorted, disjoint ranges.
 type list []span
 
 // parseList reads the kernel's list format, such as "0-3,8"; the empty string
@@ -40,7 +40,7 @@ func parseList(s string) (list, error) {
 	return l.normal(), nil
 }
 
-// normal sorts the ranges and joins those that touch.
+// normal sorts the ranges and merges adjacent or overlapping ones.
 func (l list) normal() list {
 	slices.SortFunc(l, func(a, b span) int { return a.first - b.first })
 	out := l[:0]
@@ -54,7 +54,7 @@ func (l list) normal() list {
 	return out
 }
 
-// within says whether all of l is in o.
+// within reports whether l is a subset of o.
 func (l list) within(o list) bool {
 	for _, s := range l {
 		if !slices.ContainsFunc(o, func(w span) bool { return w.first <= s.first && s.last <= w.last }) {
@@ -76,7 +76,7 @@ func (l list) String() string {
 	return strings.Join(items, ",")
 }
 
-// sameList says whether two texts are lists of the same CPUs or nodes.
+// sameList reports whether two strings list the same CPUs or nodes.
 func sameList(a, b string) bool {
 	la, errA := parseList(a)
 	lb, errB := parseList(b)

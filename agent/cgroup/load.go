@@ -10,9 +10,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// Processor returns the cgroups in which the group's processor time is charged
-// and which say where it may run: a process that joins all of them is, in that, one
-// of the group's.
+// Processor returns the cgroups that a process must join to share this group's CPU limit, CPU accounting
+// and cpuset.
 func (g *Group) Processor() ([]change.Group, error) {
 	if _, err := g.changeable("cpu"); err != nil {
 		return nil, err
@@ -22,7 +21,7 @@ func (g *Group) Processor() ([]change.Group, error) {
 	}
 	var all []change.Group
 	for _, controller := range []string{"cpu", "cpuacct", "cpuset"} {
-		// In the root there is nothing to join: any process may run anywhere.
+		// The root cgroup restricts nothing, so there is no need to join it.
 		at, ok := g.places[controller]
 		if ok && at.path != "/" && !slices.Contains(all, at.group()) {
 			all = append(all, at.group())
@@ -31,12 +30,10 @@ func (g *Group) Processor() ([]change.Group, error) {
 	return all, nil
 }
 
-// Itself returns the cgroup as others can find it again, on version 1 the one of the
-// memory controller's hierarchy.
+// Itself returns the cgroup's directory and ID. On cgroup v1, it uses the memory hierarchy.
 func (g *Group) Itself() change.Group { return g.main().group() }
 
-// Above returns the cgroup above this one in the memory controller's hierarchy,
-// which for a container is its pod's.
+// Above returns the parent cgroup in the memory hierarchy. For a container, that is the pod's cgroup.
 func (g *Group) Above() (change.Group, error) {
 	dir := PodPath(g.main().dir)
 	id, err := inode(dir)
@@ -48,9 +45,8 @@ func (g *Group) Above() (change.Group, error) {
 
 func (p place) group() change.Group { return change.Group{Path: p.dir, ID: p.id} }
 
-// MemoryOf reads the memory limit in the directory of a cgroup of either version, 0
-// for none, and what is in use there and below and cannot be reclaimed; see
-// Stat.MemoryInUseBytes.
+// MemoryOf returns the memory limit (0 if unlimited) and the unreclaimable usage of the v1 or v2 cgroup
+// in dir, including descendants. See Stat.MemoryInUseBytes.
 func MemoryOf(dir string) (limit, inUse int64, err error) {
 	keys, err := readKeys(filepath.Join(dir, "memory.stat"))
 	if err != nil {

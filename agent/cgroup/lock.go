@@ -9,16 +9,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ErrLocked says that somebody else has the Lock of a cgroup.
+// ErrLocked means that the cgroup's Lock is already held.
 var ErrLocked = errors.New("cgroup is locked")
 
-// Lock is an advisory lock, flock(2), on the directory of a cgroup. That is one inode in whatever
-// mount it is seen, so that processes which have nothing else in common meet there. It hinders
-// nobody who does not ask for it, nor the removal of the cgroup, and ends with its process.
+// Lock is an advisory flock(2) lock on a cgroup directory. The directory has the same inode in every
+// mount, so the lock works between processes that share nothing else. It does not prevent writes or
+// removal of the cgroup, and is released when the process exits.
 type Lock struct{ dir *os.File }
 
-// Lock takes the cgroup's lock without waiting. The error wraps ErrLocked where it is held, by this
-// process too, and ErrGone where there is no such cgroup any more.
+// Lock acquires the cgroup's lock without waiting. The error wraps ErrLocked if any process, including
+// this one, holds the lock, and ErrGone if the cgroup was removed.
 func (g *Group) Lock() (*Lock, error) {
 	dir, err := os.Open(g.main().dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -28,7 +28,7 @@ func (g *Group) Lock() (*Lock, error) {
 		if err = unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB); err == nil {
 			return &Lock{dir}, nil
 		}
-		_ = dir.Close() // it was only read
+		_ = dir.Close() // opened read-only
 	}
 	if errors.Is(err, unix.EWOULDBLOCK) {
 		err = ErrLocked
@@ -36,8 +36,8 @@ func (g *Group) Lock() (*Lock, error) {
 	return nil, fmt.Errorf("lock %s: %w", g.Path(), err)
 }
 
-// Unlock gives it up.
+// Unlock releases the lock.
 func (l *Lock) Unlock() error {
-	// Closing alone would leave it to a child that is between its fork and its exec.
+	// Unlock explicitly: a child process between fork and exec would keep the lock after Close.
 	return errors.Join(unix.Flock(int(l.dir.Fd()), unix.LOCK_UN), l.dir.Close())
 }

@@ -13,13 +13,11 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// The methods of this file return control files whose limits a fault lowers for a
-// while. New is left empty for whoever knows the value; what he has to know for
-// it is returned beside the file. They read and write nothing else.
+// The methods in this file return the control files whose limits a fault lowers temporarily, together
+// with the current values. The caller computes and sets FileChange.New.
 
-// CPUControl returns the file that limits CPU time, its period in microseconds and
-// the thousandths of a CPU that the cgroup can use now: by its own limit, by those
-// above it and by its CPUs.
+// CPUControl returns the CPU limit file, the CFS period and the millicores available to the cgroup. That
+// is the minimum of its own limit, its ancestors' limits and the size of its cpuset.
 func (g *Group) CPUControl() (file change.FileChange, periodMicros, millicores int64, err error) {
 	at, err := g.changeable("cpu")
 	if err != nil {
@@ -29,7 +27,8 @@ func (g *Group) CPUControl() (file change.FileChange, periodMicros, millicores i
 	if err != nil {
 		return file, 0, 0, err
 	}
-	// The kernel would refuse a limit below it, or not leave it as it is; see Burst.
+	// The kernel rejects a limit below the burst, and writing the limit may change the burst. See
+	// burst.go.
 	if burst, err := g.fs.readBurst(at.dir, own); err != nil || burst > 0 {
 		return file, 0, 0, cmp.Or(err, fmt.Errorf("CPU burst is enabled (%s): disable it first, with `mooringctl resize INSTANCE --cpu-burst 0` or with the tool that set it", g.fs.burstFile()))
 	}
@@ -58,20 +57,20 @@ func (g *Group) CPUControl() (file change.FileChange, periodMicros, millicores i
 	return at.file(name, ""), own.period, millicores, nil
 }
 
-// Own are limits of a cgroup itself, whatever those above it have, as a container runtime takes
-// them: 0 leaves what it knows of one, so that none has a value of its own.
+// Own contains a cgroup's own limits, ignoring its ancestors, in the format of a container runtime
+// update. The runtime treats 0 as "unchanged", so "unlimited" needs a different value.
 type Own struct {
-	// QuotaMicros are -1 without a limit.
+	// QuotaMicros is -1 if unlimited.
 	QuotaMicros, PeriodMicros int64
-	// MemoryBytes are math.MaxInt64 without a limit, which the kernel reads as none (page_counter_memparse
-	// in mm/page_counter.c). With -1 runc would let the cgroup have swap, too, and CRI-O refuses it.
+	// MemoryBytes is math.MaxInt64 if unlimited (page_counter_memparse in mm/page_counter.c). With -1,
+	// runc would also allow swap, and CRI-O would reject the update.
 	MemoryBytes int64
-	// Shares are what its weight stands for where that goes with its CPU limit, else 0.
+	// Shares is the CPU weight as shares if the weight tracks the CPU limit, and 0 otherwise.
 	Shares int64
 }
 
-// OwnLimits returns those of the cgroup. They are for a container runtime, which takes away the
-// swap of whom it gives a memory limit: where the cgroup has any, that limit is 0.
+// OwnLimits returns the cgroup's limits for a container runtime update. If the cgroup may swap,
+// MemoryBytes is 0, because the runtime disables swap when it sets a memory limit.
 func (g *Group) OwnLimits() (Own, error) {
 	cpu, err := g.changeable("cpu")
 	if err != nil {
@@ -114,7 +113,7 @@ func (g *Group) OwnLimits() (Own, error) {
 	return own, nil
 }
 
-// maySwap says whether a cgroup with a memory limit may have pages on swap.
+// maySwap reports whether a cgroup with the given memory limit may use swap.
 func (f *FS) maySwap(dir string, limit int64) (bool, error) {
 	name := "memory.swap.max"
 	if f.version == 1 {
@@ -122,7 +121,7 @@ func (f *FS) maySwap(dir string, limit int64) (bool, error) {
 	}
 	v, err := readValue(filepath.Join(dir, name))
 	if errors.Is(err, os.ErrNotExist) {
-		return false, nil // nor does the kernel count it
+		return false, nil // the kernel has no swap accounting
 	}
 	if err != nil {
 		return false, err
@@ -156,13 +155,12 @@ func (g *Group) allCPUs() (int64, error) {
 	return n, nil
 }
 
-// errNoHigh is why version 1 has no memory pressure.
+// errNoHigh explains why the memory pressure fault is unavailable on cgroup v1.
 var errNoHigh = errors.New("cgroup v1 has no limit that reclaims memory without OOM kills (memory.high): " +
 	"use memory-load instead, or boot the node with cgroup v2")
 
-// HighControl returns memory.high, what it holds (0 is no limit) and what is charged
-// to the cgroup now, in bytes. From memory.high on the kernel reclaims and slows
-// down, and never kills.
+// HighControl returns the memory.high file, its value (0 if unlimited) and the current usage in bytes.
+// Above memory.high, the kernel reclaims memory and throttles processes, but never kills them.
 func (g *Group) HighControl() (file change.FileChange, limit, used int64, err error) {
 	if g.fs.version == 1 {
 		return file, 0, 0, errNoHigh
@@ -180,8 +178,8 @@ func (g *Group) HighControl() (file change.FileChange, limit, used int64, err er
 	return at.file("memory.high", ""), limit, used, nil
 }
 
-// ThreadControl returns pids.max, what it holds (0 is no limit) and how many threads
-// the cgroup and those below it have now.
+// ThreadControl returns the pids.max file, its value (0 if unlimited) and the number of threads in the
+// cgroup and its descendants.
 func (g *Group) ThreadControl() (file change.FileChange, limit, running int64, err error) {
 	at, err := g.changeable("pids")
 	if err != nil {
@@ -196,9 +194,8 @@ func (g *Group) ThreadControl() (file change.FileChange, limit, running int64, e
 	return at.file("pids.max", ""), limit, running, nil
 }
 
-// DiskControls returns the files that limit the use of disks, by the key that
-// io.max has for each limit: on version 2 they are all that one, on version 1 each
-// has a file of its own.
+// DiskControls returns the file for each I/O limit, by io.max key such as "rbps". On cgroup v2 the file
+// is always io.max. On v1 each limit has its own file.
 func (g *Group) DiskControls() (map[string]change.FileChange, error) {
 	controller := "blkio"
 	if g.fs.version == 2 {
@@ -222,7 +219,7 @@ func (g *Group) DiskControls() (map[string]change.FileChange, error) {
 	return files, nil
 }
 
-// throttleFile is where version 1 keeps a limit that io.max calls key.
+// throttleFile returns the cgroup v1 file that corresponds to an io.max key.
 func throttleFile(key string) string {
 	direction, what := "read", key[1:]
 	if key[0] == 'w' {
@@ -231,7 +228,7 @@ func throttleFile(key string) string {
 	return "blkio.throttle." + direction + "_" + what + "_device"
 }
 
-// ProbeHigh is ProbeLimits for memory.high.
+// ProbeHigh is like ProbeLimits, but tests memory.high.
 func (f *FS) ProbeHigh() (detail string, err error) {
 	if f.version == 1 {
 		return "", errNoHigh
@@ -239,12 +236,12 @@ func (f *FS) ProbeHigh() (detail string, err error) {
 	return f.probeOne("memory", probeWrite{change.File, "memory.high", "67108864"})
 }
 
-// ProbeThreads is ProbeLimits for the number of threads.
+// ProbeThreads is like ProbeLimits, but tests pids.max.
 func (f *FS) ProbeThreads() (detail string, err error) {
 	return f.probeOne("pids", probeWrite{change.File, "pids.max", "100"})
 }
 
-// ProbeDisk is ProbeLimits for the use of a disk, given as "major:minor".
+// ProbeDisk is like ProbeLimits, but tests an I/O limit on a disk, given as "major:minor".
 func (f *FS) ProbeDisk(disk string) (detail string, err error) {
 	if f.version == 1 {
 		return f.probeOne("blkio", probeWrite{change.File, throttleFile("riops"), disk + " 1000"})
@@ -256,9 +253,8 @@ func (f *FS) probeOne(controller string, w probeWrite) (string, error) {
 	return f.probe([]string{controller}, func(string) ([]probeWrite, error) { return []probeWrite{w}, nil })
 }
 
-// Held returns how often the kernel has held a cgroup to the limit that a change of
-// class File sets, since the cgroup was made: a count by what was counted. For disks
-// it is the requests that had to pass the limit.
+// Held returns how often the kernel has enforced the limit in c's file since the cgroup was created, by
+// counter name. For disks, it counts all requests that were subject to the limit.
 func Held(c change.FileChange) (map[string]uint64, error) {
 	dir, file := filepath.Split(c.Path)
 	count := func(from, key string) (map[string]uint64, error) {
@@ -284,8 +280,8 @@ func Held(c change.FileChange) (map[string]uint64, error) {
 	return nil, nil
 }
 
-// heldDisk2 counts requests from io.stat, whose lines read "8:0 rbytes=1 wbytes=2
-// rios=3 wios=4 …"; those of a kind that limit names.
+// heldDisk2 returns the read or write request counts for the directions that limit restricts. Lines in
+// io.stat look like "8:0 rbytes=1 wbytes=2 rios=3 wios=4 …".
 func heldDisk2(dir, limit string) (map[string]uint64, error) {
 	device, _, _ := strings.Cut(limit, " ")
 	content, err := os.ReadFile(filepath.Join(dir, "io.stat"))
@@ -316,8 +312,7 @@ func heldDisk1(dir, file, limit string) (map[string]uint64, error) {
 	return map[string]uint64{kind: field(string(content), device+" "+kind, "")}, nil
 }
 
-// field returns the number behind prefix in the line that begins with start, 0
-// without one.
+// field returns the number after prefix in the line that begins with start, or 0 if not found.
 func field(content, start, prefix string) uint64 {
 	for line := range strings.Lines(content) {
 		rest, ok := strings.CutPrefix(line, start+" ")

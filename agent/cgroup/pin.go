@@ -10,19 +10,15 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// PlanPin returns the writes that tie the cgroup to some CPUs and memory
-// nodes, each a kernel list such as "0-3,8". An empty list gives back all that
-// the cgroup above has: version 2 writes the empty list, or where processes
-// are in the way of that (see Files) the list of the cgroup above, as version
-// 1 always does. What is in place already is not written again, so the
-// list of changes may be empty.
+// PlanPin returns the writes that pin the cgroup to CPUs and memory nodes, each given as a list such as
+// "0-3,8". An empty list restores the parent's full set. On cgroup v2 the empty list is written if the
+// kernel accepts it (see Files). Otherwise, and always on v1, the parent's list is written. Values that
+// are already correct are skipped, so the result may be empty.
 //
-// The memory moves with the pin: version 2 migrates pages whenever
-// cpuset.mems changes, and on version 1 cpuset.memory_migrate is set first, but
-// for all nodes: nothing has to leave any of them.
-// The kernel does that in the background and holds up changes to other
-// cgroups meanwhile; for a large database it takes seconds. So this is for
-// giving back; PlanMove is for a pin that memory has to follow.
+// The kernel migrates memory when cpuset.mems changes. On v1 this needs cpuset.memory_migrate, which
+// PlanPin sets first unless mems is empty. The migration runs in the background, takes seconds for a
+// large database and blocks changes to other cgroups. Therefore use PlanPin to unpin, and PlanMove if
+// memory must migrate.
 func (g *Group) PlanPin(cpus, mems string) ([]change.FileChange, error) {
 	changes, err := g.planPin(cpus, mems)
 	if err != nil {
@@ -57,8 +53,8 @@ func (g *Group) planPin(cpus, mems string) ([]change.FileChange, error) {
 		if err != nil {
 			return nil, err
 		}
-		// A running instance that was given everything back has the list of
-		// the cgroup above where its own was empty: that is in place too.
+		// A running instance that was unpinned has the parent's list instead of an empty one. Treat the
+		// two as equal.
 		inPlace := sameList(now, value) || value == "" && sameList(now, w.allowed)
 		restricted, err := PlanScopeCpusets([]change.FileChange{at.file(w.file, value)})
 		if err != nil {
@@ -74,11 +70,9 @@ func (g *Group) planPin(cpus, mems string) ([]change.FileChange, error) {
 	return changes, nil
 }
 
-// PlanMove returns the writes of PlanPin in two parts, between which the caller
-// moves the memory. After the first the cgroup has the CPUs, and the memory nodes
-// beside those that it had; the second takes the latter away. On version 1 the kernel
-// moves nothing by itself then; on version 2 it always moves what is left by that
-// time.
+// PlanMove splits the writes of PlanPin into two steps, between which the caller migrates the memory.
+// The first step sets the CPUs and adds the new memory nodes. The second removes the old nodes. On
+// cgroup v2 the kernel then migrates any remaining pages. On v1 it does not.
 func (g *Group) PlanMove(cpus, mems string) (widen, narrow []change.FileChange, err error) {
 	at, err := g.changeable("cpuset")
 	if err != nil {
@@ -101,14 +95,14 @@ func (g *Group) PlanMove(cpus, mems string) (widen, narrow []change.FileChange, 
 		if err != nil {
 			return nil, nil, fmt.Errorf("pin cgroup %q: %w", g.Path(), err)
 		}
-		// Before the CPUs: what is allocated from then on lies beside them.
+		// Add the memory nodes before changing the CPUs, so that new allocations are local to the new
+		// CPUs.
 		widen = append(wide, widen...)
 	}
 	return widen, narrow, nil
 }
 
-// beside returns the writes that let a cgroup use more memory nodes; none where it
-// may already.
+// beside returns the writes that add mems to the cgroup's memory nodes, if any are needed.
 func (g *Group) beside(at place, mems string) ([]change.FileChange, error) {
 	_, now, err := g.fs.effective(at.dir)
 	if err != nil {
@@ -138,9 +132,9 @@ func (g *Group) beside(at place, mems string) ([]change.FileChange, error) {
 	return changes, nil
 }
 
-// Allowed returns the CPUs and memory nodes of the cgroup above, which are all that this one can
-// have. Version 1 takes CPUs that go offline from every cpuset, and gives those that come online
-// to the root alone (kernel/cgroup/cpuset.c).
+// Allowed returns the parent's CPUs and memory nodes, which limit this cgroup's cpuset. cgroup v1
+// removes offline CPUs from every cpuset, but adds CPUs that come online only to the root
+// (kernel/cgroup/cpuset.c).
 func (g *Group) Allowed() (cpus, mems string, err error) {
 	_, over, err := g.enclosing("cpuset", g.places[g.controllerKey("cpuset")])
 	if err == nil {
@@ -152,7 +146,7 @@ func (g *Group) Allowed() (cpus, mems string, err error) {
 	return cpus, mems, nil
 }
 
-// allowed returns what the nearest cgroup above that has a cpuset may use.
+// allowed returns the effective cpuset of the nearest ancestor that has one.
 func (f *FS) allowed(over []place) (cpus, mems string, err error) {
 	for _, p := range over {
 		cpus, mems, err = f.effective(p.dir)
@@ -163,9 +157,9 @@ func (f *FS) allowed(over []place) (cpus, mems string, err error) {
 	return "", "", cpusetMissing(err)
 }
 
-// pinValue checks a list against what the cgroup above allows: version 2
-// would take it and quietly use something else. An empty list is written as
-// such on version 2 and means "as above"; version 1 knows no such thing.
+// pinValue returns the list to write. It rejects a list that the parent does not allow, which cgroup v2
+// would silently override. An empty list inherits from the parent on v2. On v1 it is replaced by the
+// parent's list.
 func (g *Group) pinValue(what, want, allowed, parent string) (string, error) {
 	l, err := parseList(want)
 	if err != nil {

@@ -12,7 +12,8 @@ type Amount struct {
 	MemoryBytes   int64 `json:"memoryBytes"`
 }
 
-// podLimit is one limit of a container and its pod, rounded as the pod keeps them. 0 is no limit.
+// podLimit contains the container's and the pod's limit for one resource, rounded to the precision of
+// the pod's cgroup. 0 means unlimited.
 type podLimit struct {
 	limit
 	at             place
@@ -30,8 +31,8 @@ func (g *Group) podLimit(l limit) (podLimit, error) {
 	return podLimit{l, over[0], l.round(over[0], container), l.round(over[0], pod)}, gone(errors.Join(errContainer, errPod))
 }
 
-// sidecars returns the part of the pod's limit that is not the container's. A pod with less than its container has
-// its original limit again.
+// sidecars returns the pod's limit minus the container's. If the pod's limit is lower than the
+// container's, it was reset, so the container's original limit is subtracted instead.
 func (p podLimit) sidecars(original int64) int64 {
 	own := p.container
 	if p.pod < own {
@@ -43,7 +44,8 @@ func (p podLimit) sidecars(original int64) int64 {
 	return max(p.pod-own, 0)
 }
 
-// SidecarShare returns what a pod's limits allow beyond those of this container, whose original limits are given.
+// SidecarShare returns the part of the pod's limits that belongs to its other containers. original
+// contains this container's limits before any resize.
 func (g *Group) SidecarShare(original Amount) (Amount, error) {
 	cpu, errCPU := g.podLimit(g.fs.cpuResource())
 	memory, errMemory := g.podLimit(g.fs.memoryResource())

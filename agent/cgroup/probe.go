@@ -13,13 +13,11 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// probeName is the name of our own cgroup, in which nothing ever runs.
+// probeName is the name of the temporary, empty cgroup that probes use.
 const probeName = "mooring.probe"
 
-// ProbeLimits finds out by doing it whether CPU and memory limits can be
-// written, read back and undone here, in a cgroup of our own that is made for
-// it and removed again. It returns what was tried, or why it cannot be done.
-// Probes must not run at the same time.
+// ProbeLimits tests whether CPU and memory limits can be written, verified and restored in a temporary
+// cgroup. It returns a description of the test. Probes must not run concurrently.
 func (f *FS) ProbeLimits() (detail string, err error) {
 	cpu := probeWrite{change.File, "cpu.max", "50000 100000"}
 	memory := probeWrite{change.File, "memory.max", "67108864"}
@@ -35,7 +33,7 @@ func (f *FS) ProbeLimits() (detail string, err error) {
 	})
 }
 
-// ProbeCpuset is ProbeLimits for pinning: to the first CPU and memory node.
+// ProbeCpuset is like ProbeLimits, but tests pinning to the first CPU and memory node.
 func (f *FS) ProbeCpuset() (detail string, err error) {
 	return f.probe([]string{"cpuset"}, func(string) ([]probeWrite, error) {
 		cpus, mems, err := f.effective(f.hierarchy("cpuset"))
@@ -54,9 +52,8 @@ func (f *FS) ProbeCpuset() (detail string, err error) {
 	})
 }
 
-// ProbeFreeze is ProbeLimits for the freezer. The cgroup is empty on purpose:
-// no process of anybody's is stopped. The kernel reports an empty one frozen
-// all the same.
+// ProbeFreeze is like ProbeLimits, but tests the freezer. The cgroup is empty, so no process is stopped,
+// but the kernel still reports it as frozen.
 func (f *FS) ProbeFreeze() (detail string, err error) {
 	w := probeWrite{change.Freeze, "cgroup.freeze", "1"}
 	if f.version == 1 {
@@ -71,8 +68,8 @@ type probeWrite struct {
 	file, value string
 }
 
-// probe makes our cgroup in each hierarchy that is concerned, tries the writes
-// there, undoes them and removes the cgroup. Every step is cleaned up after.
+// probe creates the probe cgroup for each controller, applies and reverts the writes, and removes the
+// cgroup. It also cleans up after an error.
 func (f *FS) probe(controllers []string, writes func(controller string) ([]probeWrite, error)) (string, error) {
 	var done []string
 	for _, c := range controllers {
@@ -93,8 +90,8 @@ func (f *FS) probe(controllers []string, writes func(controller string) ([]probe
 	return fmt.Sprintf("cgroup v%d: %s written, verified and restored", f.version, strings.Join(done, ", ")), nil
 }
 
-// delegated says whether a cgroup directly below the root has a controller. On
-// version 2 that is for whoever runs the machine to decide, normally systemd.
+// delegated checks that a controller is enabled for children of the root cgroup. On cgroup v2, systemd
+// normally decides this.
 func (f *FS) delegated(controller string) error {
 	if f.version == 1 {
 		if !f.mounted(controller) {
@@ -103,7 +100,7 @@ func (f *FS) delegated(controller string) error {
 		return nil
 	}
 	if controller == "freezer" {
-		return nil // part of every cgroup on version 2
+		return nil // always available on cgroup v2
 	}
 	file := filepath.Join(f.tree, "cgroup.subtree_control")
 	have, err := readWords(file)
@@ -147,8 +144,8 @@ func probeIn(dir string, writes []probeWrite) (files []string, err error) {
 	return files, nil
 }
 
-// makeProbe makes our cgroup. One left by an agent that was killed while
-// probing is removed first; it is ours by its name and empty.
+// makeProbe creates the probe cgroup. It first removes one left by an agent that was killed during a
+// probe.
 func makeProbe(dir string) error {
 	err := os.Mkdir(dir, 0o755)
 	if errors.Is(err, os.ErrExist) {

@@ -14,8 +14,8 @@ import (
 	"syscall"
 )
 
-// unlimited is the smallest value that means "no limit" in a version 1 memory
-// file: the kernel writes the largest multiple of the page size below 2^63.
+// unlimited is the threshold from which a cgroup v1 memory limit means "no limit". The kernel shows the
+// largest multiple of the page size below 2^63.
 const unlimited = math.MaxInt64 - 1<<20
 
 func isNoDevice(err error) bool { return errors.Is(err, syscall.ENODEV) }
@@ -35,7 +35,7 @@ func readWords(name string) ([]string, error) {
 	return strings.Fields(v), err
 }
 
-// readBytes reads a memory size; 0 stands for "max" and its version 1 forms.
+// readBytes reads a memory size. It returns 0 for "max" and its cgroup v1 equivalents.
 func readBytes(name string) (int64, error) {
 	v, err := readValue(name)
 	if err != nil {
@@ -51,8 +51,7 @@ func readBytes(name string) (int64, error) {
 	return n, nil
 }
 
-// parseBytes reads a memory size as control files hold it; math.MaxInt64 is
-// no limit.
+// parseBytes parses a memory size from a control file. math.MaxInt64 means unlimited.
 func parseBytes(s string) (int64, error) {
 	if s == "max" || s == "-1" {
 		return math.MaxInt64, nil
@@ -67,11 +66,11 @@ func parseBytes(s string) (int64, error) {
 	return int64(n), nil
 }
 
-// maxQuota is more microseconds than the kernel takes (max_cfs_runtime in
-// kernel/sched/core.c) and few enough to multiply by 1000.
+// maxQuota, in microseconds, is above the kernel's maximum (max_cfs_runtime in kernel/sched/core.c), but
+// can be multiplied by 1000 without overflow.
 const maxQuota = 1 << 50
 
-// cpuLimit is a CFS bandwidth limit in microseconds; quota -1 is none.
+// cpuLimit is a CFS bandwidth limit in microseconds. A quota of -1 means unlimited.
 type cpuLimit struct {
 	quota, period int64
 }
@@ -97,7 +96,7 @@ func parseCPUMax(s string) (cpuLimit, error) {
 	return l, nil
 }
 
-// millicores returns the limit as millicores; 0 is none.
+// millicores returns the limit in millicores, or 0 if unlimited.
 func (l cpuLimit) millicores() int64 {
 	if l.quota < 0 || l.period <= 0 {
 		return 0
@@ -105,8 +104,8 @@ func (l cpuLimit) millicores() int64 {
 	return l.quota * 1000 / l.period
 }
 
-// readCPULimit reads the limit of a directory. Where the file does not exist
-// (the root of version 2, or a controller that is not enabled) there is none.
+// readCPULimit reads a cgroup's CPU limit. A missing cpu.max (root cgroup or disabled controller) means
+// unlimited.
 func (f *FS) readCPULimit(dir string) (cpuLimit, error) {
 	if f.version == 2 {
 		v, err := readValue(filepath.Join(dir, "cpu.max"))
@@ -136,7 +135,7 @@ func (f *FS) readCPULimit(dir string) (cpuLimit, error) {
 	return cpuLimit{quota: quota, period: period}, nil
 }
 
-// readMemoryLimit reads the limit of a directory in bytes; 0 is none.
+// readMemoryLimit returns a cgroup's memory limit in bytes, or 0 if unlimited.
 func (f *FS) readMemoryLimit(dir string) (int64, error) {
 	name := "memory.max"
 	if f.version == 1 {
@@ -189,9 +188,9 @@ func parseKeys(r io.Reader) (map[string]int64, error) {
 	return keys, lines.Err()
 }
 
-// parseNodeStat adds up some lines of memory.numa_stat by node, times unit.
-// A line reads "anon N0=1 N1=2" on version 2 and "total=3 N0=1 N1=2" on
-// version 1. It returns nil when no line has one of the names.
+// parseNodeStat sums the named lines of memory.numa_stat by node, and multiplies the sums by unit. Lines
+// look like "anon N0=1 N1=2" on cgroup v2 and "total=3 N0=1 N1=2" on v1. It returns nil if no line
+// matches.
 func parseNodeStat(r io.Reader, unit int64, names ...string) (map[int]int64, error) {
 	var nodes map[int]int64
 	lines := bufio.NewScanner(r)

@@ -14,17 +14,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ErrNoReclaim means that the kernel takes nothing back from a cgroup on request.
+// ErrNoReclaim means that proactive memory reclaim is not available for the cgroup.
 var ErrNoReclaim = errors.New("the kernel reclaims memory from this cgroup only at its limit")
 
-// ErrByHigh is an ErrNoReclaim of version 2 before Linux 5.19, where memory.high does the same
-// while it is below what is charged. That is a change, and the caller's to make and to take back.
+// ErrByHigh wraps ErrNoReclaim on cgroup v2 before Linux 5.19. The caller can instead reclaim memory by
+// lowering memory.high below the usage, and must restore it afterwards.
 var ErrByHigh = fmt.Errorf("%w: it has no memory.reclaim", ErrNoReclaim)
 
-// Reclaim has the kernel take back about so many bytes of page cache and the like from
-// the cgroup, and none of what would have to be swapped. It blocks for limit at most, and
-// the kernel may have found less than was asked for: Stat tells. The error is ErrNoReclaim
-// where the kernel cannot.
+// Reclaim asks the kernel to reclaim about the given number of bytes from the cgroup's caches, without
+// swapping. limit is the timeout. The kernel may reclaim less, so check the result with Stat. The error
+// wraps ErrNoReclaim if reclaim is not available.
 func (g *Group) Reclaim(bytes int64, limit time.Duration) error {
 	if err := g.check(); err != nil {
 		return err
@@ -41,8 +40,8 @@ func (g *Group) Reclaim(bytes int64, limit time.Duration) error {
 	}
 	defer unix.Close(fd)
 	amount := strconv.FormatInt(bytes, 10)
-	// swappiness=0 is understood from Linux 6.8 on. Before that what may be swapped is
-	// reclaimed too, so that there must be nowhere to swap to.
+	// swappiness=0 requires Linux 6.8. Older kernels would also swap, so reclaim there only if the
+	// cgroup cannot use swap.
 	err = g.ask(fd, amount+" swappiness=0", limit)
 	if errors.Is(err, unix.EINVAL) {
 		if err := g.staysIn(); err != nil {
@@ -50,14 +49,14 @@ func (g *Group) Reclaim(bytes int64, limit time.Duration) error {
 		}
 		err = g.ask(fd, amount, limit)
 	}
-	// EAGAIN: less was found. EINTR: the time was over.
+	// EAGAIN means that less memory was reclaimed than requested. EINTR means that the timeout expired.
 	if err != nil && !errors.Is(err, unix.EAGAIN) && !errors.Is(err, unix.EINTR) {
 		return fmt.Errorf("write memory.reclaim: %w", gone(err))
 	}
 	return nil
 }
 
-// staysIn returns an ErrNoReclaim where to reclaim whatever there is would swap the server out.
+// staysIn returns ErrNoReclaim if unrestricted reclaim could swap out the server's memory.
 func (g *Group) staysIn() error {
 	swaps, err := g.MaySwap()
 	var node unix.Sysinfo_t
@@ -70,9 +69,9 @@ func (g *Group) staysIn() error {
 	return nil
 }
 
-// reclaim1 has the kernel begin to take all that it can, and stops it when that is enough: it takes
-// some dozen pages at a time, and looks for a signal in between (mem_cgroup_force_empty in
-// mm/memcontrol.c). So it also ends with this process, and no limit has to be touched.
+// reclaim1 starts a full reclaim on cgroup v1 and interrupts it when enough is freed. The kernel checks
+// for signals every few dozen pages (mem_cgroup_force_empty in mm/memcontrol.c). The reclaim therefore
+// also stops if this process dies, and no limit has to change.
 func (g *Group) reclaim1(bytes int64, limit time.Duration) error {
 	at, err := g.changeable("memory")
 	if err != nil {
@@ -105,15 +104,15 @@ func (g *Group) reclaim1(bytes int64, limit time.Duration) error {
 	return nil
 }
 
-// ask makes one write that goes on reclaiming until it is done, finds nothing more, or a
-// signal comes (user_proactive_reclaim in mm/vmscan.c).
+// ask writes to memory.reclaim. The write blocks until the amount is reclaimed, nothing reclaimable is
+// left, or a signal arrives (user_proactive_reclaim in mm/vmscan.c).
 func (g *Group) ask(fd int, text string, limit time.Duration) error {
 	_, err := hurry(limit, func() (int, error) { return unix.Write(fd, []byte(text)) })
 	return err
 }
 
-// MaySwap says whether the kernel may swap pages of the cgroup out to reclaim memory, on a
-// machine that has swap.
+// MaySwap reports whether the cgroup's settings allow swapping. It does not check whether the node has
+// swap.
 func (g *Group) MaySwap() (bool, error) {
 	at := g.main()
 	if g.fs.version == 1 {
@@ -126,7 +125,7 @@ func (g *Group) MaySwap() (bool, error) {
 	}
 	for _, p := range append([]place{at}, above...) {
 		most, err := readValue(filepath.Join(p.dir, "memory.swap.max"))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) { // as at the root
+		if err != nil && !errors.Is(err, fs.ErrNotExist) { // the root cgroup has no such file
 			return false, fmt.Errorf("read memory.swap.max: %w", gone(err))
 		}
 		if most == "0" {
@@ -136,8 +135,8 @@ func (g *Group) MaySwap() (bool, error) {
 	return true, nil
 }
 
-// MemoryStalled returns for how long, in all, some process of the cgroup has waited for
-// memory; 0 where the kernel does not tell (cgroup version 1, or without PSI).
+// MemoryStalled returns the total time during which at least one process in the cgroup waited for
+// memory. It returns 0 on cgroup v1 or without PSI.
 func (g *Group) MemoryStalled() (time.Duration, error) {
 	if g.fs.version != 2 {
 		return 0, nil
@@ -158,8 +157,8 @@ func (g *Group) MemoryStalled() (time.Duration, error) {
 	return time.Duration(us) * time.Microsecond, nil
 }
 
-// Refaulted returns how many bytes the cgroup has read again, in all, soon after they had been
-// reclaimed from its page cache; 0 where the kernel does not tell (cgroup version 1).
+// Refaulted returns the total bytes that the cgroup read again soon after their eviction from the page
+// cache. It returns 0 on cgroup v1.
 func (g *Group) Refaulted() (int64, error) {
 	if g.fs.version != 2 {
 		return 0, nil

@@ -19,32 +19,26 @@ const (
 	minQuota = 1000
 )
 
-// Size is a wish for new limits. A nil member stays as it is; 0 takes the
-// limit away, and what the cgroup above allows then holds.
+// Size specifies new limits. A nil field leaves the limit unchanged. 0 removes the limit, so that only
+// the parent's limit applies.
 type Size struct {
 	CPUMillicores *int64 `json:"cpuMillicores,omitempty"`
 	MemoryBytes   *int64 `json:"memoryBytes,omitempty"`
-	// Parents says that the cgroup above belongs to the instance as well, as
-	// a pod's does, and may be raised first and lowered last. It is raised
-	// only where it would hold the instance to less, keeping what it had
-	// beyond the instance's old limit for the containers beside it, and
-	// lowered only if its limit was the instance's own. Cgroups further up
-	// are never changed.
+	// Parents allows changes to the parent (pod) cgroup, which is raised first and lowered last. It is
+	// raised only if it is below the new limit, and keeps the share of the other containers. It is
+	// lowered only if it equals the instance's old limit. Higher ancestors are never changed.
 	Parents bool `json:"parents,omitempty"`
 }
 
-// PlanResize returns the writes that change the limits from cur (from Stat) to
-// want, in order: what grows before what shrinks. The list is empty when
-// nothing has to change. Growth beyond what a cgroup above allows is an error
-// that names it.
+// PlanResize returns the writes that change the limits from cur to want, with increases before
+// decreases. The list is empty if nothing changes. If an ancestor's limit is too low, the error names
+// that ancestor.
 //
-// On version 2 cpu.max keeps its period and swap limits are not touched; on
-// version 1 the limit on memory and swap together, where there is one, moves
-// by as much as the memory limit does, because it may never be the smaller.
-// Whether a smaller memory limit is survivable is asked of CheckMemory.
+// On cgroup v2, the CFS period and swap limits stay unchanged. On v1, a memory+swap limit changes by the
+// same amount as the memory limit, because it must never be lower. Use CheckMemory to check that a lower
+// memory limit is safe.
 //
-// Where the cgroup above belongs to the instance it is a pod's. The weight of one whose
-// requests are as large as its limits goes with the CPU limit.
+// With want.Parents, the CPU weight tracks the CPU limit if the pod's requests equal its limits.
 func (g *Group) PlanResize(cur Stat, want Size) ([]change.FileChange, error) {
 	var ups, downs []change.FileChange
 	wishes := []struct {
@@ -76,8 +70,8 @@ func (g *Group) PlanResize(cur Stat, want Size) ([]change.FileChange, error) {
 	return all, nil
 }
 
-// limit is what PlanResize has to know of one resource. Values are millicores
-// or bytes; 0 is no limit.
+// limit describes how to read and set the limit of one resource. Values are millicores or bytes. 0 means
+// unlimited.
 type limit struct {
 	controller string
 	name       string
@@ -92,7 +86,7 @@ func (f *FS) memoryResource() limit {
 	return limit{"memory", "memory", f.readMemoryLimit, f.setMemory, sizeText}
 }
 
-// round returns the value that a parent cgroup keeps of a limit.
+// round rounds a limit to the precision that systemd keeps, if it manages the parent cgroup.
 func (l limit) round(parent place, value int64) int64 {
 	if l.controller == "cpu" && parent.isSlice() {
 		return RoundCPU(value)
@@ -100,7 +94,7 @@ func (l limit) round(parent place, value int64) int64 {
 	return value
 }
 
-// above says whether limit a allows more than b.
+// above reports whether limit a is higher than b, where 0 means unlimited.
 func above(a, b int64) bool {
 	if a == 0 || b == 0 {
 		return a == 0 && b != 0
@@ -108,8 +102,8 @@ func above(a, b int64) bool {
 	return a > b
 }
 
-// planLimit plans one resource of the cgroup and, if it may, of the one above: what grows, and
-// what shrinks after that.
+// planLimit returns the increases and decreases for one resource of the cgroup and, if parents is true,
+// of its parent.
 func (g *Group) planLimit(l limit, from, to int64, parents bool) (grow, shrink []change.FileChange, err error) {
 	if to < 0 {
 		return nil, nil, fmt.Errorf("%s limit %d is negative", l.name, to)
@@ -130,7 +124,7 @@ func (g *Group) planLimit(l limit, from, to int64, parents bool) (grow, shrink [
 		raise, err := planParents(l, over, from, to, parents)
 		return append(raise, own...), nil, err
 	}
-	if from == 0 { // so far those above have held it to what they allow, which may be less
+	if from == 0 { // previously unlimited: an ancestor's limit may be below the new limit
 		raise, err := planParents(l, over, from, to, parents)
 		return raise, own, err
 	}
@@ -147,8 +141,8 @@ func (g *Group) planLimit(l limit, from, to int64, parents bool) (grow, shrink [
 	return nil, own, nil
 }
 
-// planContainer plans the limit of a cgroup, and that of its scope if that has one. The scope grows first and
-// shrinks last.
+// planContainer plans the limit of a cgroup, and of its enclosing systemd scope if the scope has a
+// limit. The scope is raised first and lowered last.
 func planContainer(l limit, at place, scope []place, from, to int64) ([]change.FileChange, error) {
 	if len(scope) == 0 {
 		return l.set(at, from, to)
@@ -166,8 +160,8 @@ func planContainer(l limit, at place, scope []place, from, to int64) ([]change.F
 	return append(own, follow...), err
 }
 
-// planParents returns what must be raised above a cgroup before it can grow
-// to a limit. To have no limit of its own needs nothing of those above.
+// planParents returns the writes that raise the parent's limit to allow the cgroup's new limit. Removing
+// a limit needs no such writes.
 func planParents(l limit, over []place, from, to int64, parents bool) ([]change.FileChange, error) {
 	if to == 0 {
 		return nil, nil
@@ -204,7 +198,7 @@ func (f *FS) cpuOf(dir string) (int64, error) {
 	return l.millicores(), err
 }
 
-// setCPU writes a CPU limit and keeps the period.
+// setCPU returns the write that sets a CPU limit and keeps the period.
 func (f *FS) setCPU(at place, _, to int64) ([]change.FileChange, error) {
 	now, err := f.readCPULimit(at.dir)
 	if err != nil {
@@ -231,8 +225,8 @@ func (f *FS) setCPU(at place, _, to int64) ([]change.FileChange, error) {
 	return []change.FileChange{at.file("cpu.max", text+" "+strconv.FormatInt(now.period, 10))}, nil
 }
 
-// setMemory writes a memory limit. On version 1 memory.memsw.limit_in_bytes
-// is raised before it and lowered after it.
+// setMemory returns the writes that set a memory limit. On cgroup v1, memory.memsw.limit_in_bytes is
+// raised first and lowered last.
 func (f *FS) setMemory(at place, from, to int64) ([]change.FileChange, error) {
 	if f.version == 2 {
 		return []change.FileChange{at.file("memory.max", bytesOr(to, "max"))}, nil
@@ -245,8 +239,7 @@ func (f *FS) setMemory(at place, from, to int64) ([]change.FileChange, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Both limits have a value here: no memory limit with one on memory and
-	// swap together cannot be set.
+	// Both limits are set here: the kernel does not allow a memory+swap limit without a memory limit.
 	var swap int64
 	if from > 0 {
 		swap = max(0, both-from)

@@ -10,12 +10,12 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// notice is how soon Stall sees that it is over.
+// notice is the interval at which Stall checks for cancellation.
 const notice = 5 * time.Millisecond
 
-// Stall freezes a cgroup by c for so long, or until over says so, and thaws it. It blocks
-// meanwhile. stood says whether the kernel has seen all processes stand still: one that is in
-// the kernel, as for a disk, does so when it would come back from there.
+// Stall applies the freeze c, blocks for the given duration or until the callback returns true, and then
+// thaws the cgroup. It reports whether the kernel confirmed that all processes were frozen. A process
+// that is blocked in the kernel, for example on disk I/O, freezes only when that call finishes.
 func Stall(c change.FileChange, long time.Duration, over func() bool) (stood bool, err error) {
 	t, err := Files{}.target(change.Change{Class: change.Freeze, File: &c})
 	if err != nil {
@@ -34,10 +34,10 @@ func Stall(c change.FileChange, long time.Duration, over func() bool) (stood boo
 	err = write(c.New)
 	for left := long; err == nil && left > 0 && !over(); left = time.Until(end) {
 		if !stood {
-			_, stood, _ = freezerState(t.dir, t.file, c.New) // gone, at worst
+			_, stood, _ = freezerState(t.dir, t.file, c.New) // at worst, the cgroup was removed
 		}
-		// Not time.Sleep, which comes up to a millisecond late. A signal of Go's runtime may
-		// cut it short, which does not matter.
+		// time.Sleep can wake up a millisecond late. A Go runtime signal may end this sleep early, which
+		// is harmless.
 		nap := unix.NsecToTimespec(int64(min(notice, time.Until(end))))
 		_ = unix.Nanosleep(&nap, nil)
 	}

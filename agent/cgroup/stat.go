@@ -10,54 +10,46 @@ import (
 	"github.com/containerd/cgroups/v3/cgroup2"
 )
 
-// Stat is what a cgroup may use and uses.
+// Stat contains a cgroup's limits and usage.
 type Stat struct {
-	// CPUMillicores and MemoryLimitBytes are the cgroup's own limits; 0 is
-	// none. A cgroup above it may hold it to less.
+	// CPUMillicores and MemoryLimitBytes are the cgroup's own limits, or 0 if unlimited. An ancestor may
+	// have lower limits.
 	CPUMillicores    int64
 	MemoryLimitBytes int64
-	// CPUBurstMillicores is how far it may go above its CPU limit for one period, by what it has
-	// left of it before.
+	// CPUBurstMillicores is how far the cgroup may exceed its CPU limit in one period, using saved
+	// quota.
 	CPUBurstMillicores int64
-	// CPUUsage is the CPU time used since the cgroup was made, CPUThrottled
-	// the time it was held back by its limit. On version 1 CPUUsage is 0
-	// where the cpuacct controller's directory is not known.
+	// CPUUsage and CPUThrottled are the total CPU time used and the total time throttled. On cgroup v1,
+	// CPUUsage is 0 if the cpuacct directory is unknown.
 	CPUUsage     time.Duration
 	CPUThrottled time.Duration
-	// MemoryUsageBytes is all that is charged, page cache included.
+	// MemoryUsageBytes is all charged memory, including page cache.
 	MemoryUsageBytes int64
-	// MemoryInUseBytes is what reclaim cannot take back without swapping.
+	// MemoryInUseBytes is the memory that cannot be reclaimed without swapping.
 	//
-	// On version 2: anon + shmem + sock + kernel memory other than
-	// reclaimable slab (kernel - slab_reclaimable from Linux 5.18 on, else
-	// slab_unreclaimable + kernel_stack + pagetables + percpu). Locked file
-	// pages are not in it; no engine known here locks any.
+	// On cgroup v2, it is anon + shmem + sock + unreclaimable kernel memory (kernel - slab_reclaimable
+	// since Linux 5.18, otherwise slab_unreclaimable + kernel_stack + pagetables + percpu). Locked file
+	// pages are not counted, because no supported engine locks any.
 	//
-	// On version 1: rss + shmem + kernel memory (memory.kmem.usage_in_bytes),
-	// each with the cgroups below. The kernel does not say there how much of
-	// its own memory is reclaimable, so all of it counts.
+	// On v1, it is rss + shmem + memory.kmem.usage_in_bytes, including descendants. All kernel memory
+	// counts, because v1 does not report the reclaimable part.
 	MemoryInUseBytes int64
-	// SwappedBytes is what is swapped out: neither of the above has it.
+	// SwappedBytes is the swap usage. MemoryUsageBytes and MemoryInUseBytes do not include it.
 	SwappedBytes int64
-	// OOMKills counts processes killed in the cgroup, and on version 2 in
-	// those below, for lack of memory.
+	// OOMKills counts OOM-killed processes. On cgroup v2, it includes descendants.
 	OOMKills int64
-	// CPUs and MemoryNodes are the effective cpuset as kernel lists. Where
-	// the cpuset controller is not enabled they are those of the nearest
-	// cgroup above that has it; empty where there is none at all.
+	// CPUs and MemoryNodes are the effective cpuset in the kernel's list format. If the cpuset
+	// controller is disabled, they come from the nearest ancestor that has it, or are empty.
 	CPUs        string
 	MemoryNodes string
-	// NodeBytes is memory by NUMA node; nil on a kernel that does not tell.
-	// On version 2 (from Linux 5.9) it is anonymous and shared memory, which is
-	// what follows a cpuset; page cache that no process has mapped stays where
-	// it was read until it is dropped (kernel/cgroup/cpuset.c migrates the
-	// pages of address spaces). Version 1 does not tell them apart: there it is
-	// all pages on the LRU lists.
+	// NodeBytes is the memory by NUMA node, or nil if the kernel does not report it. On cgroup v2 (since
+	// Linux 5.9), it counts anonymous and shared memory, which migrates with the cpuset. Unmapped page
+	// cache does not migrate (kernel/cgroup/cpuset.c). On v1, it counts all pages on the LRU lists.
 	NodeBytes map[int]int64
 }
 
-// Stat reads the cgroup. The files are read one after the other, so figures of
-// a busy cgroup need not agree to the byte. It does not block.
+// Stat reads the cgroup's limits and usage without blocking. The files are read in sequence, so the
+// values of a busy cgroup may be slightly inconsistent.
 func (g *Group) Stat() (Stat, error) {
 	var s Stat
 	if err := g.check(); err != nil {
@@ -76,13 +68,10 @@ func (g *Group) Stat() (Stat, error) {
 	return s, nil
 }
 
-// OOMKillsAbove counts processes killed for lack of memory in the cgroup above
-// this one and in all below that, those included that were removed since: on
-// version 2 the kernel counts an event in every cgroup upwards
-// (memcg_memory_event in include/linux/memcontrol.h). It returns false where
-// it does not: on version 1, below the root, and without the memory controller
-// above. With the mount option memory_localevents those below are not counted. It
-// does not block.
+// OOMKillsAbove counts the OOM kills in the parent cgroup and its descendants, including removed ones.
+// cgroup v2 counts each event in all ancestors (memcg_memory_event in include/linux/memcontrol.h),
+// unless it is mounted with memory_localevents. The result is false on v1, and if the parent is the root
+// or has no memory controller. The call does not block.
 func (g *Group) OOMKillsAbove() (int64, bool, error) {
 	if g.fs.version == 1 {
 		return 0, false, nil
@@ -99,8 +88,7 @@ func (g *Group) OOMKillsAbove() (int64, bool, error) {
 	return n, ok, nil
 }
 
-// goneOr returns ErrGone if that is why err came about: a cgroup that is
-// removed while it is read fails in many ways.
+// goneOr returns ErrGone if err was caused by the removal of the cgroup, and err otherwise.
 func (g *Group) goneOr(err error) error {
 	if isNoDevice(err) {
 		return gone(err)
@@ -148,7 +136,7 @@ func (g *Group) stat2(s *Stat) error {
 	}
 	s.MemoryInUseBytes = keys["anon"] + keys["shmem"] + keys["sock"] + kernelInUse(keys)
 	s.SwappedBytes, err = readBytes(filepath.Join(dir, "memory.swap.current"))
-	if err != nil && !errors.Is(err, os.ErrNotExist) { // a kernel that does not count it
+	if err != nil && !errors.Is(err, os.ErrNotExist) { // the file is missing without swap accounting
 		return err
 	}
 	s.NodeBytes, err = readNodeStat(filepath.Join(dir, "memory.numa_stat"), 1, "anon", "shmem")

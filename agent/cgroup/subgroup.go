@@ -9,8 +9,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// With the systemd driver, crun runs a container in the subgroup "container" of its scope, and can write the limits
-// to both. A Group is the subgroup, because the processes are there. The scope follows it.
+// With the systemd driver, crun runs a container in the subgroup "container" of its scope, and can write
+// the limits to both. A Group refers to the subgroup, which contains the processes. The scope's limits
+// are kept in sync with it.
 
 // ContainerPath returns the scope if cgroup is crun's subgroup, and cgroup otherwise. It accepts paths and directories.
 func ContainerPath(cgroup string) string {
@@ -23,8 +24,8 @@ func ContainerPath(cgroup string) string {
 // PodPath returns the parent of a container's cgroup, skipping the scope of crun's subgroup.
 func PodPath(cgroup string) string { return path.Dir(ContainerPath(cgroup)) }
 
-// enclosing splits the ancestors of at into the scope of crun's subgroup, if there is one, and those above the
-// container, nearest first.
+// enclosing returns a cgroup's ancestors, nearest first, in two parts: the scope around crun's subgroup
+// (if any), and the cgroups above the container.
 func (g *Group) enclosing(controller string, at place) (scope, over []place, err error) {
 	over, err = g.ancestors(g.controllerKey(controller), at)
 	if err != nil || ContainerPath(at.path) == at.path {
@@ -74,7 +75,7 @@ func PlanScopeCpusets(files []change.FileChange) ([]change.FileChange, error) {
 			return nil, gone(err)
 		}
 		if len(has) == 0 {
-			continue // it inherits the pod's
+			continue // the scope inherits the pod's cpuset
 		}
 		want, err := parseList(c.New)
 		if c.New == "" {

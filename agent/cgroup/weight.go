@@ -11,9 +11,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// planWeight returns the writes by which the weight of a pod's container goes with its CPU
-// limit, and that of the pod where the container is all that has a limit in it. A limit alone
-// says what an instance may have, and its weight what it gets when the node is busy.
+// planWeight returns the writes that scale a container's CPU weight with its CPU limit. It also scales
+// the pod's weight if the pod has the same limit. The limit is only a maximum: on a busy node, the
+// weight determines how much CPU the instance gets.
 func (g *Group) planWeight(from, to int64) ([]change.FileChange, error) {
 	at, err := g.changeable("cpu")
 	if err != nil || from == 0 || to == 0 {
@@ -49,15 +49,15 @@ func (f *FS) weightFile() string {
 	return "cpu.weight"
 }
 
-// sharesOf are the CPU shares that a kubelet derives from a request (MilliCPUToShares in
+// sharesOf converts a CPU request to shares as the kubelet does (MilliCPUToShares in
 // pkg/kubelet/cm/helpers_linux.go).
 func sharesOf(millicores int64) int64 { return min(max(millicores*1024/1000, 2), 262144) }
 
-// weightBy returns how the weight of a cgroup follows from shares, where it is that of a CPU
-// request as large as a limit, and nil where it is not. Runtimes make a weight of shares in two
-// ways: evenly, and since 2025 so that the defaults of both versions of cgroups mean the same.
+// weightBy returns the shares-to-weight formula that produces the cgroup's current weight from a request
+// of millicores, or nil if none does. Runtimes use either a linear formula or, since 2025, one that maps
+// the cgroup v1 default to the v2 default.
 func (f *FS) weightBy(at place, millicores int64) (func(shares int64) int64, error) {
-	// What a kubelet calls so has smaller requests than limits, or none.
+	// Burstable and BestEffort pods have requests below their limits, or no requests.
 	if strings.Contains(at.path, "burstable") || strings.Contains(at.path, "besteffort") {
 		return nil, nil
 	}

@@ -14,32 +14,32 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Writers notices who else writes to control files, by fanotify: a cpuset that changes does not
-// tell by whom. Use NewWriters. Its methods are safe for concurrent use.
+// Writers uses fanotify to identify other processes that write to control files. Create it with
+// NewWriters. Its methods are safe for concurrent use.
 type Writers struct {
 	proc   string
 	fd     int
 	events *os.File
 
 	mu sync.Mutex
-	// files are watched, by their path; last is who wrote to any of a key's.
+	// files contains the watched files by path. last contains the latest writer by watch key.
 	files map[string]watchedFile
 	last  map[string]writer
 }
 
-// writer is a process, by its number and in words.
+// writer is the PID and description of a process.
 type writer struct {
 	pid  int
 	name string
 }
 
-// watchedFile is kept open: the mark of a cgroup that is gone cannot be taken back by its path.
+// watchedFile stays open, because a fanotify mark cannot be removed by path after the cgroup is deleted.
 type watchedFile struct {
 	key  string
 	file *os.File
 }
 
-// NewWriters begins to watch nothing. The caller closes it. It takes CAP_SYS_ADMIN.
+// NewWriters returns a Writers with no watches. It requires CAP_SYS_ADMIN. The caller closes it.
 func NewWriters(procRoot string) (*Writers, error) {
 	fd, err := unix.FanotifyInit(unix.FAN_CLASS_NOTIF|unix.FAN_CLOEXEC|unix.FAN_NONBLOCK, unix.O_RDONLY|unix.O_CLOEXEC)
 	if err != nil {
@@ -50,8 +50,7 @@ func NewWriters(procRoot string) (*Writers, error) {
 	return w, nil
 }
 
-// Watch notes from now on who writes to the files, in the place of those that were watched
-// under the same key.
+// Watch starts recording which processes write to the files. It replaces any watch with the same key.
 func (w *Writers) Watch(key string, files ...string) error {
 	w.Forget(key)
 	w.mu.Lock()
@@ -69,13 +68,13 @@ func (w *Writers) Watch(key string, files ...string) error {
 	return nil
 }
 
-// Forget ends what Watch began.
+// Forget removes the watch with this key.
 func (w *Writers) Forget(key string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for path, f := range w.files {
 		if f.key == key {
-			_ = unix.FanotifyMark(w.fd, unix.FAN_MARK_REMOVE, unix.FAN_MODIFY, int(f.file.Fd()), "") // gone with its cgroup, at worst
+			_ = unix.FanotifyMark(w.fd, unix.FAN_MARK_REMOVE, unix.FAN_MODIFY, int(f.file.Fd()), "") // the mark may have been removed with the cgroup
 			f.file.Close()
 			delete(w.files, path)
 		}
@@ -83,22 +82,22 @@ func (w *Writers) Forget(key string) {
 	delete(w.last, key)
 }
 
-// Last names the process, other than this one, that wrote to a key's files last; "" while
-// none has.
+// Last describes the last other process that wrote to the files watched under key. It returns "" if
+// there was none.
 func (w *Writers) Last(key string) string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.last[key].name
 }
 
-// LastPID returns the number of that process, 0 while none has.
+// LastPID returns the PID of the process that Last describes, or 0.
 func (w *Writers) LastPID(key string) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.last[key].pid
 }
 
-// Close ends everything.
+// Close removes all watches.
 func (w *Writers) Close() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -109,7 +108,7 @@ func (w *Writers) Close() error {
 	return w.events.Close()
 }
 
-// read takes events until Close.
+// read handles fanotify events until Close.
 func (w *Writers) read() {
 	const size = int(unsafe.Sizeof(unix.FanotifyEventMetadata{}))
 	for buffer := make([]byte, 64*size); ; {
@@ -131,7 +130,7 @@ func (w *Writers) read() {
 	}
 }
 
-// note takes one event: a descriptor of the file, which it closes, and who wrote to it.
+// note records the writer from one event and closes the event's file descriptor.
 func (w *Writers) note(fd, pid int) {
 	if fd < 0 {
 		return // events were lost
@@ -152,7 +151,8 @@ func (w *Writers) note(fd, pid int) {
 	}
 }
 
-// name says what a process is, and who started it: runtimes have others write.
+// name describes a process. It includes the parent, because container runtimes write through child
+// processes.
 func (w *Writers) name(pid int) string {
 	read := func(pid int) (name string, parent int) {
 		b, err := os.ReadFile(filepath.Join(w.proc, strconv.Itoa(pid), "status"))

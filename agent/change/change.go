@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Class says which Handler carries out a change.
+// Class selects the Handler that applies a change.
 type Class string
 
 // The classes of changes.
@@ -15,37 +15,36 @@ const (
 	File Class = "file"
 	// Freeze stops all processes of a cgroup.
 	Freeze Class = "freeze"
-	// Stall stops all processes of a cgroup for a moment, again and again.
+	// Stall freezes a cgroup briefly and repeatedly.
 	Stall Class = "stall"
-	// Net disturbs the packets of one instance.
+	// Net injects a network fault into one instance.
 	Net Class = "net"
 	// IO fails or alters file operations of one cgroup on one device.
 	IO Class = "io"
-	// Clock has one server read a wall clock that is wrong.
+	// Clock skews the wall clock of one server.
 	Clock Class = "clock"
-	// Signal sends a signal to one process. It is over at once and cannot be
-	// taken back.
+	// Signal sends a signal to one process. It cannot be reverted.
 	Signal Class = "signal"
-	// Process has one process stand still.
+	// Process pauses one process.
 	Process Class = "process"
-	// Load uses up a resource of one instance.
+	// Load consumes a resource of one instance.
 	Load Class = "load"
-	// Command runs a program that the node's operator allows.
+	// Command runs a program that the node's administrator has allowed.
 	Command Class = "command"
 	// Table delays the requests to one device-mapper device.
 	Table Class = "table"
-	// Service stops a service of systemd.
+	// Service stops a systemd service.
 	Service Class = "service"
-	// Machine has the whole node go down and come up again.
+	// Machine restarts the node or powers it off temporarily.
 	Machine Class = "machine"
 )
 
-// Lasts says whether a change of this class stays in force until it is reverted.
-// To revert one that does not is to do nothing.
+// Lasts reports whether a change of this class stays active until it is reverted. For other classes,
+// reverting does nothing.
 func (c Class) Lasts() bool { return c != Signal }
 
-// Change is one reversible alteration. Exactly the member that Class names is
-// set (Freeze uses File).
+// Change is one reversible change to the node. Only the field that matches Class is set. Freeze uses
+// File.
 type Change struct {
 	Class   Class        `json:"class"`
 	File    *FileChange  `json:"file,omitempty"`
@@ -66,18 +65,16 @@ type Change struct {
 type FileChange struct {
 	// Path is the absolute path of the file.
 	Path string `json:"path"`
-	// CgroupID is the inode number of the directory that holds the file: a
-	// cgroup made again under the same name is another one and is left alone.
+	// CgroupID is the inode number of the file's directory. It prevents writes to a cgroup that was
+	// recreated under the same name.
 	CgroupID uint64 `json:"cgroupId"`
-	// New is the value to write. In a file with a line for each device it is one
-	// line, which may name some of its keys only.
+	// New is the value to write. For a file with one line per device, it is one line and may omit keys.
 	New string `json:"new"`
-	// Old is the value found before the first write, of what New names; Prepare
-	// fills it.
+	// Old is the original value of the setting that New changes. Prepare sets it.
 	Old string `json:"old"`
 }
 
-// NetRule disturbs the packets that an instance receives and sends.
+// NetRule describes a network fault on the packets that an instance receives and sends.
 type NetRule struct {
 	// Namespace is the network namespace on whose interfaces the rule acts. If it is nil, as in the journals of
 	// earlier releases, the rule acts on the host's end of a veth pair, which Link and Name identify.
@@ -86,77 +83,75 @@ type NetRule struct {
 	Sockets *NetSockets `json:"sockets,omitempty"`
 	// Link is the interface index in the agent's network namespace.
 	Link int `json:"link"`
-	// Name is the interface name, checked against Link before every act.
-	// Empty in a plan; Prepare fills it.
+	// Name is the interface name, which is checked against Link before every operation. Prepare sets it.
 	Name string `json:"name"`
-	// Place tells apart the rules that are on one interface at a time, from 0 on.
+	// Place is the rule's slot on the interface, starting at 0. Concurrent rules use different slots.
 	Place int `json:"place,omitempty"`
 	// Delay is added to every packet received, varied by up to Jitter.
 	Delay  time.Duration `json:"delay,omitempty"`
 	Jitter time.Duration `json:"jitter,omitempty"`
-	// Delayed extends or moves the delay to the packets sent. It requires Namespace.
+	// Delayed selects the direction of the delay. Delaying sent packets requires Namespace.
 	Delayed Direction `json:"delayed,omitempty"`
-	// These are shares of the packets received, in parts per million: dropped,
-	// received twice, received without the Delay of the others, and received with
-	// one bit changed.
+	// These are the fractions of received packets, in parts per million, that are dropped, duplicated,
+	// reordered (by skipping Delay) and corrupted (by flipping one bit).
 	LossPPM      uint32 `json:"lossPpm,omitempty"`
 	DuplicatePPM uint32 `json:"duplicatePpm,omitempty"`
 	ReorderPPM   uint32 `json:"reorderPpm,omitempty"`
 	CorruptPPM   uint32 `json:"corruptPpm,omitempty"`
-	// BytesPerSecond is how much is received at most; 0 is no limit.
+	// BytesPerSecond limits the ingress bandwidth. 0 means unlimited.
 	BytesPerSecond int64 `json:"bytesPerSecond,omitempty"`
-	// Sent is what becomes of SentPPM of the packets that the instance sends.
+	// Sent is the action for outgoing packets, and SentPPM the fraction that it affects.
 	Sent    Sent   `json:"sent,omitempty"`
 	SentPPM uint32 `json:"sentPpm,omitempty"`
-	// Statement narrows what is done to packets received to requests that carry this
-	// statement, and Protocol is what its clients speak; see package request. SpoiltPPM
-	// is the share of these requests whose text is made unreadable for the server.
+	// Statement restricts the ingress fault to requests that contain this statement. Protocol is the
+	// wire protocol (see package request). SpoiltPPM is the fraction of these requests whose text is
+	// corrupted, so that the server cannot parse it.
 	Statement string `json:"statement,omitempty"`
 	Protocol  string `json:"protocol,omitempty"`
-	// Server is the instance, by which its prepared statements are known.
+	// Server identifies the instance, for looking up its prepared statements.
 	Server    string `json:"server,omitempty"`
 	SpoiltPPM uint32 `json:"spoiltPpm,omitempty"`
-	// DNSCode is the response code that all answers of DNS over UDP get; 0 is none.
+	// DNSCode, if not 0, replaces the response code of all DNS responses over UDP.
 	DNSCode uint8 `json:"dnsCode,omitempty"`
-	// DNSAddress is what all names have in answers of DNS over UDP: in A records one of
-	// IPv4, in AAAA records one of IPv6.
+	// DNSAddress replaces the addresses in DNS responses over UDP: in A records if it is IPv4, in AAAA
+	// records if it is IPv6.
 	DNSAddress netip.Addr `json:"dnsAddress,omitzero"`
-	// Peers and Ports narrow all this to connections with these addresses and, at
-	// either end, one of these ports. Without any it is for all.
+	// Peers and Ports restrict the rule to connections with these remote addresses and these local or
+	// remote ports. An empty list matches everything.
 	Peers []netip.Prefix `json:"peers,omitempty"`
 	Ports []uint16       `json:"ports,omitempty"`
-	// Spared are addresses with which nothing is disturbed, those of the node and of
-	// the control plane, and SparedPorts single ports of TCP at addresses that have others
-	// beside. Prepare fills them.
+	// Spared lists the node and control plane addresses that are excluded from the fault. SparedPorts
+	// excludes single TCP ports of addresses that also carry other traffic. Prepare sets both.
 	Spared      []netip.Addr     `json:"spared,omitempty"`
 	SparedPorts []netip.AddrPort `json:"sparedPorts,omitempty"`
 	// Deadline is CLOCK_BOOTTIME at which the kernel stops applying the rule.
 	Deadline time.Duration `json:"deadline"`
 }
 
-// Sent says what becomes of packets that an instance sends.
+// Sent is an action on the packets that an instance sends.
 type Sent string
 
-// What becomes of them. Where it is none of these they pass.
+// The actions on outgoing packets. With any other value, packets pass unchanged.
 const (
-	// Drop loses them.
+	// Drop discards the packets.
 	Drop Sent = "drop"
-	// Refuse turns the instance's consent to a new connection into a refusal.
+	// Refuse replaces the instance's SYN-ACK with a reset, so new connections are refused.
 	Refuse Sent = "refuse"
-	// Reset turns what it sends on a connection into the end of that.
+	// Reset turns packets on established connections into TCP resets.
 	Reset Sent = "reset"
 )
 
-// IORule makes file operations of one cgroup and its descendants on one device fail, or bring something else.
+// IORule makes file operations fail or return corrupted data, for one cgroup and its descendants on one
+// device.
 type IORule struct {
 	// CgroupID identifies a memory cgroup on cgroup v1.
 	CgroupID uint64 `json:"cgroupId"`
 	Major    uint32 `json:"major"`
 	Minor    uint32 `json:"minor"`
-	// Place tells apart the rules that a cgroup has at a time. The lowest is asked first.
+	// Place is the rule's slot among the cgroup's concurrent rules. The lowest slot is evaluated first.
 	Place int `json:"place,omitempty"`
-	// These choose the operations: on open files, on files by their name, and with
-	// Descriptors whatever needs a new one, on any device and on none.
+	// These select the operations. Descriptors selects every operation that needs a new file descriptor,
+	// regardless of the device.
 	Read        bool `json:"read,omitempty"`
 	Write       bool `json:"write,omitempty"`
 	Open        bool `json:"open,omitempty"`
@@ -165,21 +160,20 @@ type IORule struct {
 	Delete      bool `json:"delete,omitempty"` // and rename
 	Truncate    bool `json:"truncate,omitempty"`
 	Descriptors bool `json:"descriptors,omitempty"`
-	// Start is the start of a program, in the cgroup and in all below it.
+	// Start selects program execution in the cgroup and its descendants.
 	Start bool `json:"start,omitempty"`
-	// Alter has reads succeed with one byte changed. Such a rule does nothing else and is
-	// for a Path.
+	// Alter makes reads succeed with one byte corrupted. It requires Path and excludes other effects.
 	Alter bool `json:"alter,omitempty"`
-	// Numbered narrows Alter to files whose name, like that of their folder, begins with a
-	// digit: PostgreSQL's tables and indexes, and nothing else below its folder base.
+	// Numbered restricts Alter to files whose name and directory name both start with a digit. Below
+	// PostgreSQL's "base" directory, this matches only tables and indexes.
 	Numbered bool `json:"numbered,omitempty"`
-	// Path narrows the rule to one file, or to what is in one folder, as process PID
-	// sees it; empty is for all. Prepare finds its Inode.
+	// Path restricts the rule to one file or directory, in the mount namespace of process PID. An empty
+	// path matches all files. Prepare sets Inode.
 	Path  string `json:"path,omitempty"`
 	PID   int    `json:"pid,omitempty"`
 	Inode uint64 `json:"inode,omitempty"`
-	// Elsewhere says that Path may be on another device, as logs are. Prepare puts Major and
-	// Minor right then.
+	// Elsewhere allows Path to be on another device, such as a log volume. Prepare then updates Major
+	// and Minor.
 	Elsewhere bool `json:"elsewhere,omitempty"`
 	// Errno is the positive error number returned to the caller, 0 with Alter.
 	Errno int `json:"errno"`
@@ -192,22 +186,22 @@ type IORule struct {
 // SignalSent is a signal to one process.
 type SignalSent struct {
 	PID int `json:"pid"`
-	// Started is when the process started, in clock ticks after boot as
-	// /proc/PID/stat has it: another one may have its number by now.
+	// Started is the process's start time from /proc/PID/stat, in clock ticks since boot. It protects
+	// against PID reuse.
 	Started uint64 `json:"started"`
 	// Signal is the name without "SIG", such as "KILL".
 	Signal string `json:"signal"`
 }
 
-// TableSwap gives one device-mapper device a table by which its requests take longer.
+// TableSwap replaces the table of a device-mapper device with one that delays I/O.
 type TableSwap struct {
 	Major uint32 `json:"major"`
 	Minor uint32 `json:"minor"`
 	// Read and Write are added to each request, in whole milliseconds.
 	Read  time.Duration `json:"read,omitempty"`
 	Write time.Duration `json:"write,omitempty"`
-	// Name and UUID are what device-mapper calls the device, and Old is the table found,
-	// a line for each piece. Prepare fills them.
+	// Name and UUID identify the device-mapper device. Old is its original table, one line per segment.
+	// Prepare sets them.
 	Name string   `json:"name"`
 	UUID string   `json:"uuid"`
 	Old  []string `json:"old"`
@@ -216,23 +210,22 @@ type TableSwap struct {
 // Device returns the number of the device, such as "253:1".
 func (t *TableSwap) Device() string { return fmt.Sprintf("%d:%d", t.Major, t.Minor) }
 
-// Handler carries out the changes of one class. All methods are called from
-// one goroutine at a time.
+// Handler applies and reverts the changes of one class. Its methods are called from one goroutine at a
+// time.
 type Handler interface {
-	// Prepare checks that the change can be made and fills its pre-image. It
-	// alters nothing.
+	// Prepare checks that the change is possible and saves the original state in c. It does not modify
+	// the node.
 	Prepare(c *Change) error
 	// Apply makes the change and reads it back.
 	Apply(c Change) error
-	// Revert restores the pre-image and reads it back. It is idempotent, and
-	// it works in a process that did not apply the change. A target that no
-	// longer exists counts as reverted.
+	// Revert restores the original state and verifies it. It is idempotent and also works in a process
+	// that did not apply the change. A target that no longer exists counts as reverted.
 	Revert(c Change) error
 }
 
-// Verifier is a Handler whose changes somebody else may undo while others of the same operation
-// are still made.
+// Verifier is implemented by a Handler whose changes another program may overwrite before the operation
+// finishes.
 type Verifier interface {
-	// Verify says whether a change is still as Apply left it.
+	// Verify checks that a change is still applied.
 	Verify(c Change) error
 }

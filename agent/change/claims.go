@@ -6,12 +6,12 @@ import (
 	"sync"
 )
 
-// HeldError says that a target belongs to another operation, which will put
-// back what it found there or is about to change it.
+// HeldError means that another operation has claimed a target, because it is about to change the target
+// or will restore it later.
 type HeldError struct {
-	// Target is what both want to alter.
+	// Target is the resource that both operations change.
 	Target string
-	// ID, Kind and Instance are those of the other operation.
+	// ID, Kind and Instance identify the other operation.
 	ID, Kind, Instance string
 }
 
@@ -19,13 +19,13 @@ func (e *HeldError) Error() string {
 	return fmt.Sprintf("%s is in use by operation %q (%s on %q) until that operation is rolled back", e.Target, e.ID, e.Kind, e.Instance)
 }
 
-// claims are the targets that the operations of some executors hold.
+// claims records which operation owns each target. Several executors can share it.
 type claims struct {
 	mu sync.Mutex
 	by map[string]claim
 }
 
-// claim is one target's holder. Two executors may use the same id.
+// claim identifies the owner of a target. Operation IDs are unique only within one executor.
 type claim struct {
 	owner              *Executor
 	id, kind, instance string
@@ -44,14 +44,14 @@ func (c *claims) take(e *Executor, op *Operation) error {
 	return nil
 }
 
-// look returns the error that take would.
+// look checks for conflicting claims without claiming anything.
 func (c *claims) look(e *Executor, op *Operation) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.free(e, op)
 }
 
-// free is look for one who holds mu.
+// free returns a HeldError if another operation has claimed a target of op. The caller holds mu.
 func (c *claims) free(e *Executor, op *Operation) error {
 	for i := range op.Changes {
 		target := op.Changes[i].target()
@@ -62,7 +62,7 @@ func (c *claims) free(e *Executor, op *Operation) error {
 	return nil
 }
 
-// drop gives back what e holds for the operation of this id.
+// drop releases the claims of one operation of e.
 func (c *claims) drop(e *Executor, id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

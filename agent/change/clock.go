@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// ClockRule has one server read a wall clock that is wrong.
+// ClockRule skews the wall clock of one server.
 type ClockRule struct {
-	// PID is the server's first process, and Started when that started, as in SignalSent. The
-	// rule is for its children as well.
+	// PID and Started identify the server's main process, as in SignalSent. The rule also applies to its
+	// children.
 	PID     int    `json:"pid"`
 	Started uint64 `json:"started"`
 	// Offset is added to the time, in whole microseconds.
@@ -30,7 +30,7 @@ func (r *ClockRule) target() string {
 }
 
 func (r *ClockRule) check() error {
-	// 1 is the node's own first process, and to a probe 0 and below stand for others.
+	// PID 1 is the node's init process. PIDs of 0 and below have special meanings for a uprobe.
 	if r.PID <= 1 || r.Started == 0 {
 		return fmt.Errorf("cannot change the %s", r.target())
 	}

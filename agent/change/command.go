@@ -9,27 +9,25 @@ import (
 	"time"
 )
 
-// CommandRun is a program that the node's operator allows, and the one that takes
-// back what it did. What each is told of its target is here as well, since whoever
-// takes it back may know nothing but this.
+// CommandRun describes a program that the node's administrator has allowed, and the program that reverts
+// it. It includes the target's details, because the reverting process may have no other information.
 type CommandRun struct {
-	// Name is what the operator calls the two.
+	// Name is the command's name in the allowlist.
 	Name string `json:"name"`
-	// Start and Revert are the programs by their absolute paths, each with its
-	// arguments. Revert must do no harm where Start did nothing, or Revert did it
-	// before.
+	// Start and Revert are absolute program paths followed by arguments. Revert must be idempotent, and
+	// safe to run even if Start did nothing.
 	Start  []string `json:"start"`
 	Revert []string `json:"revert"`
-	// Timeout is how long each of them may take.
+	// Timeout applies to each program separately.
 	Timeout time.Duration `json:"timeout"`
-	// Instance is the target, PodUID its pod's if it is in one, Group its cgroup and
-	// PID the first process of its container, or its server where it is in none.
+	// Instance is the target, with its pod's UID (if any) and its cgroup. PID is the container's first
+	// process, or the server process if there is no container.
 	Instance string `json:"instance"`
 	PodUID   string `json:"podUid,omitempty"`
 	Group    Group  `json:"group"`
 	PID      int    `json:"pid,omitempty"`
-	// Debt is the file that is there from before Start until Revert has succeeded;
-	// Prepare fills it.
+	// Debt is the path of a marker file that exists from before Start until Revert succeeds. Prepare
+	// sets it.
 	Debt string `json:"debt,omitempty"`
 }
 

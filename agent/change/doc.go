@@ -1,46 +1,40 @@
-// Package change is the one vocabulary in which anything on the node is
-// altered: placing, resizing and breaking all become a short list of
-// reversible changes, and one executor applies, verifies and undoes them.
+// Package change defines reversible changes to a node, and the executor that applies, verifies and
+// reverts them. Placement, resizing and fault injection are all expressed as lists of changes.
 //
-// A Change is plain data with its pre-image, so a plan can be printed,
-// compared, written to the journal and undone by a process that has only the
-// journal. What a change of some Class does to the kernel is known by its
-// Handler, which lives with the owner of the mechanism.
+// A Change is plain data that includes the original state (its pre-image). A plan can therefore be
+// printed, compared, journaled and reverted by a process that has only the journal. Each Class has a
+// Handler, in the package that implements the mechanism.
 //
 // The package does not decide anything and does not touch the kernel itself.
 //
 // # Order
 //
-// Apply prepares every change, which fills the pre-images, has the operation
-// written to the journal durably, and only then lets the first handler act.
-// At the end it has those who can look again whether all changes are still there.
-// Undo goes through the changes in reverse order and closes the record when
-// each of them was verified.
+// Apply prepares every change, which saves the original state, and writes the operation durably to the
+// journal before any handler applies a change. At the end, handlers that implement Verifier check their
+// changes again. Undo reverts the changes in reverse order, verifies each and then closes the journal
+// record.
 //
 // # Failure
 //
-// A change that fails, or whose handler panics, is reverted together with
-// those before it. What cannot be reverted stays open in the journal and the
-// error wraps ErrOpen: Undo may be called again, and Recover tries at the next
-// start. An operation therefore ends fully applied, fully undone, or open in
-// the journal; never half and forgotten.
+// If a change fails or its handler panics, it is reverted together with the earlier changes. If that
+// also fails, the operation stays open in the journal and the error wraps ErrOpen. Undo may be called
+// again, and Recover retries at the next start. An operation therefore ends fully applied, fully
+// reverted, or open in the journal.
 //
-// A call of the journal that failed may have reached the disk all the same.
-// Until a later call settles it, the executor counts the operation as open and
-// refuses other operations on the same targets: undoing an old record later
-// would put back a value older than theirs.
+// A failed journal write may still have reached the disk. Until the record is closed, the executor
+// treats the operation as open and rejects other operations on the same targets. Otherwise, a later
+// rollback of the old record would overwrite their changes.
 //
 // # Concurrency
 //
-// An Executor may be used from any goroutine; it works on one operation at a
-// time and its methods block while the handlers and the journal work. Several
-// executors may share a journal when each was made beside the others: one then
-// refuses, with a HeldError, what an operation of another holds or is changing.
-// Their handlers must stand being called by all.
+// An Executor is safe for concurrent use. It runs one operation at a time, and its methods block on the
+// handlers and the journal. Executors may share a journal if they are linked through the last argument
+// of NewExecutor. Each then returns a HeldError for targets that another has claimed. Shared handlers
+// must be safe for concurrent use.
 //
 // # Adding a class of change
 //
-// Add a Class, the member of Change that carries its data, and its line in
-// String, target and check; write a Handler where the mechanism lives and put
-// it into the executor's table. Say in survivesReboot what a reboot does to it.
+// Add a Class, a field of Change for its data, and cases in String, target and check. Write a Handler in
+// the package that implements the mechanism, and add it to the executor's table. Update survivesReboot
+// if the change persists across a reboot.
 package change

@@ -7,17 +7,15 @@ import (
 	"sync"
 )
 
-// ErrOpen is wrapped when an operation could not be brought to an end and its
-// record is, or may be, still open in the journal: something may be applied,
-// and Undo has to be called again. Recover does so at the next start.
+// ErrOpen means that an operation did not finish and its journal record may still be open. Some changes
+// may be applied, so call Undo again. Recover does so at the next start.
 var ErrOpen = errors.New("operation is still open")
 
-// Journal keeps the operations that are not yet undone. Both methods have done
-// their work durably when they return nil.
+// Journal stores the open operations. When a method returns nil, its result is durable.
 type Journal interface {
-	// Append records data under id, replacing what is open under it.
+	// Append stores a record under id, replacing any open record with that ID.
 	Append(id string, record []byte) error
-	// Done closes the record; an id that is not open is no error.
+	// Done closes the record. It succeeds if the record is not open.
 	Done(id string) error
 }
 
@@ -31,20 +29,19 @@ type Executor struct {
 	held map[string]*holding
 }
 
-// holding is an operation whose record is open, as far as is known here.
+// holding is an operation whose journal record may be open.
 type holding struct {
 	op *Operation
-	// rebooted says that op was applied under another boot.
+	// rebooted is true if the node has rebooted since op was applied.
 	rebooted bool
-	// settled says that the operation is wholly applied or wholly undone as
-	// it should be, and that only its record could not be closed, for err.
+	// settled is true if op is fully applied or fully reverted, but its record is not closed. err is the
+	// journal's error.
 	settled bool
 	err     error
 }
 
-// NewExecutor returns an executor with one handler a class. It keeps its
-// arguments and calls nothing yet. With others beside it, which work on the
-// same node, each refuses what an operation of another holds.
+// NewExecutor returns an executor with one handler per class. It shares claims with the given executors
+// on the same node, so that they cannot change the same target.
 func NewExecutor(handlers map[Class]Handler, j Journal, beside ...*Executor) *Executor {
 	e := &Executor{handlers: handlers, journal: j, claims: &claims{by: map[string]claim{}}, held: map[string]*holding{}}
 	for _, o := range beside {
@@ -53,9 +50,8 @@ func NewExecutor(handlers map[Class]Handler, j Journal, beside ...*Executor) *Ex
 	return e
 }
 
-// Prepare checks that op can be applied now and fills the pre-images in
-// op.Changes. It alters nothing, so printing op.Changes afterwards is a dry
-// run. Apply does the same again.
+// Prepare checks that op can be applied now and saves the original state in op.Changes. It does not
+// modify the node, so it can serve as a dry run. Apply repeats this step.
 func (e *Executor) Prepare(op *Operation) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -65,28 +61,24 @@ func (e *Executor) Prepare(op *Operation) error {
 	return e.prepare(op)
 }
 
-// Apply prepares op, journals it and applies its changes in order, each read
-// back by its handler. The pre-images in op.Changes are filled on return. When
-// a change fails or ctx ends, what was done is reverted and the error says both
-// what failed and what became of the revert; with ErrOpen not everything could
-// be reverted.
+// Apply prepares op, journals it, and applies and verifies its changes in order. It saves the original
+// state in op.Changes. If a change fails or ctx ends, Apply rolls back, and the error reports both the
+// failure and the result of the rollback. ErrOpen means that the rollback is incomplete.
 //
-// With keep the record stays open until Undo, and op is undone by Recover if
-// this process ends before; without it the record is closed once everything
-// was applied. An error that wraps ErrOpen then may also mean that op is
-// applied and only its record could not be closed: it stays applied while this
-// process lives, and Recover undoes it in the next one unless a later call of
-// Apply or Undo got the record closed.
+// If keep is true, the record stays open until Undo, and Recover reverts op if this process exits first.
+// Otherwise Apply closes the record. In that case, ErrOpen may also mean that op is applied but the
+// record could not be closed. Recover then reverts op at the next start, unless a later Apply or Undo
+// closes the record.
 //
-// op is not kept.
+// Apply keeps no reference to op.
 func (e *Executor) Apply(ctx context.Context, op *Operation, keep bool) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if err := e.check(op); err != nil {
 		return err
 	}
-	// Before the pre-images are read: what another executor is changing has
-	// none yet that could be put back.
+	// Claim the targets before reading their original state, which is not stable while another executor
+	// changes them.
 	release, err := e.claim(op)
 	if err != nil {
 		return err
@@ -114,8 +106,8 @@ func (e *Executor) Apply(ctx context.Context, op *Operation, keep bool) error {
 	return e.close(h)
 }
 
-// applyAll applies the changes of h, and looks at the end whether all of them are still there.
-// tried is how many may have been made.
+// applyAll applies the changes of h and then verifies them all. tried is the number of changes to roll
+// back on error.
 func (e *Executor) applyAll(ctx context.Context, h *holding) (tried int, err error) {
 	for i, c := range h.op.Changes {
 		if err := ctx.Err(); err != nil {
@@ -143,9 +135,9 @@ func (e *Executor) applyAll(ctx context.Context, h *holding) (tried int, err err
 // closes its record. A change that cannot be reverted does not stop the
 // others; the errors are joined and wrap ErrOpen. Undo is idempotent.
 //
-// For an operation applied with keep, the pre-images noted at Apply are used,
-// not those in op. One that is not open here, such as a placement closed long
-// ago, is journalled again first, so that a crash leaves no half of it.
+// For an operation applied with keep, Undo restores the state that Apply saved, not the state in op. An
+// operation that is not open, such as an old placement, is journaled again first, so that a crash cannot
+// leave it partly reverted.
 func (e *Executor) Undo(op *Operation) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -163,15 +155,15 @@ func (e *Executor) Undo(op *Operation) error {
 	} else if !h.settled {
 		return e.revert(h, len(h.op.Changes))
 	}
-	// What is not open, or settled, may have no record.
+	// The journal may have no record of a closed or finished operation.
 	if err := e.record(h); err != nil {
 		return fmt.Errorf("roll back %q (nothing was changed): %w", op.ID, err)
 	}
 	return e.revert(h, len(h.op.Changes))
 }
 
-// GiveUp closes the record of an operation and leaves its changes as they are: they are to stay, or
-// it could not be undone and another operation has taken its place.
+// GiveUp closes an operation's record without reverting it. Use it to make the changes permanent, or
+// when another operation has replaced one that could not be reverted.
 func (e *Executor) GiveUp(id string) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -182,8 +174,8 @@ func (e *Executor) GiveUp(id string) error {
 	return e.close(h)
 }
 
-// claim keeps other executors from the targets of op. Release gives them back
-// unless op is open then; close does that later.
+// claim reserves the targets of op. The returned function releases them unless op is still open, in
+// which case Executor.close releases them later.
 func (e *Executor) claim(op *Operation) (release func(), err error) {
 	if err := e.claims.take(e, op); err != nil {
 		return nil, err
@@ -195,7 +187,7 @@ func (e *Executor) claim(op *Operation) (release func(), err error) {
 	}, nil
 }
 
-// prepare fills the pre-images of op, which was checked. The caller holds mu.
+// prepare saves the original state in the changes of a validated operation. The caller holds mu.
 func (e *Executor) prepare(op *Operation) error {
 	for i := range op.Changes {
 		c := &op.Changes[i]
@@ -207,7 +199,7 @@ func (e *Executor) prepare(op *Operation) error {
 	return nil
 }
 
-// check refuses an operation that is malformed or in the way of another one.
+// check rejects an operation that is invalid or conflicts with another one.
 func (e *Executor) check(op *Operation) error {
 	if err := op.check(); err != nil {
 		return err
@@ -238,7 +230,7 @@ func (e *Executor) check(op *Operation) error {
 	return e.claims.look(e, op)
 }
 
-// record journals h with a copy of its operation and holds it.
+// record copies the operation of h, marks it as open and writes it to the journal.
 func (e *Executor) record(h *holding) error {
 	op, data, err := h.op.clone()
 	if err != nil {
@@ -253,7 +245,7 @@ func (e *Executor) record(h *holding) error {
 	return nil
 }
 
-// revert undoes the first n changes of h, last one first, and closes it.
+// revert reverts the first n changes of h in reverse order, and closes its record.
 func (e *Executor) revert(h *holding, n int) error {
 	var errs []error
 	for i := n - 1; i >= 0; i-- {
@@ -270,7 +262,7 @@ func (e *Executor) revert(h *holding, n int) error {
 	return e.close(h)
 }
 
-// close closes the record of an operation that is as it should be.
+// close closes the record of a finished operation and releases its claims.
 func (e *Executor) close(h *holding) error {
 	h.settled = true
 	if h.err = e.journal.Done(h.op.ID); h.err != nil {
@@ -281,18 +273,18 @@ func (e *Executor) close(h *holding) error {
 	return nil
 }
 
-// settle tries again to close what could not be closed before.
+// settle retries closing the records of finished operations.
 func (e *Executor) settle() {
 	for _, h := range e.held {
 		if h.settled {
-			// The error is kept in h and told to whom it concerns.
+			// The error is saved in h and reported to operations on the same targets.
 			_ = e.close(h)
 		}
 	}
 }
 
-// call has the handler of c do one step. A panic becomes an error: the
-// executor's promise to undo must not depend on the handlers being right.
+// call runs one step of c's handler. It converts a panic to an error, so that a handler bug cannot
+// prevent the rollback.
 func (e *Executor) call(step string, c Change, do func(Handler, Change) error) (err error) {
 	defer func() {
 		if v := recover(); v != nil {

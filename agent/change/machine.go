@@ -10,13 +10,13 @@ import (
 type MachineStop struct {
 	// NoSync skips the sync, so that unflushed writes are lost.
 	NoSync bool `json:"noSync,omitempty"`
-	// Off has the machine stay off until Deadline, when its own clock switches it on; without
-	// it the machine restarts.
+	// Off keeps the node powered off until Deadline, when an RTC alarm powers it on. If false, the node
+	// restarts.
 	Off bool `json:"off,omitempty"`
 	// Deadline is CLOCK_BOOTTIME.
 	Deadline time.Duration `json:"deadline"`
-	// Clock is the file of the alarm that switches it on, and Alarm the time of that clock, in
-	// seconds. Prepare fills them.
+	// Clock is the path of the RTC wake alarm, and Alarm is the RTC wake time in seconds. Prepare sets
+	// both.
 	Clock string `json:"clock,omitempty"`
 	Alarm int64  `json:"alarm,omitempty"`
 }

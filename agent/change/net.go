@@ -10,8 +10,8 @@ import (
 // NetNamespace identifies a network namespace.
 type NetNamespace struct {
 	Inode uint64 `json:"inode"`
-	// PID and Started identify a process in it. The kernel reuses inode numbers, so a fault starts only while this
-	// process is running.
+	// PID and Started identify a process in the namespace. The kernel reuses inode numbers, so a fault
+	// starts only while this process is running.
 	PID     int    `json:"pid"`
 	Started uint64 `json:"started"`
 }
@@ -36,7 +36,7 @@ const (
 	BothDirections Direction = "both"
 )
 
-// Where names the traffic that a rule acts on. Rules with the same result share their places.
+// Where describes the traffic that a rule acts on. Rules with the same result share one set of slots.
 func (r *NetRule) Where() string {
 	switch {
 	case r.Sockets != nil:
@@ -53,21 +53,20 @@ func (r *NetRule) HoldsReceived() bool { return r.Holds() && r.Delayed != Egress
 // HoldsSent reports whether the rule queues packets that the instance sends.
 func (r *NetRule) HoldsSent() bool { return r.Holds() && r.Delayed != Ingress }
 
-// Holds says whether a rule has a queue that holds back packets of the instance, or
-// damages them. Any other one loses or changes packets at once, or is for what is sent.
+// Holds reports whether the rule needs a queue to delay, duplicate, corrupt or rate-limit packets. Other
+// rules drop or rewrite packets immediately.
 func (r *NetRule) Holds() bool {
 	return r.Delay != 0 || r.DuplicatePPM != 0 || r.CorruptPPM != 0 || r.BytesPerSecond != 0
 }
 
-// Received says whether the rule does anything to packets that the instance receives.
+// Received reports whether the rule affects packets that the instance receives.
 func (r *NetRule) Received() bool {
 	return r.HoldsReceived() || r.LossPPM > 0 || r.SpoiltPPM > 0 || r.DNSCode > 0 || r.DNSAddress.IsValid()
 }
 
-// Turn is when a rule is asked about a packet received, of several on one interface: first
-// those that lose it, for what is lost meets nothing else, then those that change it and let it
-// go on, then those for a statement, for peers, for ports, and for all. The first that holds the
-// packet is the last to be asked.
+// Turn returns the rule's evaluation order for received packets. Rules that drop packets come first,
+// then rules that rewrite them. Queueing rules follow, from most to least specific: by statement, by
+// peer, by port, and unrestricted. Evaluation stops at the first rule that queues the packet.
 func (r *NetRule) Turn() int {
 	switch {
 	case !r.Holds() && r.LossPPM > 0:
@@ -84,8 +83,8 @@ func (r *NetRule) Turn() int {
 	return 6
 }
 
-// Meets says whether two rules on one interface are in each other's way: some packet would not
-// get what each of them says.
+// Meets reports whether two rules on one interface conflict, so that some packet would not get the
+// effect of both.
 func (r *NetRule) Meets(o *NetRule) bool {
 	return (r.hides(o) || o.hides(r) || r.same(o)) &&
 		common(r.Peers, o.Peers, netip.Prefix.Overlaps) &&
@@ -94,40 +93,40 @@ func (r *NetRule) Meets(o *NetRule) bool {
 			r.Statement == o.Statement || begins(r.Statement, o.Statement) || begins(o.Statement, r.Statement))
 }
 
-// hides says whether a packet for which both rules are lacks something of the other one.
+// hides reports whether r suppresses an effect of o on packets that match both rules.
 func (r *NetRule) hides(o *NetRule) bool {
 	switch {
 	case r.HoldsReceived() && o.HoldsReceived(), r.HoldsSent() && o.HoldsSent():
-		// One queue has it alone, and makes up for the other where it is as bad in all ways.
+		// A packet enters only one queue. That is acceptable if this queue's effects are all at least as
+		// severe.
 		return r.Turn() == o.Turn() || r.Turn() < o.Turn() && !r.covers(o)
 	case r.DNSCode > 0 && o.DNSAddress.IsValid():
-		return true // an error has no address
+		return true // a DNS error contains no address
 	case r.SpoiltPPM > 0 && o.Statement != "":
-		return true // nobody can tell it by its text any more
+		return true // a corrupted statement no longer matches by text
 	}
 	deaf, mute := r.LossPPM == 1_000_000, r.Sent == Drop && r.SentPPM == 1_000_000
-	// Who hears nothing refuses nobody, and what is lost is neither a refusal nor a reset. Either
-	// way no question for a name has an answer.
+	// Total egress loss drops resets. Total loss in either direction prevents connection refusals and
+	// DNS responses.
 	return mute && o.Sent == Reset || (deaf || mute) && (o.Sent == Refuse || r.meetsNames(o))
 }
 
-// meetsNames says whether a rule is for answers that another one changes. Peers that are not said
-// to be name servers, by their port or by the other rule, are none.
+// meetsNames reports whether r matches the DNS responses that o rewrites. The peers of r count as DNS
+// servers only if r specifies port 53 or o also specifies peers.
 func (r *NetRule) meetsNames(o *NetRule) bool {
 	return (o.DNSCode > 0 || o.DNSAddress.IsValid()) &&
 		(slices.Contains(r.Ports, 53) || len(r.Ports) == 0 && (len(r.Peers) == 0 || len(o.Peers) > 0))
 }
 
-// covers says whether what a rule holds is at least as late, scarce and damaged as by another: as
-// late at the least and on average. A limit of the rate is never made up for: what has a queue of
-// its own comes on top of what that lets through.
+// covers reports whether r is at least as severe as o in minimum delay, average delay, loss, duplication
+// and corruption. A bandwidth limit in o is never covered, because packets in r's queue would bypass it.
 func (r *NetRule) covers(o *NetRule) bool {
 	return r.Delay-r.Jitter >= o.Delay-o.Jitter && r.Delay >= o.Delay && o.BytesPerSecond == 0 &&
 		r.LossPPM >= o.LossPPM && r.DuplicatePPM >= o.DuplicatePPM && r.CorruptPPM >= o.CorruptPPM && r.ReorderPPM == o.ReorderPPM
 }
 
-// same says whether two rules that have no queue do the same to packets, of which one would be
-// enough. A packet can be lost by either of two, so these meet only where neither is narrower.
+// same reports whether two rules without a queue have a redundant effect. Two loss rules can both drop
+// packets, so they conflict only if they are equally specific.
 func (r *NetRule) same(o *NetRule) bool {
 	lose := r.Turn() == 1 && o.Turn() == 1 || r.Sent == Drop && o.Sent == Drop
 	return lose && (r.Peers == nil) == (o.Peers == nil) && (r.Ports == nil) == (o.Ports == nil) ||
@@ -137,15 +136,14 @@ func (r *NetRule) same(o *NetRule) bool {
 		r.DNSAddress.IsValid() && r.DNSAddress.BitLen() == o.DNSAddress.BitLen()
 }
 
-// common says whether two lists have anything in common; an empty one stands for all.
+// common reports whether two lists overlap. An empty list matches everything.
 func common[T any](a, b []T, same func(T, T) bool) bool {
 	return len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(x T) bool {
 		return slices.ContainsFunc(b, func(y T) bool { return same(x, y) })
 	})
 }
 
-// begins says whether a statement is one of those that another stands for, of which only the
-// beginning is given.
+// begins reports whether a statement matches a prefix pattern, which ends with an ellipsis.
 func begins(one, with string) bool {
 	for _, end := range []string{"…", "..."} {
 		if beginning, open := strings.CutSuffix(with, end); open {

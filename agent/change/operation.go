@@ -10,28 +10,27 @@ import (
 
 // Operation is a list of changes that is applied and undone as one.
 type Operation struct {
-	// ID is unique among operations that are open, on this node and in the
-	// journal.
+	// ID is unique among the node's open operations, including those in the journal.
 	ID string `json:"id"`
-	// Kind and Instance say in messages and logs what is done to whom.
+	// Kind and Instance describe the operation and its target in messages and logs.
 	Kind     string `json:"kind"`
 	Instance string `json:"instance"`
 	// Changes are applied in this order and reverted in the reverse one.
 	Changes []Change `json:"changes"`
-	// Deadline is CLOCK_BOOTTIME at which the caller will undo the
-	// operation; 0 means that there is none. The executor has no clock.
+	// Deadline is the CLOCK_BOOTTIME at which the caller will revert the operation, or 0. The executor
+	// does not enforce it.
 	Deadline time.Duration `json:"deadline,omitempty"`
 	// BootID is the kernel's /proc/sys/kernel/random/boot_id at Apply.
 	BootID string `json:"bootId"`
-	// InsteadOf are operations of other executors that could not be undone so far and whose
-	// targets this one may have all the same. Where it succeeds, the caller has them given up,
-	// and only then the record of this one closed, which tells the next process of them.
+	// InsteadOf lists operations of other executors whose rollback failed and whose targets this
+	// operation may take over. On success, the caller must call GiveUp for them before closing this
+	// operation's record, because recovery after a crash needs this list.
 	InsteadOf []string `json:"insteadOf,omitempty"`
-	// Meta belongs to the caller.
+	// Meta is opaque data that the caller stores with the operation.
 	Meta json.RawMessage `json:"meta,omitempty"`
 }
 
-// Encode returns the operation in the form in which it is journalled.
+// Encode serializes the operation for the journal.
 func (op *Operation) Encode() ([]byte, error) {
 	b, err := json.Marshal(op)
 	if err != nil {
@@ -40,8 +39,8 @@ func (op *Operation) Encode() ([]byte, error) {
 	return b, nil
 }
 
-// Decode reads what Encode wrote. A record that could not have been applied by
-// this version is an error: it is better left for a person than half undone.
+// Decode parses the output of Encode. It rejects a record that this version could not have applied,
+// because manual recovery is safer than a partial rollback.
 func Decode(data []byte) (*Operation, error) {
 	op := new(Operation)
 	if err := json.Unmarshal(data, op); err != nil {
@@ -53,7 +52,7 @@ func Decode(data []byte) (*Operation, error) {
 	return op, nil
 }
 
-// check returns what is wrong with the form of the operation.
+// check validates the operation's structure.
 func (op *Operation) check() error {
 	if op.ID == "" {
 		return errors.New("operation has no ID")
@@ -72,9 +71,8 @@ func (op *Operation) check() error {
 	return nil
 }
 
-// clone returns a copy that shares nothing with op, and its encoded form. It is
-// an error when the form does not hold the changes exactly, as with a value that
-// is not UTF-8: such a record would put back something else.
+// clone returns a deep copy of op and its encoding. It fails if encoding loses data, for example with
+// invalid UTF-8, because such a record would restore an incorrect value.
 func (op *Operation) clone() (*Operation, []byte, error) {
 	b, err := op.Encode()
 	if err != nil {
@@ -90,11 +88,10 @@ func (op *Operation) clone() (*Operation, []byte, error) {
 	return c, b, nil
 }
 
-// survivesReboot says whether what a change of this class did is still there
-// after a reboot. Control files of cgroups, processes, qdiscs, BPF maps and tables of
-// devices are state of the running kernel, and systemd starts services anew. What a command did may
-// be in files, a machine may have been switched on before its clock would have, and an unknown
-// class is not given up.
+// survivesReboot reports whether a change of this class may still need reverting after a reboot. A
+// reboot resets cgroups, processes, qdiscs, BPF maps and device-mapper tables, and restarts services.
+// However, a command may have changed files, and a wake alarm may still be set. Unknown classes are
+// assumed to survive.
 func (c Class) survivesReboot() bool {
 	switch c {
 	case File, Freeze, Stall, Net, IO, Clock, Signal, Process, Load, Table, Service:

@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// Places is how many network faults one interface can have at a time, how many faults one cgroup
-// can have for files below a path, and how many for others.
+// Places is the number of slots for concurrent faults. It applies separately to the network faults of an
+// interface, a cgroup's I/O faults with a path, and its I/O faults without a path.
 const Places = 4
 
-// FindPlace gives a change that can be on its target with others the first place there that
-// these leave free, and says whether there is one.
+// FindPlace assigns a network or I/O change the first slot that the other changes do not use. It returns
+// false if all slots are taken.
 func (c *Change) FindPlace(others []Change) bool {
 	var place *int
 	first := 0
@@ -20,7 +20,7 @@ func (c *Change) FindPlace(others []Change) bool {
 	case IO:
 		place = &c.IO.Place
 		if c.IO.Path == "" {
-			first = Places // what is for a path is asked before
+			first = Places // rules with a path are evaluated first
 		}
 	default:
 		return true
@@ -33,7 +33,7 @@ func (c *Change) FindPlace(others []Change) bool {
 	return false
 }
 
-// Meets says whether two changes for one instance want the same of the same packets or files.
+// Meets reports whether two changes for one instance conflict on the same packets or files.
 func (c Change) Meets(o Change) bool {
 	switch {
 	case c.Class != o.Class:
@@ -44,8 +44,8 @@ func (c Change) Meets(o Change) bool {
 	return c.Class == Net && c.Net.Meets(o.Net)
 }
 
-// Meets says whether two rules of one cgroup are for the same operations on the same files, and
-// neither for fewer files than the other.
+// Meets reports whether two rules of one cgroup select the same operation on overlapping paths. A rule
+// with a path does not conflict with a rule without one.
 func (r *IORule) Meets(o *IORule) bool {
 	same := r.Read && o.Read || r.Write && o.Write || r.Open && o.Open || r.OpenToWrite && o.OpenToWrite ||
 		r.Create && o.Create || r.Delete && o.Delete || r.Truncate && o.Truncate ||
@@ -53,7 +53,7 @@ func (r *IORule) Meets(o *IORule) bool {
 	return same && (r.Path == "") == (o.Path == "") && (below(r.Path, o.Path) || below(o.Path, r.Path))
 }
 
-// below says whether a path is another one, or in the folder that this is.
+// below reports whether path equals folder or is inside it.
 func below(path, folder string) bool {
 	return path == folder || strings.HasPrefix(path, folder+"/")
 }

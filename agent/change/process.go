@@ -5,12 +5,12 @@ import (
 	"strconv"
 )
 
-// ProcessStop has one process stand still.
+// ProcessStop pauses one process.
 type ProcessStop struct {
 	PID int `json:"pid"`
-	// Started is when it started, as in SignalSent.
+	// Started is the process's start time, as in SignalSent.
 	Started uint64 `json:"started"`
-	// Title is what it calls itself.
+	// Title is the process title, as shown by ps.
 	Title string `json:"title"`
 }
 
@@ -23,7 +23,7 @@ func (p *ProcessStop) target() string {
 }
 
 func (p *ProcessStop) check() error {
-	// 1 is the node's own first process, and 0 and below stand for groups.
+	// PID 1 is the node's init process. PIDs of 0 and below address process groups.
 	if p.PID <= 1 || p.Started == 0 {
 		return fmt.Errorf("cannot suspend %s", p.target())
 	}

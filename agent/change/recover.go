@@ -6,15 +6,12 @@ import (
 	"slices"
 )
 
-// Recover undoes the operations that records hold, newest first, as an earlier
-// process left them. It is to be called once, with the open records of the
-// journal in order, before anything else is applied. bootID is that of the
-// running kernel: of an operation of another boot only what survives a reboot
-// is reverted.
+// Recover reverts the operations that a previous process left open, newest first. Call it once, before
+// any Apply, with the journal's open records in order. bootID is the current boot ID. For an operation
+// from an earlier boot, only changes that survive a reboot are reverted.
 //
-// It returns the operations of which nothing is left, and the errors of the
-// others joined. Those stay open in the journal and here, and Undo may be
-// called for them again. A record that cannot be read is left alone.
+// It returns the fully reverted operations and the joined errors of the others. Those stay open, and
+// Undo may retry them. An unreadable record is left in the journal.
 func (e *Executor) Recover(records [][]byte, bootID string) (undone []*Operation, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -27,8 +24,7 @@ func (e *Executor) Recover(records [][]byte, bootID string) (undone []*Operation
 		}
 		h := &holding{op: op, rebooted: op.BootID != bootID}
 		e.held[op.ID] = h
-		// Whoever else holds a target has come to it by another record of that
-		// process; both are undone.
+		// A conflicting claim can only come from another recovered record, and both are reverted.
 		_ = e.claims.take(e, op)
 		if err := e.revert(h, len(h.op.Changes)); err != nil {
 			errs = append(errs, err)

@@ -7,10 +7,9 @@ import (
 	"time"
 )
 
-// ServiceStop stops a service of systemd, which has been told before to start it again
-// at the deadline.
+// ServiceStop stops a systemd service, after scheduling its restart at the deadline.
 type ServiceStop struct {
-	// Unit is its name, such as "postgresql@15-main.service".
+	// Unit is the service's name, such as "postgresql@15-main.service".
 	Unit string `json:"unit"`
 	// Group is its cgroup, as a path below the root of the hierarchy.
 	Group string `json:"group"`

@@ -6,20 +6,19 @@ import (
 	"time"
 )
 
-// StallRule stops all processes of a cgroup for a moment, again and again.
+// StallRule freezes a cgroup briefly and repeatedly.
 type StallRule struct {
-	// File stops them with New and lets them go on with Old.
+	// File is the freezer file. New freezes the cgroup and Old thaws it.
 	File FileChange `json:"file"`
-	// For is how long they are stopped each time, and Every how long it is from one time to
-	// the next.
+	// For is the duration of each freeze. Every is the interval between the starts of two freezes.
 	For   time.Duration `json:"for"`
 	Every time.Duration `json:"every"`
-	// Tally is the file that is there as long as this goes on. It grows by a byte each time
-	// that the kernel has seen all of them stopped. Prepare names it.
+	// Tally is the path of a counter file that exists while the fault is active. It grows by one byte
+	// for each confirmed freeze. Prepare sets it.
 	Tally string `json:"tally,omitempty"`
 }
 
-// Freeze returns the change that stops them once.
+// Freeze returns the change for a single freeze.
 func (r *StallRule) Freeze() Change { return Change{Class: Freeze, File: &r.File} }
 
 func (r *StallRule) describe() string {

@@ -191,7 +191,7 @@ func (r *IORule) describe() string {
 	return fmt.Sprintf("fail %s of %s by %s%s with %s", percent(r.PPM), series(ops), r.cgroup(), r.where(), name)
 }
 
-// where says on which files, if the rule is about files.
+// where describes the files that the rule applies to, if any.
 func (r *IORule) where() string {
 	switch {
 	case r.Descriptors || r.Start:
@@ -218,14 +218,13 @@ func (s *SignalSent) process() string {
 
 func (r *IORule) cgroup() string { return fmt.Sprintf("cgroup %d", r.CgroupID) }
 
-// percent writes parts per million as a percentage, exactly.
+// percent formats parts per million as a percentage without rounding.
 func percent(ppm uint32) string {
 	s := fmt.Sprintf("%d.%04d", ppm/10_000, ppm%10_000)
 	return strings.TrimSuffix(strings.TrimRight(s, "0"), ".") + "%"
 }
 
-// target names what the change alters: two open operations must not have one
-// in common.
+// target names the resource that the change modifies. Two open operations must not share a target.
 func (c Change) target() string {
 	switch c.Class {
 	case Stall:
@@ -258,7 +257,7 @@ func (c Change) target() string {
 	}
 }
 
-// check returns what is wrong with the form of the change.
+// check validates the change's structure.
 func (c Change) check() error {
 	set := map[Class]bool{File: c.File != nil, Stall: c.Stall != nil, Net: c.Net != nil, IO: c.IO != nil, Clock: c.Clock != nil, Signal: c.Signal != nil, Process: c.Process != nil, Load: c.Load != nil, Command: c.Command != nil, Table: c.Table != nil, Service: c.Service != nil, Machine: c.Machine != nil}
 	member := c.Class

@@ -1,11 +1,11 @@
-// Package command runs programs that the operator of a node allows as faults, and
-// those that take back what they did. Whoever asks for a fault names one of the
-// commands of the list; no text of theirs is ever a program, an option or a part of
-// an argument, and no shell is involved.
+// Package command is the fault back end for custom commands. It runs programs that the node's
+// administrator has allowed, and the programs that revert them. A fault request selects a command by
+// name. Text from the request never becomes a program, an option or part of an argument, and no shell is
+// used.
 //
-// # The list
+// # The allowlist
 //
-// Read takes a file of JSON, a list of commands:
+// Read parses a JSON file with a list of commands:
 //
 //	[{
 //	  "name": "stale-mount",
@@ -16,23 +16,23 @@
 //	  "timeout": "5s"
 //	}]
 //
-// A parameter takes the place of a whole argument, and its value must match the whole
-// pattern. Neither the file nor a program in it may be writable by anybody but root.
+// A parameter replaces a whole argument, and its value must match the whole pattern. The file and its
+// programs must be writable only by root.
 //
-// # What a program is told
+// # Program environment
 //
-// It starts in "/" with an empty environment, but for MOORING_INSTANCE,
-// MOORING_POD_UID where the instance is in a pod, MOORING_CGROUP, the directory of its
-// cgroup, and MOORING_PID, the first process of its container, or its server where it
-// is in none. The last two are missing once they are not the instance's any more.
-// Descriptor 3 is to be left open, for the children too: by it they are known to be there.
-// When memory runs out the kernel judges it as any program, and does not spare it as the agent.
+// A program starts in "/" with only these variables: MOORING_INSTANCE, MOORING_POD_UID (if the instance
+// is in a pod), MOORING_CGROUP (the cgroup directory) and MOORING_PID (the container's first process, or
+// the server if there is no container). The last two are omitted once they no longer belong to the
+// instance.
+//
+// The program and its children must keep file descriptor 3 open, because the agent uses it to detect
+// that they are running. They do not inherit the agent's OOM protection.
 //
 // # The contract
 //
-// The program of revert is run once after that of start ended or was killed, by the
-// agent, the next agent or the keeper, whichever comes first: a file, the debt, is there
-// as long as it is owed, and whoever pays has it locked meanwhile. Who pays may be killed in
-// the middle, and then it is run again; so it has to stand that, and to do no harm
-// where start did nothing. A revert that fails is tried again until it succeeds.
+// The revert program runs after the start program has exited or was killed. The agent, a restarted agent
+// or the watchdog runs it, whichever comes first. A marker file (CommandRun.Debt) exists while the
+// revert is pending, and is locked while either program runs. A failed or interrupted revert is retried
+// until it succeeds. It must therefore be idempotent, and safe even if the start program did nothing.
 package command

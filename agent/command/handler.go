@@ -14,14 +14,14 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// Handler carries out changes of class Command.
+// Handler applies and reverts changes of class Command.
 type Handler struct {
-	// Dir is where debts are kept. To revert needs none.
+	// Dir contains the marker files of pending reverts. Revert does not need it.
 	Dir string
 }
 
-// Prepare names the debt and looks at both programs: one that is not there at the end
-// must be missed at the beginning.
+// Prepare chooses the marker's path and checks both programs, so that a missing revert program is
+// detected before the fault starts.
 func (h Handler) Prepare(c *change.Change) error {
 	r := c.Command
 	if r.Debt == "" {
@@ -38,7 +38,7 @@ func (h Handler) Prepare(c *change.Change) error {
 	return nil
 }
 
-// Apply runs the program of start. From before that on its revert is owed.
+// Apply creates the marker for the pending revert, then runs the start program.
 func (h Handler) Apply(c change.Change) error {
 	debt, err := owe(c.Command.Debt)
 	if err != nil {
@@ -46,12 +46,12 @@ func (h Handler) Apply(c change.Change) error {
 	}
 	defer debt.Close()
 	if err := run(c.Command, c.Command.Start, debt); err != nil {
-		return err // what is left of the program keeps the lock, and revert waits for it
+		return err // surviving child processes keep the lock, so Revert waits for them
 	}
 	return unlock(debt)
 }
 
-// Revert runs the program of revert if that is owed, after that of start has ended.
+// Revert waits for the start program to exit, then runs the revert program if it is still pending.
 func (h Handler) Revert(c change.Change) error {
 	r := c.Command
 	debt, err := os.Open(r.Debt)
@@ -66,7 +66,7 @@ func (h Handler) Revert(c change.Change) error {
 		return fmt.Errorf("lock the pending rollback of command %q: %w", r.Name, err)
 	}
 	if !Owed(r) {
-		return unlock(debt) // somebody else has paid meanwhile
+		return unlock(debt) // another process has already reverted the command
 	}
 	if err := run(r, r.Revert, debt); err != nil {
 		return err
@@ -77,14 +77,14 @@ func (h Handler) Revert(c change.Change) error {
 	return unlock(debt)
 }
 
-// Owed says whether the program of revert is still to be run.
+// Owed reports whether the revert program still has to run.
 func Owed(r *change.CommandRun) bool {
 	_, err := os.Lstat(r.Debt)
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// owe makes a debt, durably: after a crash of the machine it is as well known as the
-// journal's record. It is locked.
+// owe creates and locks the marker of a pending revert. It syncs the marker so that, like the journal
+// record, it survives a node crash.
 func owe(path string) (*os.File, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return nil, fmt.Errorf("make directory of debts: %w", err)
@@ -103,11 +103,11 @@ func owe(path string) (*os.File, error) {
 	return debt, nil
 }
 
-// grace is what a program that is killed takes to be gone, with a little more.
+// grace is the time allowed for a killed program to exit.
 const grace = 2 * time.Second
 
-// lock takes a debt, for which it waits as long as its holder may need. One who holds
-// it for longer is stuck, and to run the program twice is the lesser evil.
+// lock locks the marker, waiting up to the program's timeout plus grace. After that, it assumes that the
+// holder is stuck and returns nil: reverting twice is better than not reverting.
 func lock(debt *os.File, patience time.Duration) error {
 	for end := time.Now().Add(patience + grace); ; time.Sleep(10 * time.Millisecond) {
 		err := unix.Flock(int(debt.Fd()), unix.LOCK_EX|unix.LOCK_NB)
@@ -120,8 +120,8 @@ func lock(debt *os.File, patience time.Duration) error {
 	}
 }
 
-// unlock gives a debt free, also for processes that a program has left running on purpose:
-// they have the descriptor, too.
+// unlock releases the marker's lock explicitly, because background processes that the program started
+// share the descriptor.
 func unlock(debt *os.File) error {
 	if err := unix.Flock(int(debt.Fd()), unix.LOCK_UN); err != nil {
 		return fmt.Errorf("unlock debt: %w", err)

@@ -18,35 +18,35 @@ import (
 )
 
 const (
-	// maxFile bounds a list of commands.
+	// maxFile is the maximum size of the allowlist file.
 	maxFile = 1 << 20
-	// DefaultTimeout is how long a program may take of which the list does not say it,
-	// and MaxTimeout the longest: no other fault of the node begins or ends meanwhile.
+	// DefaultTimeout and MaxTimeout limit a program's run time. They are short because no other fault on
+	// the node can start or stop while a program runs.
 	DefaultTimeout = 5 * time.Second
 	MaxTimeout     = 10 * time.Second
 )
 
-// List are the commands that a node's operator allows.
+// List contains the commands that the node's administrator allows.
 type List []Allowed
 
 // Allowed is one command.
 type Allowed struct {
 	Name string `json:"name"`
-	// Help is a sentence for whoever looks for a fault.
+	// Help is a one-sentence description for users.
 	Help string `json:"help"`
 	// Start and Revert are programs with their arguments, of which "{NAME}" stands for a
 	// parameter.
 	Start      []string    `json:"start"`
 	Revert     []string    `json:"revert"`
 	Parameters []Parameter `json:"parameters"`
-	// Timeout is how long each may take, such as "5s".
+	// Timeout applies to each program, for example "5s".
 	Timeout string `json:"timeout"`
 
 	timeout  time.Duration
 	patterns map[string]*regexp.Regexp
 }
 
-// Parameter is one that a fault has to give.
+// Parameter is a required argument of a command.
 type Parameter struct {
 	Name string `json:"name"`
 	// Pattern is a regular expression for the whole value.
@@ -54,7 +54,7 @@ type Parameter struct {
 	Help    string `json:"help"`
 }
 
-// Read reads a list. The error names all that is wrong in it.
+// Read reads an allowlist file. The error lists all validation failures.
 func Read(path string) (List, error) {
 	if err := rootsOwn(path); err != nil {
 		return nil, fmt.Errorf("file of commands: %w", err)
@@ -106,10 +106,10 @@ func parse(data []byte) (List, error) {
 	return l, errors.Join(errs...)
 }
 
-// named are names of commands and parameters, as package chaos takes them.
+// named matches the command and parameter names that package chaos accepts.
 var named = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 
-// check returns what is wrong with c, and reads its patterns and its timeout.
+// check validates c and parses its patterns and timeout.
 func (c *Allowed) check() error {
 	var errs []error
 	if !named.MatchString(c.Name) || len(c.Name) > 63 {
@@ -124,7 +124,7 @@ func (c *Allowed) check() error {
 	}
 	c.patterns = map[string]*regexp.Regexp{}
 	for _, p := range c.Parameters {
-		// Compiled alone first: "a)|(b" would break out of the group.
+		// Compile the pattern alone first, because "a)|(b" would escape the anchoring group.
 		_, err := regexp.Compile(p.Pattern)
 		switch {
 		case !named.MatchString(p.Name) || c.patterns[p.Name] != nil:
@@ -165,8 +165,8 @@ func (l List) Names() []string {
 	return all
 }
 
-// Resolve returns the programs of one command with these arguments in their places.
-// Nothing is said of the target yet.
+// Resolve validates the arguments and substitutes them into the named command. The caller sets the
+// target fields of the result.
 func (l List) Resolve(name string, arguments map[string]string) (change.CommandRun, error) {
 	i := slices.IndexFunc(l, func(c Allowed) bool { return c.Name == name })
 	if i < 0 {
@@ -198,7 +198,7 @@ func (l List) Resolve(name string, arguments map[string]string) (change.CommandR
 	return change.CommandRun{Name: name, Start: fill(c.Start, arguments), Revert: fill(c.Revert, arguments), Timeout: c.timeout}, nil
 }
 
-// fill puts the arguments into their places.
+// fill replaces placeholders with arguments.
 func fill(program []string, arguments map[string]string) []string {
 	filled := slices.Clone(program)
 	for i, word := range filled[1:] {

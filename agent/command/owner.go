@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// rootsOwn refuses a file that somebody other than root, or whoever runs the agent,
-// could change or put another one in the place of.
+// rootsOwn rejects a file that can be modified or replaced by a user other than root or the agent's
+// user.
 func rootsOwn(path string) error {
 	real, err := filepath.EvalSymlinks(path)
 	if err != nil {
@@ -41,9 +41,9 @@ func rootsOwn(path string) error {
 	}
 }
 
-// safe looks at the owner and the mode of a file or folder. What is mounted read-only
-// nobody can write to here, and ConfigMaps have such modes. But where it is mounted from,
-// on the host, its owner still can.
+// safe checks the owner and mode of a file or directory. The mode is ignored on read-only mounts,
+// because ConfigMap volumes are world-writable. The owner is always checked, because it can still write
+// through the host's mount.
 func safe(at string, owner int, mode fs.FileMode, readOnly bool) error {
 	switch {
 	case owner != 0 && owner != os.Geteuid():

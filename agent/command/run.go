@@ -20,16 +20,15 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// maxOutput is how much of what a program wrote is told when it fails: its end.
+// maxOutput is how many trailing bytes of a failed program's output the error includes.
 const maxOutput = 512
 
-// run runs one program and waits for its end, for the timeout of r at most. Then it is
-// killed with all of its process group. The program and its children have the debt open:
-// should this process be killed, the kernel ends the program alone, and the lock lasts for
-// as long as any of its children.
+// run runs a program and kills its process group after r.Timeout. The program and its children inherit
+// the locked marker. If this process dies, the kernel kills only the program, and the lock stays held
+// until its children exit.
 func run(r *change.CommandRun, program []string, debt *os.File) error {
-	// The kernel kills the program when the thread that started it ends, and a thread
-	// ends with the goroutine that locked it or with this process.
+	// Pdeathsig kills the program when the thread that started it exits. Lock the thread, so that it
+	// lives until the program ends.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	ctx, cancel := context.WithTimeout(context.Background(), r.Timeout)
@@ -58,17 +57,17 @@ func run(r *change.CommandRun, program []string, debt *os.File) error {
 	return nil
 }
 
-// starting is held while this process is not spared.
+// starting serializes the temporary changes to this process's oom_score_adj.
 var starting sync.Mutex
 
-// unspared calls start while the kernel judges this process as any other when memory runs
-// out. What it starts is judged alike for good, a database that a program starts again too.
+// unspared calls start with oom_score_adj set to 0. Otherwise the program and its children, such as a
+// restarted database, would inherit the agent's OOM protection.
 func unspared(start func() error) error {
 	const score = "/proc/self/oom_score_adj"
 	starting.Lock()
 	defer starting.Unlock()
 	if own, err := os.ReadFile(score); err == nil {
-		// A program that takes something back has to run, whatever becomes of this.
+		// Ignore errors: a revert program must run in any case.
 		_ = os.WriteFile(score, []byte("0"), 0)
 		defer func() { _ = os.WriteFile(score, own, 0) }()
 	}
@@ -84,8 +83,8 @@ func (t *tail) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// environment tells a program its target, as far as that is still there: the numbers of
-// cgroups and processes are given again.
+// environment returns the variables that describe the target. It omits a cgroup or PID that no longer
+// belongs to the instance, because both can be reused.
 func environment(r *change.CommandRun) []string {
 	env := []string{"MOORING_INSTANCE=" + r.Instance}
 	if r.PodUID != "" {
@@ -102,10 +101,10 @@ func environment(r *change.CommandRun) []string {
 	return env
 }
 
-// holds says whether a process is in a cgroup or below it.
+// holds reports whether a process is in a cgroup or one of its descendants.
 func holds(group string, pid int) bool {
 	found := false
-	// What cannot be read has ended meanwhile.
+	// Ignore read errors: they mean that the cgroup was removed.
 	_ = filepath.WalkDir(group, func(path string, d os.DirEntry, err error) error {
 		if err != nil || !d.IsDir() {
 			return nil

@@ -27,47 +27,48 @@ const (
 	NRI = "nri"
 	// CRI sends updates through the Container Runtime Interface, and registers no plug-in.
 	CRI = "cri"
-	// Off tells it nothing.
+	// Off disables updates to the runtime.
 	Off = "off"
 )
 
-// Modes returns all that New takes.
+// Modes returns the modes that New accepts.
 func Modes() []string { return []string{Auto, NRI, CRI, Off} }
 
-// The sockets, as the host has them; not by way of /var/run, a link that would lead out of
-// there.
+// Socket paths on the host. They avoid /var/run, an absolute symlink that would resolve outside the
+// mounted host root.
 const (
 	nriSocket        = "/run/nri/nri.sock"
 	containerdSocket = "/run/containerd/containerd.sock"
 )
 
-// sockets are those of the kubelet's interface. K3s, RKE2 and k0s bring a containerd of their own: beside
-// it the usual one is somebody else's, such as Docker's.
+// sockets lists the CRI sockets in order of preference. K3s, RKE2 and k0s bundle their own containerd.
+// On their nodes, the default socket may belong to another program, such as Docker.
 var sockets = []string{
 	"/run/k3s/containerd/containerd.sock", "/run/k0s/containerd.sock", containerdSocket, "/run/crio/crio.sock", "/run/isulad.sock",
 }
 
 const (
-	// answerWithin bounds one question to the runtime.
+	// answerWithin is the timeout of one request to the runtime.
 	answerWithin = 10 * time.Second
-	// remembered is how long a container is kept in mind that is not there: a kubelet waits up
-	// to five minutes before it starts one again.
+	// remembered is how long the cpuset of a stopped container is kept. The kubelet's restart backoff is
+	// up to five minutes.
 	remembered = 15 * time.Minute
 )
 
-// Container names one of a pod. One that is started again is the same.
+// Container identifies a container in a pod, across restarts.
 type Container struct{ PodUID, Name string }
 
-// Place is where a container is to be, in lists of the kernel's; without any it stays as it is.
+// Place is a container's cpuset, in the kernel's list format. Empty lists leave the cpuset unchanged.
 type Place struct {
 	CPUs, Mems string
-	// Passing says that it only may be there at the moment, as while its memory is on its way: it
-	// is left so, and does not begin there when it is started again.
+	// Passing marks a temporary cpuset, for example during memory migration. It is kept across updates
+	// but is not used for a restarted container.
 	Passing bool
 }
 
-// Limits are those in force. The runtime writes them with a place, so it has to be told. What is 0
-// stays as it knows it: without a limit the quota is -1, and the memory math.MaxInt64.
+// Limits contains a container's current limits. They are sent with each cpuset update, because the
+// runtime rewrites them too. 0 keeps the runtime's recorded value. Unlimited is -1 for the quota and
+// math.MaxInt64 for memory.
 type Limits struct {
 	CPUQuotaMicros, CPUPeriodMicros, CPUShares, MemoryBytes int64
 	// MemorySwapBytes limits memory and swap together, and is -1 for any amount of swap. With 0, a runtime that
@@ -79,35 +80,35 @@ type Limits struct {
 // concurrent use.
 type Runtime struct {
 	mode, root string
-	sockets    []string // as the host has them
+	sockets    []string // paths on the host
 	log        *slog.Logger
 
 	mu     sync.Mutex
 	places map[Container]remember
-	// born are containers that began in their place, until Noted.
+	// born contains the containers that the NRI plug-in pinned at creation, until Noted is called.
 	born map[Container]bool
 	told teller
-	// met says that somebody was told before.
+	// met is true if the runtime has ever been connected.
 	met bool
-	// how says in words what is told, or why nothing is.
+	// how describes the connection, or why there is none.
 	how string
 	// pluggedIn is true while the NRI plug-in is registered.
 	pluggedIn bool
 }
 
-// remember is where a container begins, where it may be now, and when it was there last.
+// remember contains a container's cpuset for restarts, its current cpuset, and when it was last seen.
 type remember struct {
 	begins, now Place
 	seen        time.Time
 }
 
-// teller is one way to tell the runtime.
+// teller sends resource updates to the runtime.
 type teller interface {
 	tell(ctx context.Context, id string, p Place, l Limits) error
 }
 
-// New returns the runtime of the host whose root is at root. Socket is where it serves the kubelet,
-// a path on the host; it is looked for where that is empty. It contacts nothing yet.
+// New returns a Runtime for the host file system mounted at root, without connecting. socket is the host
+// path of the CRI socket. If it is empty, the known paths are searched.
 func New(mode, socket, root string, log *slog.Logger) *Runtime {
 	all := sockets
 	if socket != "" {
@@ -119,9 +120,8 @@ func New(mode, socket, root string, log *slog.Logger) *Runtime {
 	return &Runtime{mode: mode, root: root, sockets: all, log: log.With("component", "cri"), places: map[Container]remember{}, born: map[Container]bool{}, how: notAsked}
 }
 
-// Keep says where containers are that are there now, and are to be again when they are started
-// again. Of one that is not named its place is kept in mind for a quarter of an hour; a place
-// of no CPUs forgets it at once.
+// Keep records the cpusets of the running containers, for use on updates and restarts. An entry expires
+// after 15 minutes without a refresh. A Place without CPUs removes the entry immediately.
 func (r *Runtime) Keep(all map[Container]Place, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -145,7 +145,7 @@ func (r *Runtime) Keep(all map[Container]Place, now time.Time) {
 	}
 }
 
-// Now returns what Keep last said of a container, nothing where it is not kept.
+// Now returns the cpuset that Keep last recorded for a container, or the zero Place.
 func (r *Runtime) Now(c Container) Place {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -158,15 +158,15 @@ func (r *Runtime) begins(c Container) Place {
 	return r.places[c].begins
 }
 
-// Born says that a container was made for the place that Keep had for it, which nobody has
-// Noted yet.
+// Born reports whether the NRI plug-in pinned the container at creation and Noted has not been called
+// since.
 func (r *Runtime) Born(c Container) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.born[c]
 }
 
-// Noted says that it is on record that a container was Born.
+// Noted clears the Born flag. Call it after recording the pin.
 func (r *Runtime) Noted(c Container) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -204,14 +204,14 @@ func (r *Runtime) now(t teller, how string) {
 	news := r.how != how
 	r.told, r.how, r.met = t, how, r.met || t != nil
 	r.mu.Unlock()
-	if news { // a log may take long, and the runtime's questions wait for the lock
+	if news { // log outside the lock, so that a slow log cannot block NRI events
 		r.log.Info("container runtime", "how", how)
 	}
 }
 
-// Tell has the runtime write a place that is in force already, with the limits that are, so
-// that it writes the same from then on. It blocks for ten seconds at most. Where no runtime
-// can be told it does nothing; for one that is only away it returns ErrAway.
+// Tell sends a container's applied cpuset and limits to the runtime, so that later runtime updates
+// preserve them. It blocks for up to ten seconds. It does nothing if updates are off or no runtime was
+// ever reachable, and returns ErrAway if the runtime is temporarily disconnected.
 func (r *Runtime) Tell(ctx context.Context, id string, p Place, l Limits) error {
 	r.mu.Lock()
 	t, away := r.told, r.mode != Off && (r.met || r.how == notAsked)
@@ -234,8 +234,8 @@ func (r *Runtime) Tell(ctx context.Context, id string, p Place, l Limits) error 
 	return nil
 }
 
-// Once is Tell for a process that does not Run. It is told by CRI, and nothing is done where
-// there is no runtime or New was told so.
+// Once is like Tell, but opens its own CRI connection, for processes that do not call Run. It does
+// nothing if there is no runtime or the mode is Off.
 func (r *Runtime) Once(ctx context.Context, id string, p Place, l Limits) error {
 	socket, err := r.socket()
 	if r.mode == Off || errors.Is(err, errNoRuntime) {
@@ -277,7 +277,7 @@ func reconnect(ctx context.Context, connect func()) {
 		begun := time.Now()
 		connect()
 		if time.Since(begun) > last {
-			wait = first // it was there for a while
+			wait = first // reset the backoff after a stable connection
 		}
 		select {
 		case <-ctx.Done():
@@ -288,12 +288,12 @@ func reconnect(ctx context.Context, connect func()) {
 
 var errNoRuntime = errors.New("no CRI socket found")
 
-// ErrAway is what Tell returns while nobody is there to be told, but somebody was or may be soon.
+// ErrAway means that the runtime is disconnected, or that the first connection attempt has not finished.
 var ErrAway = errors.New("the container runtime is not connected")
 
 const notAsked = "not connected yet"
 
-// socket finds that of the runtime.
+// socket returns the first CRI socket that exists.
 func (r *Runtime) socket() (string, error) {
 	for _, s := range r.sockets {
 		path := filepath.Join(r.root, s)
@@ -314,8 +314,8 @@ func dial(socket string) (client, *grpc.ClientConn, error) {
 	return client{runtime.NewRuntimeServiceClient(conn)}, conn, nil
 }
 
-// askOlder asks again by the name that the interface had up to containerd 1.5 and CRI-O 1.19. What is
-// asked here is the same in both.
+// askOlder retries an unimplemented call with CRI v1alpha2, for containerd up to 1.5 and CRI-O up to
+// 1.19. The messages used here are identical in both versions.
 func askOlder(ctx context.Context, method string, question, answer any, conn *grpc.ClientConn, ask grpc.UnaryInvoker, o ...grpc.CallOption) error {
 	err := ask(ctx, method, question, answer, conn, o...)
 	if status.Code(err) != codes.Unimplemented {
@@ -328,7 +328,7 @@ func askOlder(ctx context.Context, method string, question, answer any, conn *gr
 	return older
 }
 
-// client tells the runtime by the kubelet's interface for as long as it answers.
+// client connects through CRI and blocks until a health check fails or ctx ends.
 func (r *Runtime) client(ctx context.Context) error {
 	socket, err := r.socket()
 	if err != nil {

@@ -1,10 +1,10 @@
-// Package cri tells the container runtime of a node which CPUs and memory nodes containers of
-// databases are to have.
+// Package cri keeps the container runtime's record of database cpusets and limits in sync with their
+// cgroups.
 //
-// A cpuset that is written to a container's cgroup alone is as durable as the runtime's next
-// update: whoever has it change anything, such as the kubelet with a new limit, has it write
-// all that it knows. And a container that is started again begins where the runtime says, far
-// from the memory that it gets a moment later. So what was written is told to the runtime.
+// A cpuset that is written only to the cgroup is lost at the runtime's next update, such as a resize by
+// the kubelet, because the runtime rewrites all values that it knows. A restarted container also starts
+// with the runtime's cpuset, and may allocate memory on the wrong NUMA node. The agent therefore sends
+// its changes to the runtime.
 //
 // Every update that the agent initiates is an UpdateContainerResources call of the Container
 // Runtime Interface (CRI). It lasts until the container restarts.
@@ -14,22 +14,20 @@
 // events. For an unsolicited update, CRI-O and containerd before 2.4 take two locks in the opposite
 // order from a container event, and can then neither start nor stop any container.
 //
-// The socket is looked for where containerd, that of k3s, RKE2 and k0s, CRI-O and iSulad have it; another
-// one has to be named.
+// The sockets of containerd, k3s, RKE2, k0s, CRI-O and iSulad are detected automatically. Other paths
+// require --runtime-socket.
 //
-// It is told before memory moves, too, and not only after: with the former place alone it would
-// take the new memory nodes away at the next change, and have the kernel move all back at once.
-// Of what changes while a fault is on a container it is told afterwards: it would write the
-// fault's limits for good. What it refuses, does not answer to, or was away for, it is told again by
-// package agent.
+// The runtime is updated both before and after a memory migration. Otherwise an update during the
+// migration would restore the old memory nodes, and the kernel would move all pages back. Updates are
+// postponed while a container has a fault, because the runtime would make the fault's limits permanent.
+// The agent retries failed updates.
 //
 // Runtime.Spec reads back what the runtime has on record: the OCI spec in the verbose container status.
 //
-// # Not in the way
+// # Effect on other containers
 //
-// The runtime asks its plug-ins whenever a container is made, of whatever pod. Answers come
-// from memory and are never errors. A container for which somebody else has chosen CPUs, the
-// kubelet or another plug-in, is left to them: two that choose would keep it from being made.
-// An agent that does not answer at all costs the node's runtime one wait of two seconds, after
-// which it goes on without it.
+// The runtime calls its plug-ins for every new container in any pod. This plug-in answers from memory
+// and never returns an error. It skips a container whose cpuset was set by the kubelet or another
+// plug-in, because a conflict would make the creation fail. If the agent does not respond, the runtime
+// waits two seconds once and then continues without the plug-in.
 package cri

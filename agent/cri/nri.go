@@ -13,11 +13,11 @@ import (
 	"github.com/containerd/nri/pkg/stub"
 )
 
-// registered is how long the runtime may take to let a plug-in in: first it tells it of all
+// registered is the timeout for plug-in registration, during which the runtime sends the list of all
 // containers.
 const registered = time.Minute
 
-// errNoNRI is of a runtime without a Node Resource Interface.
+// errNoNRI means that the runtime does not offer the Node Resource Interface.
 var errNoNRI = errors.New("NRI is disabled or unsupported in the container runtime")
 
 // answerEvents keeps the plug-in registered until ctx ends.
@@ -32,20 +32,20 @@ func (r *Runtime) answerEvents(ctx context.Context) {
 	})
 }
 
-// plugIn is a plug-in of the runtime until that ends the connection or ctx ends.
+// plugIn registers the NRI plug-in and blocks until the runtime disconnects or ctx ends.
 func (r *Runtime) plugIn(ctx context.Context, socket string) error {
 	conn, err := (&net.Dialer{Timeout: answerWithin}).DialContext(ctx, "unix", socket)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errNoNRI, err)
 	}
 	lost := make(chan struct{})
-	// The last of all, so that it sees what the others chose.
+	// Index 99 makes this plug-in run last, so that it sees the other plug-ins' changes.
 	p, err := stub.New(&plugin{r}, stub.WithPluginName("mooring"), stub.WithPluginIdx("99"), stub.WithConnection(conn),
 		stub.WithOnClose(func() { close(lost) }), stub.WithLogger(quiet{r.log}))
 	if err != nil {
 		return errors.Join(fmt.Errorf("create the NRI plug-in: %w", err), conn.Close())
 	}
-	// It does not heed ctx once it has registered.
+	// Start ignores ctx after it has registered, so wait for it with a timeout.
 	started := make(chan error, 1)
 	go func() { started <- p.Start(context.WithoutCancel(ctx)) }()
 	select {
@@ -80,7 +80,7 @@ func (r *Runtime) setPluggedIn(is bool) {
 // UpdateContainers can deadlock CRI-O, and containerd before 2.4.
 type plugin struct{ *Runtime }
 
-// CreateContainer has a container begin in its place, unless somebody else has chosen one.
+// CreateContainer applies the recorded cpuset to a new container, unless it already has one.
 func (p *plugin) CreateContainer(_ context.Context, pod *api.PodSandbox, c *api.Container) (*api.ContainerAdjustment, []*api.ContainerUpdate, error) {
 	at := p.begins(Container{pod.GetUid(), c.GetName()})
 	if at.CPUs == "" || chosen(c.GetLinux().GetResources()) {
@@ -95,7 +95,7 @@ func (p *plugin) CreateContainer(_ context.Context, pod *api.PodSandbox, c *api.
 	return a, nil, nil
 }
 
-// UpdateContainer leaves a container where it is while others change its limits.
+// UpdateContainer preserves a container's cpuset when another client changes its limits.
 func (p *plugin) UpdateContainer(_ context.Context, pod *api.PodSandbox, c *api.Container, wanted *api.LinuxResources) ([]*api.ContainerUpdate, error) {
 	at := p.Now(Container{pod.GetUid(), c.GetName()})
 	if at.CPUs == "" || chosen(wanted) {
@@ -113,7 +113,7 @@ func chosen(r *api.LinuxResources) bool {
 	return r.GetCpu().GetCpus() != "" || r.GetCpu().GetMems() != ""
 }
 
-// quiet passes on what a person may have to know; each event is none of that.
+// quiet is an NRI logger that keeps only warnings and errors.
 type quiet struct{ log *slog.Logger }
 
 func (q quiet) Debugf(context.Context, string, ...any) {}

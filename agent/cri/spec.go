@@ -17,13 +17,14 @@ import (
 // Spec is the part of a container's OCI runtime spec that the agent uses. The runtime writes these limits again
 // whenever it updates the container.
 type Spec struct {
-	// CgroupPath is the container's cgroup below the root of the hierarchy. It is empty if the spec does not say.
+	// CgroupPath is the container's cgroup, relative to the root of the hierarchy. It is empty if
+	// unknown.
 	CgroupPath string
 	// CPUMillicores and MemoryBytes are 0 without a limit.
 	CPUMillicores, MemoryBytes int64
 	// SwapBytes is the swap allowed in addition to MemoryBytes, or -1 for any amount.
 	SwapBytes int64
-	// CPUs and Mems are kernel lists. They are empty if the runtime does not set them.
+	// CPUs and Mems are lists such as "0-3,8". They are empty if the runtime does not set them.
 	CPUs, Mems string
 	// Mounts are the bind mounts, in the order in which they are made.
 	Mounts []Mount

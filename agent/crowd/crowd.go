@@ -1,4 +1,4 @@
-// Package crowd bounds the connections to a port that every pod can reach.
+// Package crowd is a connection limiter for ports that every pod can reach.
 package crowd
 
 import (
@@ -8,27 +8,29 @@ import (
 	"sync"
 )
 
-// Listener has a bounded number of connections and lets everybody in all the same: where there is
-// no room, the oldest one goes of the address that has the most. So whoever floods the port crowds
-// out itself, and neither the kubelet's probes nor a controller.
+// Listener limits the number of open connections, but always accepts new ones. At the limit, it closes
+// the oldest connection of the address that has the most. A client that floods the port therefore loses
+// its own connections, and cannot block kubelet probes or the controller.
 type Listener struct {
 	net.Listener
 	most int
 
 	mu sync.Mutex
-	// all are the connections, in the order in which they came.
+	// all contains the connections, oldest first.
 	all []*Guest
 }
 
-// New has at most so many connections of l at a time.
+// New wraps l with a connection limit. Authenticated and unauthenticated connections are counted
+// separately.
 func New(l net.Listener, most int) *Listener { return &Listener{Listener: l, most: most} }
 
-// Guest is one connection.
+// Guest is a connection accepted by a Listener.
 type Guest struct {
 	net.Conn
 	crowd *Listener
 	from  string
-	// known says that it has shown a certificate. Those who have not take nobody's room who has.
+	// known is true if the client has presented a certificate. Unauthenticated connections never evict
+	// such a connection.
 	known bool
 }
 
@@ -44,8 +46,8 @@ func (c *Listener) Accept() (net.Conn, error) {
 	return g, nil
 }
 
-// enter lets a guest in, among those who are known or the others, and closes the connection of
-// one who is too many there.
+// enter adds g to the authenticated or unauthenticated group, and evicts one connection if that group
+// exceeds the limit.
 func (c *Listener) enter(g *Guest, known bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -60,19 +62,19 @@ func (c *Listener) enter(g *Guest, known bool) {
 		}
 	}
 	if len(like) > c.most {
-		// Of several that are equal this is the first, which is the oldest.
+		// MaxFunc returns the first of equal elements, which is the oldest connection.
 		out := slices.MaxFunc(like, func(a, b *Guest) int { return cmp.Compare(has[a.from], has[b.from]) })
 		c.all = c.without(out)
-		_ = out.Conn.Close() // who reads from it is told
+		_ = out.Conn.Close() // the connection's reader gets an error
 	}
 }
 
-// without returns all but one. The caller holds mu.
+// without removes g from the connections and returns the rest. The caller holds mu.
 func (c *Listener) without(g *Guest) []*Guest {
 	return slices.DeleteFunc(c.all, func(o *Guest) bool { return o == g })
 }
 
-// Known takes a guest among those who have shown a certificate.
+// Known marks the connection as authenticated by a client certificate.
 func (g *Guest) Known() { g.crowd.enter(g, true) }
 
 // Close implements net.Conn.

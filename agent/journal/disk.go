@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// disk holds the calls that a disk can fail, so that tests can make it fail.
+// disk contains the file operations, so that tests can inject failures.
 type disk struct {
 	write    func(f *os.File, b []byte) error
 	sync     func(f *os.File) error
@@ -29,7 +29,7 @@ func realDisk() disk {
 	}
 }
 
-// makeDir makes dir if it is missing, and its name durable.
+// makeDir creates dir if it is missing, and syncs its parent.
 func makeDir(dir string, d disk) error {
 	if _, err := os.Stat(dir); err == nil {
 		return nil
@@ -40,7 +40,7 @@ func makeDir(dir string, d disk) error {
 	return syncDir(filepath.Dir(dir), d)
 }
 
-// takeLock holds path for this process until the file is closed.
+// takeLock locks path exclusively until the returned file is closed.
 func takeLock(path string) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -54,7 +54,7 @@ func takeLock(path string) (*os.File, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("lock journal: %w", err), f.Close())
 	}
-	// The number is for the error above only; a full disk may refuse it.
+	// The PID is only used in the error above, so ignore write errors such as a full disk.
 	if err := f.Truncate(0); err == nil {
 		_, _ = fmt.Fprintf(f, "%d\n", os.Getpid())
 	}
@@ -71,9 +71,8 @@ func holder(path string) string {
 	return "process " + pid
 }
 
-// setAside keeps the damaged file under another name and returns the sentence
-// for Damage. The name is made by a hard link, so that at no moment the
-// records are in no file called journal.
+// setAside saves the damaged file under another name and returns the message for Damage. It uses a hard
+// link, so that the file "journal" exists at all times.
 func (j *Journal) setAside(unreadable int, readErr error) string {
 	what := fmt.Sprintf("the journal was damaged (unreadable sections: %d", unreadable)
 	if readErr != nil {
@@ -91,9 +90,9 @@ func (j *Journal) setAside(unreadable int, readErr error) string {
 	return fmt.Sprintf("%s), %s; the damaged file is saved as %s", what, saved, aside)
 }
 
-// rewrite writes the open records to a new file, which takes the place of the
-// old one. Until the rename an error leaves the old file in use; after it the
-// new file is in use and unnamed says that its name may not be durable yet.
+// rewrite replaces the journal with a new file that contains only the open records. An error before the
+// rename leaves the old file in use. After the rename, the new file is used even if the directory sync
+// fails.
 func (j *Journal) rewrite() error {
 	var b []byte
 	for _, r := range j.open {
@@ -110,14 +109,14 @@ func (j *Journal) rewrite() error {
 	}
 	if err == nil {
 		err = j.disk.rename(temp, j.path())
-		// On some file systems a rename fails and has happened all the same.
+		// On some file systems, a rename can take effect although it returns an error.
 		j.suspect = j.suspect || err != nil
 	}
 	if err != nil {
 		return errors.Join(fmt.Errorf("write new journal: %w", err), f.Close(), os.Remove(temp))
 	}
 	if j.file != nil {
-		// All that was in it is in the new file; its fate is of no interest.
+		// Ignore the error: the new file has all open records.
 		_ = j.file.Close()
 	}
 	j.file, j.size = f, int64(len(b))

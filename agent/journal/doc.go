@@ -1,43 +1,36 @@
-// Package journal keeps the list of operations that were begun on this node
-// and are not yet undone, so that a process which starts after a crash knows
-// what to put back. A record is on disk before Append returns; the caller acts
-// only after that.
+// Package journal is the write-ahead journal of a node's open operations. After a crash, the agent reads
+// it to determine what to roll back. A record is on disk before Append returns, and the caller changes
+// the node only after that.
 //
-// It is not a log and not a database, and it does not know what a record
-// means: records are bytes under an id.
+// Records are opaque bytes stored under an ID. The journal keeps no history of closed records.
 //
 // # Format
 //
-// One append-only file, "journal", one line a record:
+// The journal is one append-only file, "journal", with one line per record:
 //
 //	0000002a 9f3c01d7 + "uid-1" "{\"id\":\"uid-1\"}"
 //	00000009 17e9a2c4 - "uid-1"
 //
-// The first field is the length of what follows the second, the second its
-// CRC-32C, both in hexadecimal. "+" opens a record or replaces the one of that
-// id, "-" closes it. Strings are quoted as in Go, in ASCII, so that the file
-// can be read with cat and a line never contains a line break.
+// The first two fields are the length and the CRC-32C of the rest of the line, in hexadecimal. "+" opens
+// or replaces the record with that ID, and "-" closes it. Strings use Go's ASCII quoting, so the file is
+// readable with cat and a record never contains a newline.
 //
-// The file is written anew (new file, fsync, rename, fsync of the directory)
-// at Open, when it has grown, and after an fsync that failed: from then on
-// nobody can say what of the old file is on disk.
+// The file is rewritten (new file, fsync, rename, directory fsync) at Open, when it has grown, and after
+// a failed fsync, which leaves its content on disk unknown.
 //
 // # Failure
 //
-// Append or Done returned an error: nothing is known to have been recorded,
-// and the caller must not act. The state in memory is unchanged, and what may
-// have reached the disk is removed before the next record is written.
+// If Append or Done returns an error, the caller must not proceed. The state in memory is unchanged, and
+// any partial write is removed before the next record is written.
 //
-// The file is cut short or altered: every line whose checksum holds is kept,
-// the file stays beside the journal as "journal.damaged-TIME", and Damage says
-// so. Open does not fail for it. An altered "-" line brings its record back,
-// so an undo may be repeated, never forgotten.
+// If the file is truncated or corrupted, Open keeps every line with a valid checksum and saves the file
+// as "journal.damaged-TIME". Open succeeds, and Damage reports the problem. A corrupted "-" line reopens
+// its record, so the rollback is repeated rather than lost.
 //
-// The disk is full at Open: the records are there, and the old file goes on
-// being used.
+// If the disk is full, Open still loads the records and continues with the old file.
 //
 // # Concurrency
 //
-// A Journal may be used from any goroutine; its methods block for an fsync.
-// One process at a time holds a directory, by flock on the file "lock".
+// A Journal is safe for concurrent use. Its methods block on fsync. A flock on the file "lock" restricts
+// each directory to one process.
 package journal

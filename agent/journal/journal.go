@@ -10,8 +10,7 @@ import (
 	"sync"
 )
 
-// compactAt is the size in bytes from which the file is written anew once most
-// of it is closed records.
+// compactAt is the minimum file size, in bytes, at which the journal is compacted.
 const compactAt = 1 << 20
 
 // Journal is the open journal of one directory. Use Open.
@@ -24,24 +23,22 @@ type Journal struct {
 	open []Record
 	// file is nil when no file could be written yet.
 	file *os.File
-	// size is the length of the file up to the last record known to be there.
+	// size is the file offset after the last synced record.
 	size int64
 	// retryAt is the size at which the next compaction is tried.
 	retryAt int64
-	// suspect says that what is on disk is not what is in memory: the file
-	// must be written anew before anything is added to it.
+	// suspect is true if the file may differ from the state in memory. The file must then be rewritten
+	// before the next append.
 	suspect bool
-	// unnamed says that the directory was not synced since the file was
-	// renamed into it.
+	// unnamed is true if the directory has not been synced since the file was renamed.
 	unnamed bool
 	damage  string
 	closed  bool
 }
 
-// Open opens the journal in dir, which is made with mode 0700 if it is
-// missing, and replays it. A damaged file is no error, see Damage. It is an
-// error when the directory cannot be used or when another process has it
-// open; the error then names that process.
+// Open opens and replays the journal in dir, creating dir with mode 0700 if needed. A damaged file is
+// not an error: see Damage. Open fails if the directory is unusable or locked by another process, which
+// the error names.
 func Open(dir string) (*Journal, error) {
 	return open(dir, realDisk())
 }
@@ -61,7 +58,7 @@ func open(dir string, d disk) (*Journal, error) {
 	return j, nil
 }
 
-// load replays the file and writes it anew.
+// load replays the file and compacts it.
 func (j *Journal) load() error {
 	data, rerr := os.ReadFile(j.path())
 	missing := errors.Is(rerr, os.ErrNotExist)
@@ -76,12 +73,12 @@ func (j *Journal) load() error {
 		return nil
 	}
 	if damaged || missing {
-		// Without a sound file every write tries again and says what is
-		// wrong; the records read are there to be undone meanwhile.
+		// There is no usable file. Each write retries the rewrite and reports its error. The loaded
+		// records can still be rolled back.
 		j.suspect = true
 		return nil
 	}
-	// The disk is full, perhaps: the old file is sound and goes on being used.
+	// The disk may be full. Continue with the old file, which is intact.
 	f, err := os.OpenFile(j.path(), os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		return fmt.Errorf("open journal: %w", err)
@@ -90,13 +87,12 @@ func (j *Journal) load() error {
 	return nil
 }
 
-// Damage returns "" or one sentence that says how the file was found damaged,
-// how many records were saved and where the damaged file is kept.
+// Damage describes any corruption that Open found, the number of recovered records and the path of the
+// saved file. It returns "" if the journal was intact.
 func (j *Journal) Damage() string { return j.damage }
 
-// Append records data under id, replacing what is open under it. When it
-// returns nil the record is on disk. On an error nothing was recorded and the
-// caller must not act.
+// Append durably stores data under id, replacing any open record with that ID. On error, nothing is
+// recorded and the caller must not proceed.
 func (j *Journal) Append(id string, data []byte) error {
 	if id == "" {
 		return errors.New("append to journal: empty id")
@@ -110,7 +106,7 @@ func (j *Journal) Append(id string, data []byte) error {
 	return nil
 }
 
-// Done closes the record of id, durably. An id that is not open is no error.
+// Done durably closes the record with this ID. It succeeds if the record is not open.
 func (j *Journal) Done(id string) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -128,8 +124,7 @@ func (j *Journal) Done(id string) error {
 	return nil
 }
 
-// Records returns copies of the open records, in the order in which they were
-// first appended. The error is that the journal was closed.
+// Records returns copies of the open records, oldest first. It fails only if the journal is closed.
 func (j *Journal) Records() ([]Record, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -158,7 +153,7 @@ func (j *Journal) Close() error {
 	return errors.Join(err, j.lock.Close())
 }
 
-// write adds one line and syncs it. Memory is the caller's to change.
+// write appends one line and syncs it. The caller updates j.open.
 func (j *Journal) write(e entry) error {
 	if err := j.ready(); err != nil {
 		return err
@@ -168,8 +163,8 @@ func (j *Journal) write(e entry) error {
 		return errors.Join(err, j.takeBack())
 	}
 	if err := j.disk.sync(j.file); err != nil {
-		// After a failed fsync the kernel may hold pages for clean that
-		// never reached the disk, so this file is not trusted any more.
+		// After a failed fsync, the kernel may mark unwritten pages as clean, so the file cannot be
+		// trusted.
 		j.suspect = true
 		return errors.Join(err, j.takeBack())
 	}
@@ -177,7 +172,7 @@ func (j *Journal) write(e entry) error {
 	return nil
 }
 
-// takeBack cuts off a line that was not wholly written.
+// takeBack truncates the file to remove an incomplete line.
 func (j *Journal) takeBack() error {
 	if err := j.disk.truncate(j.file, j.size); err != nil {
 		j.suspect = true
@@ -190,14 +185,14 @@ func (j *Journal) takeBack() error {
 	return nil
 }
 
-// ready makes the file fit to be added to.
+// ready prepares the file for an append, rewriting it if necessary.
 func (j *Journal) ready() error {
 	if j.closed {
 		return os.ErrClosed
 	}
 	if j.size > j.retryAt {
-		// A compaction that fails leaves the file as it was: the line to
-		// come may still fit on a disk on which a second file does not.
+		// Continue if compaction fails: the disk may have space for one more line, but not for a second
+		// file.
 		if err := j.rewrite(); err != nil {
 			j.retryAt = 2 * j.size
 		}
@@ -219,7 +214,7 @@ func find(open []Record, id string) int {
 	return slices.IndexFunc(open, func(r Record) bool { return r.ID == id })
 }
 
-// put replaces the record of that id in its place or adds it at the end.
+// put replaces the record with the same ID, or appends r.
 func put(open []Record, r Record) []Record {
 	if i := find(open, r.ID); i >= 0 {
 		open[i] = r

@@ -7,7 +7,7 @@ import (
 	"strconv"
 )
 
-// Record is one operation that was begun and not closed.
+// Record is one open operation.
 type Record struct {
 	// ID is unique among open records.
 	ID string
@@ -31,7 +31,7 @@ type entry struct {
 // headerLen is the length of "LLLLLLLL CCCCCCCC ".
 const headerLen = 18
 
-// appendLine appends e in the form of the file, line break included.
+// appendLine appends e to b in the journal's format, including the newline.
 func appendLine(b []byte, e entry) []byte {
 	body := []byte{e.op, ' '}
 	body = strconv.AppendQuoteToASCII(body, e.id)
@@ -48,8 +48,7 @@ func checksum(b []byte) uint32 {
 	return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli))
 }
 
-// parse reads all lines of data. What cannot be read is skipped up to the next
-// line break and counted; everything else is returned in order.
+// parse returns the valid entries of data in order. It skips and counts unreadable lines.
 func parse(data []byte) (entries []entry, unreadable int) {
 	for len(data) > 0 {
 		e, n, ok := parseLine(data)
@@ -64,8 +63,8 @@ func parse(data []byte) (entries []entry, unreadable int) {
 		}
 		entries = append(entries, e)
 		if n == len(data) || data[n] != '\n' {
-			// The record is whole and only its line break is missing
-			// or altered; the next record is found by the length.
+			// The record is intact, but its newline is missing or corrupted. The length field locates
+			// the next record.
 			unreadable++
 		}
 		data = data[min(n+1, len(data)):]
@@ -73,8 +72,8 @@ func parse(data []byte) (entries []entry, unreadable int) {
 	return entries, unreadable
 }
 
-// parseLine reads the line at the start of data and returns its length without
-// the line break, which it does not look at.
+// parseLine parses the first line of data and returns its length. It neither checks nor counts the
+// newline.
 func parseLine(data []byte) (e entry, n int, ok bool) {
 	if len(data) < headerLen {
 		return entry{}, 0, false
@@ -95,7 +94,7 @@ func parseLine(data []byte) (e entry, n int, ok bool) {
 	if !ok {
 		return entry{}, 0, false
 	}
-	// There is one way to write an entry. Anything else was not written here.
+	// Accept only the exact encoding that appendLine produces.
 	line := appendLine(nil, e)
 	return e, n, bytes.Equal(line[:len(line)-1], data[:n])
 }

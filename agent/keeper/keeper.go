@@ -25,35 +25,36 @@ import (
 	"github.com/mooring-dev/mooring/agent/proc"
 )
 
-// Command is the argument with which the agent's binary is to call Main.
+// Command is the agent subcommand that runs Main.
 const Command = "keeper"
 
 const (
-	// poll is how often a waiting keeper looks whether it was disarmed. It
-	// bounds how long a keeper outlives its fault, not how late it acts.
+	// poll is the interval at which a watchdog checks whether it was disarmed. It does not delay the
+	// rollback at the deadline.
 	poll = time.Second
-	// Vigil is how long after the deadline a keeper goes on restoring at least: the
-	// fault may be written late.
+	// Vigil is the minimum time for which a watchdog repeats the rollback after the deadline, in case
+	// the fault was applied late.
 	Vigil = time.Minute
-	// longest is up to where the pauses grow between attempts that fail.
+	// longest is the maximum backoff between failed attempts.
 	longest = 5 * time.Second
 )
 
-// errBlank says that a marker holds nothing, or zeros. As it gets its name only once it was
-// written, that comes of a machine that went down before the disk had it. What the fault did is
-// gone with that kernel, but for a command, which the journal has on record.
+// errBlank means that a marker is empty or contains only zeros. Markers are renamed into place, so only
+// a node crash causes this. The reboot has ended all faults except custom commands, which the journal
+// records.
 var errBlank = errors.New("read watchdog marker: the node went down before the marker was written to disk")
 
-// Duty is what one keeper watches over.
+// Duty specifies what a watchdog reverts, and when.
 type Duty struct {
-	// Changes are of class File, Freeze, Stall, Process, Command or Table, with their pre-images.
+	// Changes are of class File, Freeze, Stall, Process, Command or Table, and include the original
+	// state.
 	Changes []change.Change `json:"changes"`
 	// Deadline is on CLOCK_BOOTTIME.
 	Deadline time.Duration `json:"deadline"`
 }
 
-// Arm writes the marker for uid below dir and starts a keeper process from the
-// running binary. It returns once the keeper runs; the fault comes after.
+// Arm writes the marker for uid in dir, starts a watchdog from the running binary and waits until it is
+// ready. Call it before injecting the fault.
 func Arm(dir, cgroupRoot, uid string, d Duty) error {
 	if strings.ContainsAny(uid, "/\x00") || uid == "" || strings.HasPrefix(uid, ".") {
 		return fmt.Errorf("watchdog uid %q is not a valid file name", uid)
@@ -71,14 +72,14 @@ func Arm(dir, cgroupRoot, uid string, d Duty) error {
 	return nil
 }
 
-// mark writes the marker of uid as a whole: a keeper reads it at any time. It does not wait for
-// the disk, which may be slow just now: no keeper lives longer than the kernel.
+// mark replaces the marker atomically, because the watchdog may read it at any time. It skips fsync: the
+// disk may be slow, and no watchdog survives a reboot.
 func mark(dir, uid string, d Duty) error {
 	b, err := json.Marshal(d)
 	if err != nil {
 		return fmt.Errorf("encode keeper duty: %w", err)
 	}
-	// A uid does not begin with a dot, so this is nobody's marker.
+	// A uid never starts with a dot, so this name cannot collide with a marker.
 	temp := filepath.Join(dir, "."+uid)
 	if err := os.WriteFile(temp, b, 0o600); err != nil {
 		return fmt.Errorf("write keeper marker: %w", err)
@@ -89,9 +90,8 @@ func mark(dir, uid string, d Duty) error {
 	return nil
 }
 
-// Extend gives the keeper of uid another deadline. It must come well before the
-// one that is set: a keeper that has begun to restore goes on with it for a
-// while.
+// Extend sets a new deadline for the watchdog of uid. Call it well before the current deadline, because
+// it cannot stop a rollback that has started.
 func Extend(dir, uid string, deadline time.Duration) error {
 	d, err := read(filepath.Join(dir, uid))
 	if err != nil {
@@ -101,8 +101,7 @@ func Extend(dir, uid string, deadline time.Duration) error {
 	return mark(dir, uid, d)
 }
 
-// Disarm removes the marker of uid; without it a keeper does nothing. It is
-// idempotent.
+// Disarm removes the marker of uid, which makes its watchdog exit. It is idempotent.
 func Disarm(dir, uid string) error {
 	err := os.Remove(filepath.Join(dir, uid))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -111,9 +110,8 @@ func Disarm(dir, uid string) error {
 	return nil
 }
 
-// Sweep deals with the markers in dir that keep does not want: what still holds
-// the fault's value is restored, then the marker is removed. It is for an agent that
-// starts: its journal may have lost what the marker still tells.
+// Sweep reverts the fault and removes the marker for each uid in dir for which keep returns false. The
+// agent calls it at startup, because its journal may have lost records.
 func Sweep(dir string, keep func(uid string) bool) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -125,7 +123,7 @@ func Sweep(dir string, keep func(uid string) bool) error {
 	var errs []error
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), ".") {
-			// A marker that was being written; the one before it is there.
+			// A temporary file from an interrupted write. The previous marker is intact.
 			errs = append(errs, Disarm(dir, e.Name()))
 			continue
 		}
@@ -145,8 +143,8 @@ func Sweep(dir string, keep func(uid string) bool) error {
 	return errors.Join(errs...)
 }
 
-// start runs "mooring-agent keeper MARKER" detached from this process. A pipe
-// tells when the keeper has read its duty; its end, that it could not.
+// start runs "mooring-agent keeper MARKER" as a detached process. The watchdog writes to a pipe after
+// reading its marker. EOF on the pipe means that it failed.
 func start(cgroupRoot, marker, uid string) error {
 	r, w, err := os.Pipe()
 	if err != nil {
@@ -178,14 +176,13 @@ func start(cgroupRoot, marker, uid string) error {
 		_, werr := p.Wait()
 		return errors.Join(errors.New("the watchdog exited before it was ready"), werr)
 	}
-	// The keeper outlives us; until then somebody has to reap it. One that ended before
-	// its time was killed, and another takes its place.
+	// Reap the watchdog when it exits. If it was killed before its deadline, start another.
 	go func() {
 		_, _ = p.Wait()
 		for {
 			d, err := read(marker)
 			if err != nil || bootTime() >= d.Deadline || start(cgroupRoot, marker, uid) == nil {
-				return // past the deadline the agent itself is there to end the fault
+				return // after the deadline, this agent stops the fault itself
 			}
 			time.Sleep(poll)
 		}
@@ -193,12 +190,10 @@ func start(cgroupRoot, marker, uid string) error {
 	return nil
 }
 
-// Leave moves a keeper, or another process that is to end by itself, out of the agent's
-// cgroup, so that whoever ends or freezes the agent leaves it alone: systemd ends all
-// processes in the service's cgroup, a container runtime all in the container's, in
-// whichever hierarchy it counts them. In version 2 and in systemd's own hierarchy there
-// is a cgroup for such processes. In those of the version 1 controllers they go to the
-// root, where no limit holds and nothing has to be set up.
+// Leave moves a watchdog or another self-terminating process out of the agent's cgroups, so that it is
+// not killed or frozen with the agent. It covers all hierarchies, because systemd and container runtimes
+// may use any of them. In cgroup v2 and systemd's hierarchy, the process goes to "mooring.keeper". In
+// the v1 controller hierarchies it goes to the root, which has no limits and needs no setup.
 func Leave(cgroupRoot string, pid int) error {
 	moved := false
 	for _, tree := range []string{"", "systemd", "unified"} {
@@ -215,7 +210,7 @@ func Leave(cgroupRoot string, pid int) error {
 		}
 		moved = true
 		if tree == "" {
-			return nil // version 2 alone: what is below are cgroups
+			return nil // cgroup v2 only: subdirectories are cgroups, not hierarchies
 		}
 	}
 	controllers, err := os.ReadDir(cgroupRoot)
@@ -224,7 +219,7 @@ func Leave(cgroupRoot string, pid int) error {
 	}
 	for _, e := range controllers {
 		procs := filepath.Join(cgroupRoot, e.Name(), "cgroup.procs")
-		// A link names a hierarchy that is there under its full name too.
+		// Skip symlinks: each hierarchy is also listed under its full name.
 		if _, err := os.Stat(procs); err != nil || !e.IsDir() || e.Name() == "systemd" || e.Name() == "unified" {
 			continue
 		}
@@ -239,9 +234,8 @@ func Leave(cgroupRoot string, pid int) error {
 	return nil
 }
 
-// Spare has the kernel look for others first when the node runs out of memory. A container
-// that requests little of a large node's is the first to go otherwise, and who is to end
-// faults with it. It takes CAP_SYS_RESOURCE.
+// Spare lowers this process's OOM score. Otherwise, a container with a small memory request is the OOM
+// killer's first victim, and could not revert its faults. It requires CAP_SYS_RESOURCE.
 func Spare() error {
 	if err := os.WriteFile("/proc/self/oom_score_adj", []byte("-500"), 0); err != nil {
 		return fmt.Errorf("lower the OOM score: %w", err)
@@ -249,10 +243,10 @@ func Spare() error {
 	return nil
 }
 
-// Main is the keeper process. It returns when its duty is done or was taken
-// from it; the error is for the exit status, since nobody reads its output.
+// Main runs the watchdog process until it has reverted the fault or is disarmed. Its output is
+// discarded, so the error only determines the exit status.
 func Main(marker string) error {
-	_ = Spare() // its duty is the same without
+	_ = Spare() // best effort
 	d, err := read(marker)
 	if err != nil {
 		return err
@@ -266,8 +260,8 @@ func Main(marker string) error {
 	defer end()
 	latest := looker(marker)
 	for pause := poll; ; {
-		// The marker first: without it the file may be another fault's, and
-		// the deadline may have been extended.
+		// Read the marker first. If it is gone, the control file may belong to another fault. The
+		// deadline may also have been extended.
 		next, rerr := latest()
 		if errors.Is(rerr, fs.ErrNotExist) {
 			return nil
@@ -275,16 +269,16 @@ func Main(marker string) error {
 		if rerr == nil {
 			d = next
 		}
-		// A time.Timer runs on CLOCK_MONOTONIC, which stands still while the
-		// machine sleeps; short waits keep the error below one poll.
+		// Go timers use CLOCK_MONOTONIC, which stops while the machine is suspended. Short waits keep
+		// the error below one poll interval.
 		now := bootTime()
 		if now < d.Deadline {
 			time.Sleep(min(d.Deadline-now, poll))
 			continue
 		}
-		end() // whatever becomes of the undo, nobody is stopped again
-		// An undo may fail for long, as with a disk that does not answer, and nobody else
-		// may be there to try again.
+		end() // stop repeated freezes even if the rollback fails
+		// Retry indefinitely: a rollback can fail for a long time, for example on a hung disk, and the
+		// agent may be gone.
 		switch err := restore(d); {
 		case err != nil:
 			time.Sleep(pause)
@@ -298,8 +292,8 @@ func Main(marker string) error {
 	}
 }
 
-// awaitDisarm waits for poll, or until the marker is gone. An agent removes it about now, and the
-// keeper is then the last that is left of the fault.
+// awaitDisarm waits for one poll interval, or until the marker is removed. The agent normally removes it
+// just after the deadline, and the watchdog should then exit promptly.
 func awaitDisarm(latest func() (Duty, error)) {
 	for end := bootTime() + poll; bootTime() < end; {
 		time.Sleep(poll / 10)
@@ -309,11 +303,11 @@ func awaitDisarm(latest func() (Duty, error)) {
 	}
 }
 
-// errSlow says that the disk with the marker does not answer.
+// errSlow means that reading the marker timed out.
 var errSlow = errors.New("read watchdog marker: no response yet")
 
-// looker returns what reads a marker and waits for poll at most. A keeper whose disk hangs goes
-// by what it knows: the fault may be what the disk, or the database, is to be rid of.
+// looker returns a function that reads the marker with a timeout of one poll interval. A hung disk must
+// not block the rollback, because the fault itself may be the cause.
 func looker(marker string) func() (Duty, error) {
 	type answer struct {
 		duty Duty
@@ -340,8 +334,8 @@ func looker(marker string) func() (Duty, error) {
 
 func read(marker string) (Duty, error) {
 	var d Duty
-	// The time of access would be written to the disk, which may make the reader wait
-	// (touch_atime in fs/inode.c). Only the file's owner may do without.
+	// Updating the access time could block on the disk (touch_atime in fs/inode.c). Only the file's
+	// owner may use O_NOATIME.
 	f, err := os.OpenFile(marker, os.O_RDONLY|unix.O_NOATIME, 0)
 	if errors.Is(err, fs.ErrPermission) {
 		f, err = os.Open(marker)
@@ -361,13 +355,13 @@ func read(marker string) (Duty, error) {
 		return d, fmt.Errorf("read keeper marker: %w", err)
 	}
 	if len(d.Changes) == 0 {
-		// Without its marker the keeper that knows better would do nothing.
+		// Return an error so that Sweep keeps the marker, which the other version's watchdog needs.
 		return d, errors.New("read watchdog marker: it lists no change, so another version wrote it; its own watchdog handles it")
 	}
 	return d, nil
 }
 
-// restore takes back what is still as the fault has made it, the last change first.
+// restore reverts the changes in reverse order, except values that another program has changed since.
 func restore(d Duty) error {
 	var errs []error
 	for _, c := range slices.Backward(d.Changes) {
@@ -403,7 +397,7 @@ func write(path, value string) error {
 func bootTime() time.Duration {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &t); err != nil {
-		// CLOCK_BOOTTIME exists since 2.6.39; without it nothing here works.
+		// CLOCK_BOOTTIME is available since Linux 2.6.39, and the watchdog cannot work without it.
 		panic(err)
 	}
 	return time.Duration(t.Nano())

@@ -17,25 +17,25 @@ import (
 )
 
 const (
-	// look is how often a keeper looks whether it is to begin with a stall.
+	// look is the interval at which the watchdog checks whether to start freezing.
 	look = 10 * time.Millisecond
-	// seen is how long it may take the kernel to see all processes stopped.
+	// seen is how long Apply waits for the first confirmed freeze.
 	seen = 5 * time.Second
-	// release is how long a keeper that has them stopped is waited for.
+	// release is how long Revert waits for the watchdog to finish the current freeze.
 	release = 2 * time.Second
 )
 
-// Stalls carries out changes of class Stall. What is to be done again and again, and must not
-// stop in the middle, is done by the keeper that was armed before: as long as the tally of the
-// change is there, which Apply makes and Revert removes. Whoever has processes stopped has the
-// tally locked.
+// Stalls is the handler for changes of class Stall. The watchdog, which must already be armed, performs
+// the freezes, so an agent crash cannot leave the cgroup frozen. It repeats them while the counter file
+// (StallRule.Tally) exists, and locks that file during each freeze. Apply creates the file and Revert
+// removes it.
 type Stalls struct {
-	// Dir is where tallies are kept, the same as for Arm; to revert needs none.
+	// Dir contains the counter files. It is the directory passed to Arm. Revert does not need it.
 	Dir string
 }
 
-// Prepare checks that the cgroup can be frozen, and names the tally. Sweep removes one of that
-// name that nobody needs any more.
+// Prepare checks that the cgroup can be frozen and chooses the counter file's name. The name starts with
+// a dot, so that Sweep removes leftovers.
 func (h Stalls) Prepare(c *change.Change) error {
 	if c.Stall.Tally == "" {
 		c.Stall.Tally = filepath.Join(h.Dir, "."+rand.Text())
@@ -44,7 +44,7 @@ func (h Stalls) Prepare(c *change.Change) error {
 	return cgroup.Files{}.Prepare(&freeze)
 }
 
-// Apply has the keeper begin, and returns when the kernel has seen all processes stopped once.
+// Apply makes the watchdog start, and waits for the first confirmed freeze.
 func (h Stalls) Apply(c change.Change) error {
 	tally, err := os.OpenFile(c.Stall.Tally, os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -61,7 +61,7 @@ func (h Stalls) Apply(c change.Change) error {
 	return fmt.Errorf("the instance's processes did not all stop within %v: one may be blocked on a disk or a network file system", seen)
 }
 
-// Stalled returns how often the kernel has seen all processes stopped; 0 once that is over.
+// Stalled returns the number of confirmed freezes, or 0 after the fault has ended.
 func Stalled(r *change.StallRule) (uint64, error) {
 	st, err := os.Stat(r.Tally)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -73,13 +73,14 @@ func Stalled(r *change.StallRule) (uint64, error) {
 	return uint64(st.Size()), nil
 }
 
-// Revert has the keeper stop nobody any more and all processes go on, whoever had them stopped.
+// Revert stops further freezes and thaws the cgroup.
 func (h Stalls) Revert(c change.Change) error {
 	tally, err := os.Open(c.Stall.Tally)
 	if err == nil {
 		defer tally.Close()
 		err = os.Remove(c.Stall.Tally)
-		// One who has it locked for longer does not run, and can only let them go on.
+		// Continue after the timeout: a watchdog that still holds the lock is stuck, and its next step
+		// is to thaw the cgroup.
 		for end := time.Now().Add(release); !lock(tally) && time.Now().Before(end); {
 			time.Sleep(time.Millisecond)
 		}
@@ -90,13 +91,12 @@ func (h Stalls) Revert(c change.Change) error {
 	return errors.Join(err, cgroup.Files{}.Revert(c.Stall.Freeze()))
 }
 
-// lock says whether it has got the tally, until that is closed or unlocked.
+// lock tries to lock the counter file and reports whether it succeeded.
 func lock(tally *os.File) bool {
 	return unix.Flock(int(tally.Fd()), unix.LOCK_EX|unix.LOCK_NB) == nil
 }
 
-// stall does what the stalls of a duty ask for until end is called. Nobody is stopped when that
-// returns.
+// stall runs the repeated freezes of d until end is called. When end returns, the cgroups are thawed.
 func stall(d Duty) (end func()) {
 	over := make(chan struct{})
 	var work sync.WaitGroup
@@ -120,16 +120,15 @@ func stallAgain(r *change.StallRule, over <-chan struct{}) {
 		}
 		next := stallOnce(r, over)
 		due = due.Add(next)
-		// What was missed while this process did not run is not made up for, and there is always
-		// time to run between two stalls.
+		// Skip missed freezes, and always let the instance run between two freezes.
 		if soonest := time.Now().Add(min(next, r.For)); due.Before(soonest) {
 			due = soonest
 		}
 	}
 }
 
-// stallOnce has all processes stopped for a moment, if that is wanted now. It returns how long it
-// is from then to the next time.
+// stallOnce freezes the cgroup once if the fault is active. It returns the interval from the start of
+// this attempt to the next.
 func stallOnce(r *change.StallRule, over <-chan struct{}) time.Duration {
 	tally, err := os.OpenFile(r.Tally, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
@@ -148,13 +147,13 @@ func stallOnce(r *change.StallRule, over <-chan struct{}) time.Duration {
 	if !lock(tally) || unwanted() {
 		return look
 	}
-	stood, _ := cgroup.Stall(r.File, r.For, unwanted) // there is nobody to tell, and another time to come
-	// Whoever reverts it is not to wait for a disk.
+	stood, _ := cgroup.Stall(r.File, r.For, unwanted) // errors cannot be reported; the next freeze retries
+	// Unlock before writing, so that Revert does not wait for the disk.
 	if unix.Flock(int(tally.Fd()), unix.LOCK_UN) == nil && stood {
-		_, _ = tally.Write([]byte{'.'}) // it is only counted
+		_, _ = tally.Write([]byte{'.'}) // a failure only affects the count
 	}
 	if !stood && st.Size == 0 {
-		return 2 * r.For // somebody waits for the first time
+		return 2 * r.For // retry soon: Apply is waiting for the first freeze
 	}
 	return r.Every
 }

@@ -11,12 +11,11 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// catchUp is how much of what was late a session makes up for: more would be a burst
-// beyond the rate.
+// catchUp limits how much lost time a session makes up for, so that it does not exceed the rate.
 const catchUp = 10 * time.Millisecond
 
-// canned returns the one statement of a burst. None reads a table of the users', none
-// changes anything, and all are bounded.
+// canned returns the fixed statement for a load. All of them are read-only, have a bounded cost and use
+// no application tables.
 func canned(e state.Engine, heavy bool) statement {
 	switch e.Wire() {
 	case state.WirePostgreSQL:
@@ -31,7 +30,7 @@ func canned(e state.Engine, heavy bool) statement {
 		return statement{"/* mooring */ SELECT SCHEMA_NAME FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = 'information_schema'"}
 	}
 	if e == state.MongoDB {
-		if heavy { // it adds ten thousand numbers
+		if heavy { // sums 10,000 numbers
 			return statement{`{"aggregate": 1, "pipeline": [{"$documents": [{}]}, {"$project": {"n": {"$sum": {"$range": [0, 10000]}}}}], "cursor": {}}`}
 		}
 		return statement{`{"ping": 1}`}
@@ -42,10 +41,10 @@ func canned(e state.Engine, heavy bool) statement {
 	return statement{"PING"}
 }
 
-// burst asks a server the same again and again, at a bounded rate.
+// burst sends one statement to a server repeatedly, at a limited rate.
 type burst struct {
 	loan *active.Loan
-	// sessions ask for rate statements a second together.
+	// rate is the total number of statements per second across all sessions.
 	sessions     int
 	rate         int64
 	heavy        bool
@@ -66,7 +65,7 @@ func (b *burst) work() error {
 		return err
 	}
 	ask := canned(b.loan.Target.Engine, b.heavy)
-	// The first answer tells whether there will be any.
+	// Fail early if the account cannot run the statement.
 	if _, err := sessions[0].Ask(ask...); err != nil {
 		return fmt.Errorf("the probe's account cannot run %q: %w", ask[0], err)
 	}
@@ -89,8 +88,8 @@ func (b *burst) work() error {
 	}
 }
 
-// keepAsking has session i ask its share, evenly spaced between those of the others,
-// until the session ends. An error with which the server answers is only counted.
+// keepAsking sends the statements of session i, evenly interleaved with the other sessions, until the
+// session ends. Error responses are counted and do not stop it.
 func (b *burst) keepAsking(s server, ask statement, i int) error {
 	every := time.Duration(b.sessions) * time.Second / time.Duration(b.rate)
 	next := time.Now().Add(every * time.Duration(i) / time.Duration(b.sessions))

@@ -13,17 +13,18 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// crowd is connections that say nothing. They are made in the instance's own network
-// namespace, so that they come from where no server locks anybody out.
+// crowd keeps idle connections open to a server. It connects from the instance's own network namespace,
+// because servers do not block local clients.
 type crowd struct {
 	namespace, counter int
 	to                 netip.AddrPort
 	want               int
-	// open are the connections that stand, and pending those that are being made.
+	// open contains the established connections, and pending those still connecting.
 	open, pending map[int]bool
 }
 
-// prepareCrowd refuses connections for which the server may take memory that others on the node need.
+// prepareCrowd rejects the load if the node cannot spare the memory that the server may use for the
+// connections.
 func prepareCrowd(r *change.LoadRule, procRoot string) error {
 	if r.NodeBytes == 0 {
 		return nil
@@ -49,8 +50,7 @@ func newCrowd(r change.LoadRule) (*crowd, error) {
 	return &crowd{namespace: fileFD + 1, counter: fileFD, to: r.Address, want: int(r.Count), open: map[int]bool{}, pending: map[int]bool{}}, nil
 }
 
-// allowDescriptors raises the limit of this process, if need be, to n and what it needs
-// for itself.
+// allowDescriptors raises RLIMIT_NOFILE to at least n + spareDescriptors.
 func allowDescriptors(n uint64) error {
 	n += spareDescriptors
 	var limit unix.Rlimit
@@ -66,8 +66,7 @@ func allowDescriptors(n uint64) error {
 	return nil
 }
 
-// work keeps as many connections as it was told, and makes new ones for those that the
-// server ends.
+// work maintains the requested number of connections, replacing those that the server closes.
 func (c *crowd) work() error {
 	runtime.LockOSThread()
 	if err := unix.Setns(c.namespace, unix.CLONE_NEWNET); err != nil {
@@ -96,13 +95,13 @@ func (c *crowd) work() error {
 			return fmt.Errorf("count connections: %w", err)
 		}
 		if refused {
-			// A server that is full, or gone, would else be asked without a pause.
+			// Avoid a busy loop if the server is full or down.
 			time.Sleep(look)
 		}
 	}
 }
 
-// connect begins a connection.
+// connect starts a non-blocking connection attempt.
 func (c *crowd) connect(epoll int) error {
 	family, address := unix.AF_INET, unix.Sockaddr(&unix.SockaddrInet4{Port: int(c.to.Port()), Addr: c.to.Addr().Unmap().As4()})
 	if !c.to.Addr().Unmap().Is4() {
@@ -112,7 +111,7 @@ func (c *crowd) connect(epoll int) error {
 	if err != nil {
 		return fmt.Errorf("make a socket: %w", err)
 	}
-	// A reset at the end, so that nothing of it stays behind in the namespace.
+	// Close with a reset, so that no TIME_WAIT socket stays in the namespace.
 	if err := unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}); err != nil {
 		return errors.Join(fmt.Errorf("prepare a socket: %w", err), unix.Close(fd))
 	}
@@ -127,21 +126,21 @@ func (c *crowd) connect(epoll int) error {
 	return nil
 }
 
-// turn takes what became of a connection, and tells whether it is over.
+// turn handles a connection's epoll events and reports whether the connection has ended.
 func (c *crowd) turn(epoll, fd int, events uint32) (over bool) {
 	if events&(unix.EPOLLRDHUP|unix.EPOLLHUP|unix.EPOLLERR) == 0 {
 		delete(c.pending, fd)
 		c.open[fd] = true
-		// From now on only its end is of interest.
+		// The connection is established. Watch only for its close.
 		return unix.EpollCtl(epoll, unix.EPOLL_CTL_MOD, fd, &unix.EpollEvent{Events: unix.EPOLLRDHUP, Fd: int32(fd)}) != nil
 	}
 	delete(c.pending, fd)
 	delete(c.open, fd)
-	_ = unix.Close(fd) // it is over either way
+	_ = unix.Close(fd) // the connection has already ended
 	return true
 }
 
-// openCrowd makes the counter, and opens the namespace that the process is to enter.
+// openCrowd creates the counter and opens the network namespace for the load process.
 func (h *Handler) openCrowd(r change.LoadRule) ([]*os.File, error) {
 	namespace, err := os.Open(fmt.Sprintf("%s/%d/ns/net", h.procRoot, r.PID))
 	if err != nil {

@@ -1,109 +1,93 @@
-// Package load uses up a resource of one instance, on purpose and for a while:
-// processor time, memory, disk space, connections, sessions or the answers that its reads
-// wait for. The use is that of a process of its own, started from the agent's binary, so that
-// the kernel takes everything back when that process ends.
+// Package load is the fault back end that exhausts a resource of one instance: CPU, memory, disk space,
+// connections or its port. It can also block reads, lock a table and send statements. Each load is a
+// separate process started from the agent's binary, so the kernel releases everything when that process
+// exits.
 //
-// # How it ends
+// # Termination
 //
-// The process ends by itself on whichever comes first: the end of a pipe that the
-// agent holds (the agent is dead), nothing heard through that pipe for Lease (the
-// agent is stuck), its deadline on CLOCK_BOOTTIME, or the end of the process that
-// it was told to live with (the instance is gone; its cgroup and its volume must not
-// be held). It signals nobody and writes no file but its own oom_score_adj. There is
-// nothing for the next agent to undo but to remove the empty cgroup of a memory
-// load; it makes sure that the process is gone, by the rule in its command line.
+// The load process exits when the agent's pipe closes (the agent died), when its Lease expires (the
+// agent is stuck), at its CLOCK_BOOTTIME deadline, or when the watched instance process exits. The last
+// case prevents it from keeping the instance's cgroup or volume busy. It sends no signals and writes no
+// file except its own oom_score_adj. A restarted agent only waits for the process, which it finds by its
+// command line, and removes the empty cgroup of a memory load.
 //
-// The agent moves the process out of its own cgroups, so that it can end also while all
-// in these is frozen, then to where its use is to be charged, and only then tells it to
-// begin: what starting it took is the agent's own.
+// The agent moves the process out of the agent's cgroups, so that it can exit even if those are frozen,
+// and into the target cgroups. Only then does the load start, so its startup cost is charged to the
+// agent.
 //
-// # Processor
+// # CPU
 //
-// The process joins the cgroups that account the instance's processor time: it is
-// under the same limit, on the same CPUs, and competes as one of the instance's own.
-// On version 1 these are cpu, cpuacct and cpuset; while it is there, a resize or pin
-// of that instance is refused, because the cgroup also holds a stranger.
+// The process joins the instance's CPU cgroups and competes for the same limit and CPUs. On cgroup v1
+// these are cpu, cpuacct and cpuset. During the load, resizing or pinning the instance is rejected on
+// v1, because those cgroups contain a foreign process.
 //
-// On version 2 there is one cgroup for everything, so the process counts there with
-// its memory and threads too. All it needs is allocated before it joins, and it
-// allocates nothing afterwards; it is the first to die for lack of memory. What
-// remains: where the kubelet has set memory.oom.group (its default on version 2), an
-// OOM kill in a container takes all of the container. The load does not bring that
-// kill about, and nothing keeps the database from one that it brought about itself.
-// Its few threads count towards pids.max.
+// On cgroup v2, the process's memory and threads are also charged to the instance, and count toward
+// pids.max. It allocates all its memory before it joins, and has the highest OOM score. If the kubelet
+// has set memory.oom.group (the default on v2), any OOM kill ends the whole container. The load neither
+// causes nor prevents such a kill.
 //
 // # Memory
 //
-// The process gets a cgroup of its own below that of the pod, beside the containers'.
-// It takes memory until the pod has as little left as was asked for, counting what
-// reclaim cannot take back: page cache of the database goes, as it would when
-// memory is short. Ten times a second it looks, and gives back as the database
-// grows. A quarter of the pod's limit, from 256 MiB to 1 GiB, is held in a way that
-// lets the kernel take it for the database at once; in a small pod that is all of
-// it. It counts as used, except in a working set, which leaves such pages out.
+// The process runs in its own cgroup inside the pod's. It allocates memory until the pod's unreclaimable
+// usage reaches the target, which evicts the database's page cache like a real shortage. It checks ten
+// times a second and releases memory as the database grows. A quarter of the pod's limit (256 MiB to 1
+// GiB, or everything in a small pod) is marked MADV_FREE, so that the kernel can give it to the database
+// immediately. Those pages count as used, but not as part of the working set.
 //
-// Should a database grow faster than all of that, the kernel ends a process of the
-// pod: the load first, since it has the highest oom_score_adj there is, no swap, and a
-// cgroup without memory.oom.group. A pod whose own cgroup has memory.oom.group, or no
-// OOM killer, is refused. The load stops short of the last tenth of the node's
-// memory, which is the neighbours'. The kernel counts a kill of the load among those
-// of the pod.
+// If the database grows even faster, the OOM killer chooses the load first: it has the maximum
+// oom_score_adj, no swap, and a cgroup without memory.oom.group. That kill counts among the pod's OOM
+// kills. A pod whose own cgroup has memory.oom.group set or the OOM killer disabled is rejected. The
+// load leaves a tenth of the node's memory free for other pods.
 //
-// # Space
+// # Disk space
 //
-// A file without a name is made in the data directory and given blocks, without
-// writing them, until ordinary users have as little left as was asked for. Databases
-// run as such. Blocks that the file system reserves for root (5 % on ext4 unless set
-// otherwise) stay free, and so does at least 1 MiB in any case. Space that is freed
-// meanwhile stays free, as it would on a disk that is really full. The load lives as
-// long as the pod, since a server that ends for lack of space finds the disk no
-// emptier when it is started again.
+// The process allocates blocks to an unnamed file in the data directory, without writing them, until the
+// space available to non-root users such as the database reaches the target. Blocks reserved for root
+// (5% on ext4 by default) stay free, and always at least 1 MiB. Space that is freed later stays free, as
+// on a real full disk. The load lasts as long as the pod, so a restarted server still finds the disk
+// full.
 //
-// Only ext4 and XFS are filled: they are known to give everything back at once.
-// Refused are file systems that the node or other instances need (package agent has
-// that list, in loads.go), and directories under a project quota, where not the disk
-// would be full but the quota. Pods without a database that share the volume are not
-// known: that it is mounted in one says nothing, since storage drivers and exporters
-// see them all.
+// Only ext4 and XFS are supported, because they are known to release the space immediately. The agent
+// rejects file systems that the node or other instances need. Directories with a project quota are
+// rejected too, because the load would fill the quota instead of the disk. Non-database pods that share
+// the volume are not detected: a mount proves nothing, because storage drivers and exporters mount every
+// volume.
 //
 // # Reads
 //
-// The kernel asks a process of ours before a file is opened or read by way of the mount
-// through which the instance sees its data (fanotify, FAN_OPEN_PERM and FAN_ACCESS_PERM).
-// It answers at once for strangers, such as the agent, and never for processes in the
-// instance's cgroup or below it: these wait, and can be killed meanwhile. The end of the process lets
-// all of them go on. Other mounts of the same volume are not concerned. Writes to open
-// files, and pages that are mapped, are not asked about. A data directory on the mount
-// that holds the instance's programs is refused.
+// The process receives fanotify permission events (FAN_OPEN_PERM and FAN_ACCESS_PERM) for the instance's
+// data mount. It never answers events from the instance's cgroup or its descendants, so those processes
+// block, but can still be killed. Other processes, such as the agent, are allowed immediately. When the
+// load exits, all blocked processes resume. Other mounts of the volume, writes to open files and mapped
+// pages are not affected. A data directory on the same mount as the instance's programs is rejected.
 //
 // # Connections
 //
-// The process enters the instance's network namespace, from where no server locks
-// anybody out, and keeps as many connections as it was told, making new ones for those
-// that the server ends. It sends nothing. They end with a reset, so that none lingers.
+// The process enters the instance's network namespace, because servers do not block local clients. It
+// keeps the requested number of idle connections open, and replaces those that the server closes.
+// Connections end with a reset, so no sockets linger.
 //
 // # Port
 //
-// The process listens on the server's port as soon as that is free, in the network
-// namespace of the pod, which outlives the server's container. The next server finds the
-// port taken. Whoever connects is turned away.
+// The process listens on the server's port as soon as it is free. It uses the pod's network namespace,
+// which outlives the container, so a restarted server cannot bind the port. Incoming connections are
+// reset.
 //
 // # Lock and statements
 //
-// The process logs in to the server as the instance's active probe. It gets the login
-// through a pipe and overwrites it once it is in: it is in no command line, environment or
-// file. A login that is refused is tried once, and the probe told. What the server is asked
-// is fixed here, down to the quoted name of a table. The session ends with the process, and
-// the lock with the session; the server also ends it when it hears nothing for ten seconds.
+// The process logs in with the active probe's credentials. It receives them through a pipe, never in a
+// command line, environment or file, and erases them after login. A rejected login is reported to the
+// probe and not retried. The statements are fixed, except for the quoted table name. The session and its
+// lock end with the process. The server also closes the locking session after ten idle seconds.
 //
-// A lock is waited for a second at most, since everybody who comes later waits behind it.
-// The one that keeps readers of PostgreSQL out is written to its log, and replicas take it
-// too: it is refused where there are any, or a slot for one, and ends when one appears. A
-// replica that only reads archived logs cannot be seen. What would lock more than the table,
-// a view or in MySQL and MariaDB a table with triggers, is refused as well.
+// The process waits at most one second for a lock, because later requests queue behind it. PostgreSQL
+// replicates ACCESS EXCLUSIVE locks through the WAL. That mode is therefore rejected if the server has a
+// replica or replication slot, and the load ends if one appears. A replica that only reads archived WAL
+// cannot be detected. Locks that would extend to other tables are also rejected: on views, and on MySQL
+// and MariaDB tables with triggers.
 //
 // # Adding a resource
 //
-// Add it to change.Resource, a file here with what Handler does before and what the
-// process does, and a line in each switch of handler.go and main.go.
+// Add a change.Resource, a file here with the handler's preparation and the process's work, and a case
+// in each switch in handler.go and main.go.
 package load

@@ -14,8 +14,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// prepareMemory refuses a pod in which a lack of memory would take more than the
-// load, and one that has no more to give.
+// prepareMemory rejects the load if an OOM condition would affect more than the load process, or if the
+// pod or node has too little free memory.
 func prepareMemory(r *change.LoadRule, procRoot string) error {
 	pod := r.Groups[0].Path
 	together, err := readControl(pod, "memory.oom.group")
@@ -58,7 +58,7 @@ func prepareMemory(r *change.LoadRule, procRoot string) error {
 	return nil
 }
 
-// readControl reads a control file, which only one version of cgroups has.
+// readControl reads a control file. It returns "" if this cgroup version has no such file.
 func readControl(dir, file string) (string, error) {
 	b, err := os.ReadFile(filepath.Join(dir, file))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -67,11 +67,11 @@ func readControl(dir, file string) (string, error) {
 	return strings.TrimSpace(string(b)), err
 }
 
-// makeGroup makes the load's own cgroup, from which nothing is swapped: what was
-// would no longer be missing in the pod.
+// makeGroup creates the load's cgroup. It disables swap, because swapped pages would not count toward
+// the pod's memory limit.
 func makeGroup(pod string) (string, error) {
 	own := filepath.Join(pod, groupName)
-	// One is there where an agent was killed and its journal lost.
+	// The cgroup may already exist if an agent was killed and lost its journal.
 	if err := os.Mkdir(own, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
 		return "", fmt.Errorf("create a cgroup for the load: %w", err)
 	}
@@ -83,7 +83,7 @@ func makeGroup(pod string) (string, error) {
 	return own, nil
 }
 
-// groupUsage is what the load's cgroup holds, in MiB.
+// groupUsage returns the memory usage of the load's cgroup in MiB.
 func groupUsage(pod string) (uint64, error) {
 	for _, file := range []string{"memory.current", "memory.usage_in_bytes"} {
 		v, err := readControl(filepath.Join(pod, groupName), file)
@@ -98,11 +98,11 @@ func groupUsage(pod string) (uint64, error) {
 	return 0, nil
 }
 
-// removeGroup removes the load's cgroup, if it and its pod are there. A process that
-// has just ended may still be counted.
+// removeGroup removes the load's cgroup if it exists. It retries on EBUSY, because a process that has
+// just exited may still be counted.
 func removeGroup(pod change.Group) error {
 	if same(pod) != nil {
-		return nil // the pod's cgroup went, with all that was below it
+		return nil // the pod's cgroup was removed with its children
 	}
 	for deadline := time.Now().Add(effect); ; time.Sleep(time.Millisecond) {
 		err := syscall.Rmdir(filepath.Join(pod.Path, groupName))

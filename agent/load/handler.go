@@ -18,59 +18,59 @@ import (
 	"github.com/mooring-dev/mooring/agent/peek"
 )
 
-// effect is how long a load may take to use something.
+// effect is how long to wait for a load to take effect.
 const effect = 2 * time.Second
 
-// Handler carries out changes of class Load. Use New. Its methods may be called
-// from any goroutine; they block while a process starts or ends.
+// Handler applies and reverts changes of class Load. Create it with New. Its methods are safe for
+// concurrent use, and block while a process starts or exits.
 type Handler struct {
-	// Logins are for loads that need one, which are refused without; it is set before
-	// the first of them.
+	// Logins provides database credentials. If it is nil, lock and statement loads are rejected. Set it
+	// before the first load.
 	Logins Logins
-	// Leave moves a process out of the agent's cgroups, since one that is frozen with the
-	// agent could not end. It is set before the first load; without it all stay.
+	// Leave, if set, moves a load out of the agent's cgroups, so that it can exit even if the agent is
+	// frozen. Set it before the first load.
 	Leave func(pid int) error
 
 	procRoot string
 	files    peek.Files
 
 	mu sync.Mutex
-	// running are the processes of this agent, by rule.
+	// running contains the loads that this agent started, by encoded rule.
 	running map[string]*held
 }
 
-// held is a process with what it has used, as last read.
+// held is a running load process and its peak usage.
 type held struct {
 	*process
 	read func() (uint64, error)
 	used uint64
-	// failed is how many of its statements did, as last read.
+	// failed is the last known number of failed statements.
 	failed uint64
-	// loan is what it logs in with, wiped; told is done when the lender knows how that went.
+	// loan identifies the load's credentials, with the secret erased. The sync.Once ensures that a
+	// rejected login is reported only once.
 	loan *active.Loan
 	told sync.Once
 }
 
 var _ change.Handler = (*Handler)(nil)
 
-// New returns a handler that starts nothing yet. procRoot is where the host's proc
-// file system is.
+// New returns a Handler. procRoot is the mount point of the host's proc file system.
 func New(procRoot string) *Handler {
 	return &Handler{procRoot: procRoot, running: map[string]*held{}}
 }
 
-// text is the rule as the process gets it, by which it is also found. What was
-// before it does not belong to it.
+// text encodes a rule for the load's command line, which also identifies the process. It omits Before,
+// which varies between calls to Prepare.
 func text(r change.LoadRule) string {
 	r.Before = 0
 	b, err := json.Marshal(r)
 	if err != nil {
-		panic(err) // there is nothing in a rule that could fail
+		panic(err) // encoding a rule cannot fail
 	}
 	return string(b)
 }
 
-// Prepare checks that the resource can be used up here and fills Before.
+// Prepare checks that the load can run and sets Before.
 func (h *Handler) Prepare(c *change.Change) error {
 	r := c.Load
 	for _, g := range r.Groups {
@@ -105,8 +105,8 @@ func (h *Handler) Prepare(c *change.Change) error {
 	return nil
 }
 
-// provide opens what a process needs beside its rule. It holds them from its start on,
-// and nobody else: what they keep going ends with it. loan is for one that logs in.
+// provide opens the files that the load process inherits. Only that process keeps them open, so their
+// effect ends when it exits. loan is nil unless the load logs in.
 func (h *Handler) provide(r *change.LoadRule, loan *active.Loan) ([]*os.File, error) {
 	switch r.Resource {
 	case change.Space:
@@ -122,7 +122,7 @@ func (h *Handler) provide(r *change.LoadRule, loan *active.Loan) ([]*os.File, er
 	return nil, nil
 }
 
-// same says whether a cgroup is the one that was planned for.
+// same checks that a cgroup has not been removed or recreated since planning.
 func same(g change.Group) error {
 	fi, err := os.Stat(g.Path)
 	if err != nil {
@@ -134,9 +134,8 @@ func same(g change.Group) error {
 	return nil
 }
 
-// Apply starts the process, puts it where it belongs and has it begin. Whether a load that
-// logs in was let in, AwaitLogin tells: a server that does not answer is no reason to hold
-// up whoever applies changes.
+// Apply starts the load process, moves it to its cgroups and starts the load. It does not wait for a
+// database login, so that an unresponsive server cannot block other changes. Use AwaitLogin for that.
 func (h *Handler) Apply(c change.Change) error {
 	r := *c.Load
 	if bootTime() >= r.Deadline {
@@ -156,7 +155,7 @@ func (h *Handler) Apply(c change.Change) error {
 	}
 	p, err := start(text(r), r.Life, files...)
 	for _, f := range files {
-		_ = f.Close() // nothing was written by this one
+		_ = f.Close() // nothing was written through this descriptor
 	}
 	if err != nil {
 		return err
@@ -164,7 +163,7 @@ func (h *Handler) Apply(c change.Change) error {
 	h.mu.Lock()
 	h.running[text(r)] = &held{process: p, read: usage(r, p), loan: loan}
 	h.mu.Unlock()
-	// What fails from here on is ended by Revert.
+	// After a failure below, Revert stops the process.
 	if err := h.settle(r, p.os.Pid); err != nil {
 		return err
 	}
@@ -175,14 +174,14 @@ func (h *Handler) Apply(c change.Change) error {
 	case change.Reads:
 		return h.awaitHold(c, p)
 	case change.Port:
-		return nil // the server has it as yet
+		return nil // the server still has the port
 	case change.Lock, change.Statements:
 		return nil
 	}
 	return h.awaitEffect(c)
 }
 
-// awaitHold returns once reads would wait. Whether anybody reads is the database's affair.
+// awaitHold waits until the fanotify mark is in place. It does not wait for the database to read.
 func (h *Handler) awaitHold(c change.Change, p *process) error {
 	volume, err := h.openVolume(*c.Load)
 	if err != nil {
@@ -200,7 +199,7 @@ func (h *Handler) awaitHold(c change.Change, p *process) error {
 	return fmt.Errorf("reads are still not blocked after %v: the node may be overloaded", effect)
 }
 
-// awaitEffect returns once the load has used something, by the kernel's account.
+// awaitEffect waits until the load's usage is above zero.
 func (h *Handler) awaitEffect(c change.Change) error {
 	for deadline := time.Now().Add(effect); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
 		if why := h.Ended(c); why != "" {
@@ -224,14 +223,13 @@ func write(path, value string) error {
 	return err
 }
 
-// usage returns what reads from the kernel how much a load uses: milliseconds of
-// processor time since it was ready, MiB that it holds, accesses that it held up,
-// connections that it has, sockets on a port that it took, statements that were answered,
-// or one for a lock with those that were seen to wait for it.
+// usage returns a function that measures a load. The unit depends on the resource: CPU milliseconds
+// since startup, MiB of memory or disk space, blocked accesses, open connections, listening sockets, or
+// completed statements. For a lock, it is one plus the number of blocked statements.
 func usage(r change.LoadRule, p *process) func() (uint64, error) {
 	switch r.Resource {
 	case change.Processor:
-		ready, _ := p.spent() // where this fails, so will the next one
+		ready, _ := p.spent() // the next call reports any error
 		return func() (uint64, error) {
 			t, err := p.spent()
 			return uint64(max(0, t-ready).Milliseconds()), err
@@ -240,7 +238,7 @@ func usage(r change.LoadRule, p *process) func() (uint64, error) {
 		return func() (uint64, error) { return groupUsage(r.Groups[0].Path) }
 	}
 	return func() (uint64, error) {
-		// That takes the space, or is the counter.
+		// fileFD is the file that fills the disk, or the counter for other loads.
 		st, err := p.file(fileFD)
 		if err != nil {
 			return 0, err
@@ -252,8 +250,8 @@ func usage(r change.LoadRule, p *process) func() (uint64, error) {
 	}
 }
 
-// Revert ends the process, sees to it that what it used is free, and removes its
-// cgroup. In an agent that did not start it, it ends by itself and is waited for.
+// Revert stops the process, checks that the resource is released and removes the load's cgroup. If a
+// previous agent started the process, Revert waits for it to exit by itself.
 func (h *Handler) Revert(c change.Change) error {
 	r := *c.Load
 	h.mu.Lock()
@@ -276,15 +274,15 @@ func (h *Handler) Revert(c change.Change) error {
 	return nil
 }
 
-// release ends a process. Where it held disk space, the file system must say that it
-// is free again: half of it, since the database may have taken some by then.
+// release stops a process. For a disk space load, it verifies that at least half of the space is free
+// again. The database may already have used the rest.
 func (h *Handler) release(r change.LoadRule, p *held) error {
 	if r.Resource != change.Space || p.ended() {
 		return p.stop()
 	}
 	dir, err := h.openDataDir(r, unix.O_PATH)
 	if err != nil {
-		return p.stop() // the instance is gone, and nobody can look any more
+		return p.stop() // the instance is gone, so free space cannot be checked
 	}
 	defer unix.Close(dir)
 	holds, herr := p.read()
@@ -303,7 +301,7 @@ func (h *Handler) release(r change.LoadRule, p *held) error {
 	}
 }
 
-// await waits for the process of an agent that is gone.
+// await waits for a load that a previous agent started to exit.
 func (h *Handler) await(rule string) error {
 	for deadline := time.Now().Add(Lease + grace); ; time.Sleep(look / 2) {
 		left, err := strays(h.procRoot, rule)
@@ -319,7 +317,7 @@ func (h *Handler) await(rule string) error {
 	}
 }
 
-// Hits is the most that the load has used, see usage.
+// Hits returns the load's peak usage. See usage for the units.
 func (h *Handler) Hits(c change.Change) (uint64, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -335,13 +333,12 @@ func (h *Handler) Hits(c change.Change) (uint64, error) {
 		p.failed = max(p.failed, uint64(st.Size))
 	}
 	if p.ended() {
-		err = nil // there may be nothing left to read
+		err = nil // the counters disappear with the process
 	}
 	return p.used, err
 }
 
-// Failed is how many statements of a load had an error for an answer, when Hits was
-// called last.
+// Failed returns the number of statements that had failed at the last call to Hits.
 func (h *Handler) Failed(c change.Change) uint64 {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -351,7 +348,7 @@ func (h *Handler) Failed(c change.Change) uint64 {
 	return 0
 }
 
-// Ended says why a load that was begun here is over, "" while it is not.
+// Ended returns the reason why a load started by this handler exited, or "" if it has not.
 func (h *Handler) Ended(c change.Change) string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -361,8 +358,8 @@ func (h *Handler) Ended(c change.Change) string {
 	return ""
 }
 
-// Remains lists what there is of a load, one line each: nothing before it and
-// nothing after it.
+// Remains lists the load's existing processes and cgroup, one per line. The list should be empty before
+// Apply and after Revert.
 func (h *Handler) Remains(c change.Change) ([]string, error) {
 	left, err := strays(h.procRoot, text(*c.Load))
 	if err != nil {
@@ -383,7 +380,7 @@ func (h *Handler) Remains(c change.Change) ([]string, error) {
 	return lines, nil
 }
 
-// Renew has all loads go on for another Lease.
+// Renew extends the lease of all running loads.
 func (h *Handler) Renew() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -396,7 +393,7 @@ func (h *Handler) Renew() error {
 	return errors.Join(errs...)
 }
 
-// Owns says whether a process is a load of this agent's.
+// Owns reports whether pid is a running load of this agent.
 func (h *Handler) Owns(pid int) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -408,7 +405,7 @@ func (h *Handler) Owns(pid int) bool {
 	return false
 }
 
-// Close ends all loads that are left.
+// Close stops all remaining loads.
 func (h *Handler) Close() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

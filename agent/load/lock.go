@@ -11,47 +11,47 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// lookAtLock is how often the session asks who waits for its lock. The server ends it
-// when nothing was asked for silence: a second end, beside that of the process.
+// lookAtLock is the interval between queries for blocked sessions. The idle timeout is a second
+// safeguard: the server closes the session even if the load process does not exit.
 const (
 	lookAtLock = 500 * time.Millisecond
 	silence    = 10 * time.Second
 )
 
-// server is what a lock needs of a session.
+// server is a database session that runs statements.
 type server interface {
 	Ask(words ...string) ([][]string, error)
 }
 
-// statement is one that the server is asked, with its parameters.
+// statement is a statement's text followed by its parameters.
 type statement []string
 
-// locking are the statements by which one engine locks a table.
+// locking contains one engine's statements for locking a table.
 type locking struct {
-	// before are those that prepare the session.
+	// before configures the session.
 	before []statement
-	// obstacles are looked for before the lock is taken.
+	// obstacles are checked before the lock is taken.
 	obstacles []obstacle
-	// replicas has a row with a name for each server that would take the lock as well;
-	// nil where none would. New ones may come while it is held.
+	// replicas lists the replicas that would also take the lock. It is nil if the lock is not
+	// replicated. It is polled, because replicas can appear while the lock is held.
 	replicas statement
-	// lock takes the lock, for which it waits a second at most: whoever waits for a lock
-	// holds up others already.
+	// lock acquires the lock. It waits at most one second, because a waiting request already blocks
+	// other sessions.
 	lock []statement
-	// held has one row if the session has the lock, and waiting one with a name for each
-	// other one that waits for it.
+	// held returns one row if this session has the lock. waiting returns the IDs of the blocked
+	// sessions.
 	held, waiting statement
 }
 
-// obstacle is a reason for which a lock would reach further than the table.
+// obstacle is a condition under which a lock would affect more than the table.
 type obstacle struct {
-	// ask has a row where it is there.
+	// ask returns a row if the condition is true.
 	ask  statement
 	says string
 }
 
-// lockingOf returns the statements for a rule. Names are quoted and never taken for
-// anything else, which is why the encoding is set first.
+// lockingOf returns the statements for a rule. They set the client encoding first, so that the server
+// cannot misread quoted names.
 func lockingOf(e state.Engine, r change.LoadRule) locking {
 	quoted := func(mark string) string {
 		quote := func(name string) string { return mark + strings.ReplaceAll(name, mark, mark+mark) + mark }
@@ -69,7 +69,7 @@ func lockingOf(e state.Engine, r change.LoadRule) locking {
 		}
 		return locking{
 			obstacles: obstacles,
-			// A thread that waits for a lock does not see its client go.
+			// A server thread that waits for a lock does not notice a client disconnect.
 			before:  []statement{{"SET NAMES utf8mb4"}, {fmt.Sprintf("SET SESSION lock_wait_timeout=1, wait_timeout=%d", int(silence.Seconds()))}},
 			lock:    []statement{{"/* mooring */ LOCK TABLES " + table + " " + mode}},
 			held:    statement{"SHOW /* mooring */ OPEN TABLES WHERE `Database` = ? AND `Table` = ? AND In_use > 0", r.Schema, r.Table},
@@ -78,9 +78,9 @@ func lockingOf(e state.Engine, r change.LoadRule) locking {
 	}
 	table, mode, shown := quoted(`"`), "EXCLUSIVE", "ExclusiveLock"
 	l := locking{
-		// The server would go on to what is below a view with the rights of the view's owner
-		// (LockViewRecurse in src/backend/commands/lockcmds.c). Its own tables have the
-		// numbers below 16384 (FirstNormalObjectId in src/include/access/transam.h).
+		// Locking a view also locks its base tables, with the permissions of the view's owner
+		// (LockViewRecurse in src/backend/commands/lockcmds.c). System tables have OIDs below 16384
+		// (FirstNormalObjectId in src/include/access/transam.h).
 		obstacles: []obstacle{{
 			statement{"/* mooring */ SELECT relkind FROM pg_class WHERE oid = $1::regclass AND (relkind NOT IN ('r', 'p') OR oid < 16384)", table},
 			"not an application table, and locking it could block the server itself: specify an application table",
@@ -89,11 +89,11 @@ func lockingOf(e state.Engine, r change.LoadRule) locking {
 FROM pg_settings WHERE name IN ('idle_in_transaction_session_timeout', 'transaction_timeout')`, fmt.Sprint(silence.Milliseconds())}},
 	}
 	if r.Exclusive {
-		// This mode alone is written to the log for replicas (LockAcquireExtended in
+		// Only this lock mode is replicated through the WAL (LockAcquireExtended in
 		// src/backend/storage/lmgr/lock.c).
 		mode, shown = "ACCESS EXCLUSIVE", "AccessExclusiveLock"
-		// Not pg_stat_replication, of which a transaction sees the same for as long as it
-		// lasts. A replica that is away takes the lock when it comes back to its slot.
+		// Avoid pg_stat_replication, which is cached for the whole transaction. Include slots, because a
+		// disconnected replica takes the lock when it reconnects.
 		l.replicas = statement{"/* mooring */ SELECT 'one is connected' FROM pg_stat_get_wal_senders() " +
 			"UNION SELECT 'slot ' || slot_name FROM pg_replication_slots WHERE slot_type = 'physical' ORDER BY 1"}
 	}
@@ -105,9 +105,8 @@ FROM pg_settings WHERE name IN ('idle_in_transaction_session_timeout', 'transact
 	return l
 }
 
-// triggers are in the way of a lock that MySQL and MariaDB extend to all tables that a
-// trigger uses, which they do when it is one for writing. Only who has the privilege
-// TRIGGER is told of them.
+// triggers returns the checks for triggers on the table. MySQL and MariaDB extend a write lock to all
+// tables that a trigger uses. Triggers are visible only with the TRIGGER privilege.
 func triggers(r change.LoadRule) []obstacle {
 	const mine = "PRIVILEGE_TYPE = 'TRIGGER' AND GRANTEE = CONCAT('''', REPLACE(CURRENT_USER(), '@', '''@'''), '''')"
 	return []obstacle{{
@@ -121,11 +120,11 @@ func triggers(r change.LoadRule) []obstacle {
 	}}
 }
 
-// locker holds a lock on a table in a session, with which it ends.
+// locker holds a table lock until its session ends.
 type locker struct {
 	rule change.LoadRule
 	loan *active.Loan
-	// count is told how many statements were seen to wait, and one for the lock itself.
+	// count reports the number of blocked statements, plus one for the lock itself.
 	count func(n int64) error
 }
 
@@ -149,7 +148,7 @@ func (l *locker) work() error {
 	return l.watch(sessions[0], with)
 }
 
-// lock takes the lock and has the server confirm it.
+// lock acquires the lock and verifies that the session holds it.
 func (l *locker) lock(s server, with locking) error {
 	for _, ask := range with.before {
 		if _, err := s.Ask(ask...); err != nil {
@@ -183,7 +182,7 @@ func (l *locker) lock(s server, with locking) error {
 	return nil
 }
 
-// alone returns an error where other servers take the lock as well.
+// alone returns an error if replicas would also take the lock.
 func alone(s server, with locking) error {
 	if with.replicas == nil {
 		return nil
@@ -202,7 +201,7 @@ func alone(s server, with locking) error {
 	return fmt.Errorf("the replicas of this server (%s) would also lock the table: block only writes, or choose a server without replicas", strings.Join(names, ", "))
 }
 
-// denied says what to do about a lock that the server does not give.
+// denied adds advice to the error from a failed lock attempt.
 func (l *locker) denied(err error) error {
 	table := fmt.Sprintf("%q.%q", l.rule.Schema, l.rule.Table)
 	var f *active.Failure
@@ -222,7 +221,7 @@ func (l *locker) denied(err error) error {
 	return fmt.Errorf("lock %s: %w", table, err)
 }
 
-// watch counts who waits, until the session ends or a replica appears.
+// watch counts blocked statements until the session ends or a replica appears.
 func (l *locker) watch(s server, with locking) error {
 	waiting := map[string]bool{}
 	for n := int64(1); ; time.Sleep(lookAtLock) {
@@ -233,7 +232,7 @@ func (l *locker) watch(s server, with locking) error {
 		if err := alone(s, with); err != nil {
 			return err
 		}
-		// One that waits at two looks in a row is the same statement.
+		// A session that is blocked in consecutive polls counts as one statement.
 		before := waiting
 		waiting = map[string]bool{}
 		for _, r := range rows {

@@ -15,43 +15,42 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// Command is the argument with which the agent's binary is to call Main.
+// Command is the agent subcommand that runs Main.
 const Command = "load"
 
 const (
-	// Lease is how long a process goes on without hearing from its agent.
+	// Lease is how long a load continues without a renewal from the agent.
 	Lease = 3 * time.Second
-	// look is how often a process sees to what it holds, and bounds how late it
-	// ends.
+	// look is the interval at which a load adjusts its usage and checks whether to exit.
 	look = 100 * time.Millisecond
 )
 
 // Descriptors of the process, in the order in which start passes them.
 const (
-	controlFD = 3 + iota // read: a byte begins the load, further ones renew its lease
-	reportFD             // write: "ready" and a line break, then why it ended
-	lifeFD               // a pidfd of the process to live with
-	fileFD               // the file that takes the space, or the counter; another one may follow
+	controlFD = 3 + iota // read: the first byte starts the load, later bytes renew its lease
+	reportFD             // write: "ready\n", then the exit reason
+	lifeFD               // pidfd of the process whose exit ends the load
+	fileFD               // the file that fills the disk, or the counter; more files may follow
 )
 
 const ready = "ready\n"
 
-// Main is the process. text is the rule; it returns when the load is over.
+// Main runs the load process until the load ends. text is the rule in JSON.
 func Main(text string) error {
-	// The agent's program catches these; whoever ends the instance's service ends this
-	// process with it.
+	// The agent's main function catches these signals. Restore the defaults, so that stopping the
+	// instance's service also stops the load.
 	signal.Reset(os.Interrupt, syscall.SIGTERM)
 	report := os.NewFile(reportFD, "report")
 	why, err := carryOut(text, report)
 	if err != nil {
 		why = err.Error()
 	}
-	// With the agent gone nobody reads it.
+	// The write fails if the agent has exited.
 	_, _ = report.WriteString(why)
 	return err
 }
 
-// carryOut does as the rule says and returns why it ended.
+// carryOut runs the load and returns the reason why it ended.
 func carryOut(text string, report *os.File) (why string, err error) {
 	var r change.LoadRule
 	if err := json.Unmarshal([]byte(text), &r); err != nil {
@@ -60,7 +59,7 @@ func carryOut(text string, report *os.File) (why string, err error) {
 	if err := os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0); err != nil {
 		return "", fmt.Errorf("raise the OOM score: %w", err)
 	}
-	// One thread for the work and one for the end, on a machine of one processor too.
+	// Use one thread for the work and one for the exit checks, even with a single CPU.
 	runtime.GOMAXPROCS(2)
 	work, err := worker(r)
 	if err != nil {
@@ -70,8 +69,7 @@ func carryOut(text string, report *os.File) (why string, err error) {
 	if _, err := report.WriteString(ready); err != nil {
 		return "", fmt.Errorf("report readiness: %w", err)
 	}
-	// The kernel may hold the work up, for memory or for a disk, and the end must not
-	// wait for that.
+	// The work can block in the kernel on memory or disk I/O, which must not delay the exit.
 	failed := make(chan error, 1)
 	for working := false; ; {
 		if why, err := g.over(); why != "" || err != nil {
@@ -89,8 +87,8 @@ func carryOut(text string, report *os.File) (why string, err error) {
 	}
 }
 
-// worker gets ready all that it can before the process is where it belongs. The
-// function returned uses up the resource and returns only when that fails.
+// worker initializes the load before the process is moved to the target cgroups. The returned function
+// consumes the resource and returns only on error.
 func worker(r change.LoadRule) (func() error, error) {
 	switch r.Resource {
 	case change.Processor:
@@ -129,16 +127,15 @@ func worker(r change.LoadRule) (func() error, error) {
 	return nil, fmt.Errorf("unknown resource %q", r.Resource)
 }
 
-// guard knows when the load is over.
+// guard checks the conditions that end a load.
 type guard struct {
 	deadline, lease time.Duration
-	// begun says that the agent has put this process where it belongs.
+	// begun is true once the agent has moved this process to its cgroups and started the load.
 	begun bool
 	heard [64]byte
 }
 
-// over waits for up to look and returns why the load has ended, "" while it has
-// not.
+// over waits up to one poll interval and returns the reason to exit, or "" to continue.
 func (g *guard) over() (string, error) {
 	fds := []unix.PollFd{{Fd: controlFD, Events: unix.POLLIN}, {Fd: lifeFD, Events: unix.POLLIN}}
 	wait := max(0, min(look, g.deadline-bootTime()+time.Millisecond))
@@ -168,7 +165,7 @@ func bootTime() time.Duration { return clock(unix.CLOCK_BOOTTIME) }
 func clock(id int32) time.Duration {
 	var t unix.Timespec
 	if err := unix.ClockGettime(id, &t); err != nil {
-		// The clocks used here exist since 2.6.39; without them nothing works.
+		// These clocks are available since Linux 2.6.39, and a load cannot work without them.
 		panic(err)
 	}
 	return time.Duration(t.Nano())

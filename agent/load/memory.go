@@ -18,33 +18,31 @@ import (
 )
 
 const (
-	// grain is the least that is taken or given back: less is noise.
+	// grain is the smallest amount to allocate or release. Smaller differences are noise.
 	grain = 1 << 20
-	// mouthful is the most that is taken between two looks.
+	// mouthful is the maximum allocation per poll.
 	mouthful = 256 << 20
-	// bite is how much of the cushion is taken before the kernel may have it back.
+	// bite is the size of the chunks that are filled and then marked MADV_FREE.
 	bite = 4 << 20
-	// tidy is how many looks share one collection of garbage. It is never begun by
-	// the runtime, which would have every thread wait for one that the kernel holds.
+	// tidy is the number of polls between garbage collections. Automatic collection is off, because it
+	// would make all threads wait for one that is blocked in the kernel.
 	tidy = 100
 	// groupName is the cgroup of a memory load, below that of the pod.
 	groupName = "mooring.load"
 )
 
-// ballast is memory that is held for no other purpose.
+// ballast is the memory that a memory load occupies.
 //
-// Its first part is a cushion: pages that the kernel may take away at once, without
-// asking or killing anybody (MADV_FREE). A database that grows faster than this
-// process looks finds memory there. Killing the load would not do: a process that
-// dies is no victim in the kernel's eyes any more while it still frees its memory
-// (css_task_iter_advance in kernel/cgroup/cgroup.c), and the next one would be the
-// database.
+// Its first part, the cushion, is marked MADV_FREE, so the kernel can reclaim it immediately if the
+// database grows between two polls. Relying on the OOM killer is not safe: it skips a dying process that
+// is still freeing memory (css_task_iter_advance in kernel/cgroup/cgroup.c), and would kill the database
+// next.
 type ballast struct {
 	rule change.LoadRule
-	// area is as large as the pod's limit was.
+	// area is a mapping as large as the pod's initial memory limit.
 	area []byte
-	// cushion is how much of it the cushion may have, and end the end of what is held
-	// beyond that.
+	// cushion is the size of the MADV_FREE part of area. end is the offset at which the allocated memory
+	// after it ends.
 	cushion, end int64
 }
 
@@ -61,7 +59,7 @@ func (b *ballast) work() error {
 	}
 }
 
-// adjust takes or gives back what the pod's use differs from what it is to be.
+// adjust allocates or releases memory to bring the pod's usage to the target.
 func (b *ballast) adjust() error {
 	room, _, limit, err := memoryRoom(b.rule)
 	if err != nil {
@@ -71,7 +69,7 @@ func (b *ballast) adjust() error {
 		if b.area, err = reserve(limit); err != nil {
 			return err
 		}
-		// A quarter of the limit is more than a database takes between two looks.
+		// A database allocates less than a quarter of its limit between two polls.
 		b.cushion = min(max(limit/4, 256<<20), 1<<30, limit) &^ (bite - 1)
 		b.end = b.cushion
 	}
@@ -88,8 +86,8 @@ func (b *ballast) adjust() error {
 	return nil
 }
 
-// memoryRoom is how much more a pod is to have in use; below 0, how much less. free
-// is what it has left of its limit.
+// memoryRoom returns the pod's target usage minus its current usage (negative if above the target), its
+// free memory and its limit.
 func memoryRoom(r change.LoadRule) (room, free, limit int64, err error) {
 	limit, used, err := cgroup.MemoryOf(r.Groups[0].Path)
 	if err != nil {
@@ -103,26 +101,27 @@ func memoryRoom(r change.LoadRule) (room, free, limit int64, err error) {
 	return min(share, limit-r.FreeBytes) - used, limit - used, limit, nil
 }
 
-// reserve returns memory that is not there until it is written to.
+// reserve maps address space, which uses no memory until it is written.
 func reserve(size int64) ([]byte, error) {
 	area, err := unix.Mmap(-1, 0, int(size), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS|unix.MAP_NORESERVE)
 	if err != nil {
 		return nil, fmt.Errorf("reserve %d bytes of address space: %w", size, err)
 	}
-	// Huge pages are given back whole or not at all. EINVAL: there are none.
+	// Huge pages cannot be released partially. EINVAL means that the kernel has no transparent huge
+	// pages.
 	if err := unix.Madvise(area, unix.MADV_NOHUGEPAGE); err != nil && !errors.Is(err, unix.EINVAL) {
 		return nil, fmt.Errorf("ask for small pages: %w", err)
 	}
 	return area, nil
 }
 
-// take fills what the cushion lacks, and then goes beyond it.
+// take allocates n bytes, refilling the MADV_FREE part first.
 func (b *ballast) take(n int64) error {
 	page := int64(os.Getpagesize())
 	for at := int64(0); at < b.cushion && n > 0; at += bite {
 		part := b.area[at : at+bite]
 		missing := false
-		// A page that the kernel took away reads as zero.
+		// A reclaimed page reads as zero.
 		for i := int64(0); i < bite && n > 0; i += page {
 			if part[i] == 0 {
 				part[i], missing = 1, true
@@ -141,7 +140,7 @@ func (b *ballast) take(n int64) error {
 	return nil
 }
 
-// give returns memory, that beyond the cushion first.
+// give releases n bytes, taking them from the MADV_FREE part last.
 func (b *ballast) give(n int64) error {
 	page := int64(os.Getpagesize())
 	from, to := max(b.cushion, b.end-n)/page*page, min(b.end, int64(len(b.area)))
@@ -161,11 +160,10 @@ func (b *ballast) give(n int64) error {
 	return nil
 }
 
-// nodeSpare is what the node can do without before its kubelet evicts pods, with a tenth of
-// its memory and 100 MiB kept. Below 0 it is short of that. A kubelet takes page cache that is
-// in use for memory that is gone, which the kernel's MemAvailable does not (memory.available,
-// in "Node-pressure Eviction" of the Kubernetes documentation), and evicts below 100 MiB
-// unless it is told another limit.
+// nodeSpare returns the node's available memory minus a reserve: 10% of its total plus 100 MiB, the
+// kubelet's default eviction threshold. The result may be negative. Like the kubelet, and unlike
+// MemAvailable, it counts active page cache as used (see memory.available in "Node-pressure Eviction" in
+// the Kubernetes documentation).
 func nodeSpare(procRoot string) (int64, error) {
 	text, err := os.ReadFile(filepath.Join(procRoot, "meminfo"))
 	if err != nil {

@@ -12,15 +12,15 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// occupier listens on the port of a server as soon as that has ended, so that the next
-// one cannot. Whoever connects meanwhile is turned away.
+// occupier binds a server's port as soon as the server exits, so that a restarted server cannot. It
+// resets incoming connections.
 type occupier struct {
 	namespace, counter, port int
 	six                      bool // whether clients reach the server by IPv6
 	held                     []int
 }
 
-// retake is how often it tries: a server takes longer to be started again.
+// retake is the interval between bind attempts. It is shorter than a server restart.
 const retake = 2 * time.Millisecond
 
 func newOccupier(r change.LoadRule) *occupier {
@@ -32,8 +32,8 @@ func (o *occupier) work() error {
 	if err := unix.Setns(o.namespace, unix.CLONE_NEWNET); err != nil {
 		return fmt.Errorf("enter the instance's network namespace: %w", err)
 	}
-	// The server's own family first: where it does not use the other one, that is free
-	// while it still runs, and clients count on being refused there.
+	// Bind the server's address family first. The other family may be free while the server runs, and
+	// clients rely on connections to it being refused.
 	missing := []unix.Sockaddr{&unix.SockaddrInet4{Port: o.port}, &unix.SockaddrInet6{Port: o.port}}
 	if o.six {
 		slices.Reverse(missing)
@@ -61,8 +61,8 @@ func (o *occupier) work() error {
 	}
 }
 
-// listen makes a socket that others cannot share a port with, also where connections of
-// the server before linger on it.
+// listen opens an exclusive listening socket, even if connections of the previous server linger on the
+// port.
 func listen(address unix.Sockaddr) (int, error) {
 	family := unix.AF_INET
 	if _, six := address.(*unix.SockaddrInet6); six {
@@ -83,13 +83,13 @@ func listen(address unix.Sockaddr) (int, error) {
 		err = unix.Listen(fd, 16)
 	}
 	if err != nil {
-		_ = unix.Close(fd) // the first error is the one to tell
+		_ = unix.Close(fd) // report the first error
 		return -1, err
 	}
 	return fd, nil
 }
 
-// turnAway resets the connections of those who take this for the server.
+// turnAway resets all pending connections.
 func (o *occupier) turnAway() {
 	for _, fd := range o.held {
 		for {

@@ -11,7 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// ProbeReads has one read of its own program wait and go on.
+// ProbeReads tests whether fanotify can block and release a read, using the agent's own executable.
 func ProbeReads() (detail string, err error) {
 	file, err := os.Open("/proc/self/exe")
 	if err != nil {
@@ -29,7 +29,7 @@ func ProbeReads() (detail string, err error) {
 	begun := time.Now()
 	go func() {
 		defer close(done)
-		_, _ = file.ReadAt(make([]byte, 1), 0) // when it ends is all that counts
+		_, _ = file.ReadAt(make([]byte, 1), 0) // only the timing matters
 	}()
 	select {
 	case <-done:
@@ -41,18 +41,17 @@ func ProbeReads() (detail string, err error) {
 	return fmt.Sprintf("a test read was blocked for %v until it was released", time.Since(begun).Round(time.Millisecond)), err
 }
 
-// probedWait is how long the probe has a read wait.
+// probedWait is how long ProbeReads blocks the read.
 const probedWait = 20 * time.Millisecond
 
-// Probe starts a load that uses a little processor time of nobody else, ends it,
-// and sees that it is gone.
+// Probe starts a small CPU load outside any instance, stops it and verifies that it has exited.
 func (h *Handler) Probe() (detail string, err error) {
 	c := change.Change{Class: change.Load, Load: &change.LoadRule{
 		Resource: change.Processor, PID: os.Getpid(), Life: os.Getpid(), Millicores: 100, Deadline: bootTime() + patience,
 	}}
 	begun := time.Now()
 	if err := h.Apply(c); err != nil {
-		_ = h.Revert(c) // the first error is the one to tell
+		_ = h.Revert(c) // report the first error
 		return "", err
 	}
 	took := time.Since(begun)

@@ -19,9 +19,9 @@ import (
 )
 
 const (
-	// patience is how long a process may take to get ready, on a node that is busy.
+	// patience is how long a load process may take to become ready on a busy node.
 	patience = 20 * time.Second
-	// grace is how long a process that was told to end may take before it is killed.
+	// grace is the time between a stop request and SIGKILL.
 	grace = time.Second
 )
 
@@ -29,19 +29,17 @@ const (
 type process struct {
 	os      *os.Process
 	control *os.File
-	// done is closed when the process is gone; why, and the processor time it took
-	// in all, are set before.
+	// done is closed when the process has exited, after its exit reason and total CPU time are set.
 	done  chan struct{}
 	why   string
 	total time.Duration
 	end   sync.Once
-	// impatient says that it was killed because it did not end when it was told to.
+	// impatient is true if the agent killed the process because it ignored a stop request.
 	impatient atomic.Bool
 }
 
-// start runs "mooring-agent load RULE" and returns once it is ready to be put
-// where it belongs. life is the process it is to live with, and more are the files that
-// its resource needs.
+// start runs "mooring-agent load RULE" and waits until it is ready to be moved to its cgroups. The load
+// ends when the process with the given PID exits. It inherits the additional files.
 func start(rule string, life int, more ...*os.File) (*process, error) {
 	alive, err := unix.PidfdOpen(life, 0)
 	if errors.Is(err, unix.ESRCH) {
@@ -75,7 +73,7 @@ func start(rule string, life int, more ...*os.File) (*process, error) {
 		return nil, errors.Join(fmt.Errorf("start a load: %w", err), control.Close(), report.Close())
 	}
 	p := &process{os: child, control: control, done: make(chan struct{})}
-	// Ours is closed at once, or the end of its report would never come.
+	// Close the parent's write end now, or the reader would never see EOF.
 	_ = out.Close()
 	begun := make(chan struct{})
 	go p.follow(report, begun)
@@ -85,7 +83,7 @@ func start(rule string, life int, more ...*os.File) (*process, error) {
 	case <-p.done:
 		select {
 		case <-begun:
-			return p, nil // and over at once, which the caller finds
+			return p, nil // it was ready and then exited, which the caller detects
 		default:
 		}
 		return nil, errors.Join(fmt.Errorf("a load exited before it was ready: %s", p.why), p.stop())
@@ -94,7 +92,7 @@ func start(rule string, life int, more ...*os.File) (*process, error) {
 	}
 }
 
-// follow reads what the process reports and waits for its end.
+// follow reads the process's reports and waits for it to exit.
 func (p *process) follow(report *os.File, begun chan<- struct{}) {
 	defer close(p.done)
 	r := bufio.NewReader(report)
@@ -105,7 +103,7 @@ func (p *process) follow(report *os.File, begun chan<- struct{}) {
 	}
 	var rest []byte
 	if err == nil {
-		rest, _ = io.ReadAll(io.LimitReader(r, 4096)) // its end is what counts
+		rest, _ = io.ReadAll(io.LimitReader(r, 4096)) // wait for EOF; a read error only shortens the reason
 	}
 	p.why = line + string(rest)
 	_ = report.Close()
@@ -130,17 +128,17 @@ func killed(s *os.ProcessState) bool {
 	return ok && w.Signaled() && w.Signal() == syscall.SIGKILL
 }
 
-// renew has the process go on for another Lease; the first time it begins.
+// renew extends the process's lease. The first call starts the load.
 func (p *process) renew() error {
-	// A process that is frozen does not read; its pipe holds a day's worth.
+	// This does not block on a frozen process: the pipe buffers about a day of renewals.
 	_, err := p.control.Write([]byte{1})
 	if errors.Is(err, syscall.EPIPE) || errors.Is(err, os.ErrClosed) {
-		return nil // it has ended or is being ended, and why shows elsewhere
+		return nil // the process is exiting; Ended reports the reason
 	}
 	return err
 }
 
-// ended says whether the process is gone.
+// ended reports whether the process has exited.
 func (p *process) ended() bool {
 	select {
 	case <-p.done:
@@ -150,8 +148,8 @@ func (p *process) ended() bool {
 	}
 }
 
-// stop tells the process to end and waits for that. One that does not listen is
-// killed: it is this agent's own child, and what it holds is nobody else's.
+// stop asks the process to exit, and kills it after the grace period. Killing is safe, because it is the
+// agent's child and shares no resources.
 func (p *process) stop() error {
 	p.end.Do(func() { _ = p.control.Close() })
 	for _, wait := range []time.Duration{grace, 5 * grace} {
@@ -168,13 +166,13 @@ func (p *process) stop() error {
 	return fmt.Errorf("load process %d was killed but has not exited: it is blocked in the kernel; see its stack in /proc", p.os.Pid)
 }
 
-// spent is the processor time that the process has used.
+// spent returns the CPU time that the process has used.
 func (p *process) spent() (time.Duration, error) {
 	if p.ended() {
 		return p.total, nil
 	}
-	// The clock of another process's time, see clock_getcpuclockid(3) and
-	// MAKE_PROCESS_CPUCLOCK in include/linux/posix-timers_types.h.
+	// Build the ID of the process's CPU clock. See clock_getcpuclockid(3) and MAKE_PROCESS_CPUCLOCK in
+	// include/linux/posix-timers_types.h.
 	const scheduled = 2
 	var t unix.Timespec
 	if err := unix.ClockGettime(int32(^p.os.Pid)<<3|scheduled, &t); err != nil {
@@ -183,8 +181,8 @@ func (p *process) spent() (time.Duration, error) {
 	return time.Duration(t.Nano()), nil
 }
 
-// file looks at one of the process's descriptors. One that is ending, which takes a while
-// with a large file, has none.
+// file stats one of the process's descriptors. It returns a zero result while the process is exiting,
+// which takes a while with a large file.
 func (p *process) file(fd int) (st unix.Stat_t, err error) {
 	err = unix.Stat(fmt.Sprintf("/proc/%d/fd/%d", p.os.Pid, fd), &st)
 	if err != nil && !errors.Is(err, unix.ENOENT) {
@@ -193,7 +191,8 @@ func (p *process) file(fd int) (st unix.Stat_t, err error) {
 	return st, nil
 }
 
-// strays finds processes that carry out a rule and were started by another agent.
+// strays returns the PIDs of the load processes for a rule, including those that a previous agent
+// started.
 func strays(procRoot, rule string) ([]int, error) {
 	entries, err := os.ReadDir(procRoot)
 	if err != nil {
@@ -206,7 +205,7 @@ func strays(procRoot, rule string) ([]int, error) {
 		if err != nil {
 			continue
 		}
-		// One that has ended has no command line any more.
+		// A process that has exited has no command line.
 		if line, err := peek.Head(fmt.Sprintf("%s/%d/cmdline", procRoot, pid), len(want)+1); err == nil && string(line) == want {
 			found = append(found, pid)
 		}

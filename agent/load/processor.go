@@ -10,25 +10,26 @@ import (
 )
 
 const (
-	// pause is how long a thread rests that is ahead of what it is to use. It is
-	// well below the period of CPU limits, 100 ms, so that the use is even.
+	// pause is how long a thread sleeps when it is ahead of its CPU target. It is well below the CFS
+	// period of 100 ms, so that usage is even.
 	pause = 5 * time.Millisecond
-	// arrears is what a thread that was held back makes up for. More would be a
-	// burst beyond what was asked for once the instance is idle.
+	// arrears limits how much missed CPU time a throttled thread makes up for. Without it, the load
+	// would exceed its target once the instance is idle.
 	arrears = 20 * time.Millisecond
 )
 
-// burner uses processor time.
+// burner consumes CPU time.
 type burner struct{ gate chan struct{} }
 
-// newBurner starts the threads, as few as can use so much, and has them wait. All
-// memory is allocated here, in the agent's cgroup, and none is collected later.
+// newBurner starts one thread per requested CPU, rounded up. The threads wait until work is called. All
+// memory is allocated here, in the agent's cgroup, and garbage collection is then disabled.
 func newBurner(millicores int64) *burner {
 	b := &burner{gate: make(chan struct{})}
 	threads := int(millicores+999) / 1000
 	runtime.GOMAXPROCS(threads + 1)
 	var waiting sync.WaitGroup
-	// The first one sees to the sum, of which Go's runtime uses some.
+	// The first thread regulates the CPU time of the whole process, including the Go runtime's overhead.
+	// The others regulate only their own share.
 	cpus, processor := float64(millicores)/1000, int32(unix.CLOCK_PROCESS_CPUTIME_ID)
 	for range threads {
 		waiting.Add(1)
@@ -51,8 +52,8 @@ func (b *burner) work() error {
 	select {}
 }
 
-// burn keeps the calling thread busy until a clock of processor time has gone on by a
-// number of CPUs, for good. Neither waiting for a CPU nor waking up late matters.
+// burn loops forever, spinning and sleeping so that the given CPU clock advances by cpus seconds per
+// second. It compensates for scheduling delays.
 func burn(cpus float64, processor int32) {
 	began, used := clock(unix.CLOCK_MONOTONIC), clock(processor)
 	rest := unix.NsecToTimespec(int64(pause))
@@ -67,14 +68,14 @@ func burn(cpus float64, processor int32) {
 			spin(&x)
 			continue
 		}
-		// Not time.Sleep, for which other threads of this process would work. A
-		// signal of Go's runtime may cut it short, which does not matter.
+		// time.Sleep would use CPU on other threads. A Go runtime signal may end this sleep early, which
+		// is harmless.
 		_ = unix.Nanosleep(&rest, nil)
 	}
 }
 
-// spin keeps a CPU busy for some ten microseconds, from one number that is not 0 to
-// another: what has a result is not optimised away.
+// spin keeps a CPU busy for tens of microseconds by running xorshift on a nonzero value. It stores the
+// result, so that the compiler cannot remove the loop.
 func spin(from *uint64) {
 	x := *from
 	for range 10_000 {

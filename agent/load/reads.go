@@ -15,23 +15,22 @@ import (
 	"github.com/mooring-dev/mooring/agent/peek"
 )
 
-// heldAccesses are the accesses that wait for an answer: the kernel asks for one before
-// they begin, and lets them go on once nobody is left who could give it.
+// heldAccesses are the fanotify permission events. The kernel blocks each access until it gets a
+// response or the fanotify group is closed.
 const heldAccesses = unix.FAN_OPEN_PERM | unix.FAN_ACCESS_PERM
 
-// porter answers for the files of a volume: strangers may go on at once, the instance's
-// own processes never hear anything. The kernel lets them go on when the group of
-// notifications is closed (fanotify_release in fs/notify/fanotify/fanotify_user.c),
-// which the end of this process does.
+// porter handles the fanotify permission events of a volume. It never responds to the instance's
+// processes, and allows all others immediately. When this process exits, the kernel closes the group and
+// resumes the blocked processes (fanotify_release in fs/notify/fanotify/fanotify_user.c).
 type porter struct {
 	counter, group, volume int
-	// cgroup is that of the instance's main process.
+	// cgroup is the cgroup path of the instance's main process.
 	cgroup string
 	held   int64
 }
 
-// maxHeld is how many accesses can wait: more than a server has threads or processes.
-// Beyond that the kernel would refuse them.
+// maxHeld is the maximum number of blocked accesses, beyond which the kernel would deny them. It exceeds
+// the number of threads in any server.
 const maxHeld = 65_536
 
 func newPorter(r change.LoadRule) (*porter, error) {
@@ -72,8 +71,8 @@ func memoryCgroup(membership string) (string, error) {
 	return path, nil
 }
 
-// work answers for ever. It is this process that has them ask, so that nobody else can be
-// left with the group.
+// work adds the fanotify mark and handles events forever. The load adds the mark itself, so that no
+// other process still has the group open by then.
 func (p *porter) work() error {
 	if err := holdUp(p.group, p.volume); err != nil {
 		return err
@@ -100,14 +99,14 @@ func (p *porter) work() error {
 	}
 }
 
-// answer lets a stranger go on. The kernel knows an access by the number of the
-// descriptor that came with it, so that of one that waits must not be given again; what
-// it stands for need not be kept open.
+// answer allows an access unless it comes from the instance. The kernel identifies a pending access by
+// its descriptor number. For a blocked access, Dup3 therefore keeps the number reserved while closing
+// the file.
 func (p *porter) answer(event *unix.FanotifyEventMetadata) error {
 	if event.Fd < 0 {
 		return nil
 	}
-	// One that has ended has no cgroup, and nothing to wait for.
+	// A process that has exited has no cgroup and need not be blocked.
 	if who, err := cgroupOf(int(event.Pid)); err == nil && strings.HasPrefix(who, p.cgroup) {
 		if err := unix.Dup3(p.counter, int(event.Fd), unix.O_CLOEXEC); err != nil {
 			return fmt.Errorf("record a blocked read: %w", err)
@@ -119,12 +118,12 @@ func (p *porter) answer(event *unix.FanotifyEventMetadata) error {
 	allowed := unix.FanotifyResponse{Fd: event.Fd, Response: unix.FAN_ALLOW}
 	_, err := unix.Write(p.group, (*[unsafe.Sizeof(allowed)]byte)(unsafe.Pointer(&allowed))[:])
 	if errors.Is(err, unix.ENOENT) {
-		return nil // it was killed while it waited
+		return nil // the process was killed while it waited
 	}
 	return err
 }
 
-// openPorter opens the counter, the group and the volume that the process gets.
+// openPorter opens the counter, fanotify group and volume for the load process.
 func (h *Handler) openPorter(r change.LoadRule) ([]*os.File, error) {
 	volume, err := h.openVolume(r)
 	if err != nil {
@@ -141,7 +140,7 @@ func (h *Handler) openPorter(r change.LoadRule) ([]*os.File, error) {
 	return []*os.File{counter, group, volume}, nil
 }
 
-// openGroup makes a group of notifications that are waited for.
+// openGroup creates a fanotify group for permission events.
 func openGroup() (*os.File, error) {
 	fd, err := unix.FanotifyInit(unix.FAN_CLASS_CONTENT|unix.FAN_CLOEXEC|unix.FAN_UNLIMITED_QUEUE, unix.O_RDONLY|unix.O_CLOEXEC|unix.O_LARGEFILE|unix.O_NONBLOCK)
 	if err != nil {
@@ -150,7 +149,7 @@ func openGroup() (*os.File, error) {
 	return os.NewFile(uintptr(fd), "notifications"), nil
 }
 
-// openCounter makes a file whose size the process sets to what it has done.
+// openCounter creates an in-memory file. The load reports a count by setting the file's size.
 func openCounter() (*os.File, error) {
 	fd, err := unix.MemfdCreate("mooring-load", unix.MFD_CLOEXEC)
 	if err != nil {
@@ -159,14 +158,14 @@ func openCounter() (*os.File, error) {
 	return os.NewFile(uintptr(fd), "counter"), nil
 }
 
-// openVolume is findVolume for who cannot wait: a file system that does not answer would
-// hold up all faults of the node, also their end.
+// openVolume calls findVolume with a timeout. Otherwise, a hung file system would prevent all faults on
+// the node from starting or stopping.
 func (h *Handler) openVolume(r change.LoadRule) (*os.File, error) {
 	return peek.Await(&h.files, effect, "open data directory "+h.dataDir(r), func() (*os.File, error) { return h.findVolume(r) })
 }
 
-// findVolume opens the data directory as the instance sees it, and refuses one that is
-// not on a mount of its own: programs and libraries would be held up with the data.
+// findVolume opens the data directory in the instance's mount namespace. It rejects a directory on the
+// root mount, where programs and libraries would also be blocked.
 func (h *Handler) findVolume(r change.LoadRule) (*os.File, error) {
 	path := h.dataDir(r)
 	fd, err := h.openDataDir(r, unix.O_PATH)
@@ -203,7 +202,7 @@ func (h *Handler) findVolume(r change.LoadRule) (*os.File, error) {
 	return dir, nil
 }
 
-// mountOf returns the number of the mount by which a file was opened.
+// mountOf returns the mount ID of an open file.
 func mountOf(f *os.File) (string, error) {
 	info, err := os.ReadFile(fmt.Sprintf("/proc/self/fdinfo/%d", f.Fd()))
 	if err != nil {
@@ -217,8 +216,8 @@ func mountOf(f *os.File) (string, error) {
 	return "", fmt.Errorf("the kernel does not report the mount of %s", f.Name())
 }
 
-// holdUp has accesses through the volume's mount ask the group from now on. Other
-// mounts of the same file system are not concerned.
+// holdUp enables permission events for the volume's mount. Other mounts of the same file system are not
+// affected.
 func holdUp(group, volume int) error {
 	if err := unix.FanotifyMark(group, unix.FAN_MARK_ADD|unix.FAN_MARK_MOUNT, heldAccesses, volume, "."); err != nil {
 		return fmt.Errorf("block reads of the volume: %w", err)
@@ -226,7 +225,7 @@ func holdUp(group, volume int) error {
 	return nil
 }
 
-// heldUp reads back whether a process has accesses through the volume's mount wait.
+// heldUp reports whether the load process has a fanotify mark on the volume's mount.
 func heldUp(pid int, volume *os.File) (bool, error) {
 	mount, err := mountOf(volume)
 	if err != nil {

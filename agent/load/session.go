@@ -14,32 +14,30 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// Logins lends the logins of servers, by their processes. *active.Prober is one.
+// Logins provides a server's credentials by its PID. *active.Prober implements it.
 type Logins interface {
 	Lend(ctx context.Context, pid int) (*active.Loan, error)
-	// Refused is told when a login that was lent was refused, and whether the server has
-	// locked the account.
+	// Refused reports that the server rejected the credentials, and whether it locked the account.
 	Refused(l *active.Loan, locked bool)
 }
 
 const (
-	// sessionEffect is effect for loads that log in first, as often as they have sessions.
+	// sessionEffect is how long a load may take to open all its sessions and get a response.
 	sessionEffect = 10 * time.Second
-	// lending is how long a login may take to be read. That is done three times before a
-	// fault has begun, and all other faults of the node wait meanwhile.
+	// lending is the timeout for reading credentials. It is short because starting a fault reads them
+	// three times and blocks the node's other faults.
 	lending = 700 * time.Millisecond
-	// refused begins the report of a process whose login was, and lockedOut that of one
-	// whose account the server has locked.
+	// These prefixes of a load's exit reason indicate a rejected login and a locked account.
 	refused   = "the login of the active probe was refused: "
 	lockedOut = "the account of the active probe is locked: "
 )
 
-// needsLogin says whether a load is one of sessions.
+// needsLogin reports whether a load opens database sessions.
 func needsLogin(r change.LoadRule) bool {
 	return r.Resource == change.Lock || r.Resource == change.Statements
 }
 
-// lend returns the login of the rule's server. The caller wipes it.
+// lend returns the credentials for the rule's server. The caller wipes them.
 func (h *Handler) lend(r change.LoadRule) (*active.Loan, error) {
 	if h.Logins == nil {
 		return nil, errors.New("this agent has no database logins")
@@ -54,12 +52,12 @@ func (h *Handler) lend(r change.LoadRule) (*active.Loan, error) {
 	return l, nil
 }
 
-// openSession makes the counters, and puts the login into a pipe that the process reads.
+// openSession creates the counters and a pipe that passes the credentials to the load process.
 func openSession(loan *active.Loan) (files []*os.File, err error) {
 	defer func() {
 		if err != nil {
 			for _, f := range files {
-				_ = f.Close() // nothing of it is needed any more
+				_ = f.Close() // cleanup after an error
 			}
 			files = nil
 		}
@@ -76,28 +74,28 @@ func openSession(loan *active.Loan) (files []*os.File, err error) {
 		return files, fmt.Errorf("create a pipe for a login: %w", err)
 	}
 	files = append(files, out)
-	// It holds MaxLoan, unless the node is short of memory for pipes.
+	// The pipe buffers active.MaxLoan bytes, so the write blocks only if the node is short of pipe
+	// memory.
 	if err := in.SetWriteDeadline(time.Now().Add(time.Second)); err != nil {
 		return files, errors.Join(fmt.Errorf("hand over a login: %w", err), in.Close())
 	}
 	return files, errors.Join(loan.Send(in), in.Close())
 }
 
-// Descriptors of a process that logs in, behind fileFD.
+// Additional descriptors of a load that logs in.
 const (
-	failedFD = fileFD + 1 + iota // its size is how many statements failed
+	failedFD = fileFD + 1 + iota // its size is the number of failed statements
 	loginFD
 )
 
-// receive takes the login out of its pipe, which holds nothing afterwards.
+// receive reads the credentials from their pipe, leaving it empty.
 func receive() (*active.Loan, error) {
 	pipe := os.NewFile(loginFD, "login")
 	defer pipe.Close()
 	return active.Receive(pipe)
 }
 
-// open logs in as often as is asked for, one after the other: where the first is refused
-// there is no second.
+// open opens the sessions one by one, and stops at the first failed login.
 func open(loan *active.Loan, sessions int) ([]*active.Session, error) {
 	defer loan.Wipe()
 	var all []*active.Session
@@ -120,8 +118,8 @@ func open(loan *active.Loan, sessions int) ([]*active.Session, error) {
 	return all, nil
 }
 
-// AwaitLogin returns once a load that logs in has had its first answer, and at once for
-// any other. It blocks for up to ten seconds, in which Revert may be called.
+// AwaitLogin waits up to ten seconds for the server's first response to a load that logs in. It returns
+// immediately for other loads. Revert may be called concurrently.
 func (h *Handler) AwaitLogin(c change.Change) error {
 	if !needsLogin(*c.Load) {
 		return nil
@@ -144,7 +142,7 @@ func (h *Handler) AwaitLogin(c change.Change) error {
 	return fmt.Errorf("the server did not accept and answer the load's session within %v", sessionEffect)
 }
 
-// report tells the prober, once, if the login of a load that has ended was refused.
+// report notifies the prober, once, if the load exited because its login was rejected.
 func (h *Handler) report(p *held) {
 	p.told.Do(func() {
 		if locked := strings.HasPrefix(p.why, lockedOut); locked || strings.HasPrefix(p.why, refused) {

@@ -12,7 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// settle puts a process that has used nothing yet where its use is to be charged.
+// settle moves a load process to its target cgroups before the load starts.
 func (h *Handler) settle(r change.LoadRule, pid int) error {
 	if h.Leave != nil {
 		if err := h.Leave(pid); err != nil {
@@ -33,19 +33,19 @@ func (h *Handler) settle(r change.LoadRule, pid int) error {
 		}
 	}
 	if r.Resource == change.Processor {
-		return nil // it is to run where the instance does
+		return nil // a CPU load must run on the instance's CPUs
 	}
 	return runWhereWeDo(pid)
 }
 
-// runWhereWeDo keeps the threads of a process to the CPUs of this one: beyond its cgroup are those that
-// a kubelet gave to other pods alone.
+// runWhereWeDo restricts a process's threads to the agent's CPUs. Outside the agent's cgroup, it could
+// otherwise use CPUs that the kubelet assigned exclusively to other pods.
 func runWhereWeDo(pid int) error {
 	var own unix.CPUSet
 	if err := unix.SchedGetaffinity(0, &own); err != nil {
 		return fmt.Errorf("read the agent's CPUs: %w", err)
 	}
-	// Threads that begin meanwhile have the CPUs of those that begin them.
+	// The second pass covers threads that were created with the old affinity during the first.
 	for range 2 {
 		threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
 		if err != nil {
@@ -56,7 +56,8 @@ func runWhereWeDo(pid int) error {
 			if err != nil {
 				return fmt.Errorf("list the threads of a load: %w", err)
 			}
-			// EINVAL: its new cgroup has none of these CPUs, and keeps it to others.
+			// EINVAL means that the new cgroup's cpuset contains none of these CPUs, so that cpuset
+			// applies.
 			if err := unix.SchedSetaffinity(tid, &own); err != nil && !errors.Is(err, unix.ESRCH) && !errors.Is(err, unix.EINVAL) {
 				return fmt.Errorf("restrict a load to the agent's CPUs: %w", err)
 			}

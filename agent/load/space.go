@@ -14,20 +14,20 @@ import (
 const (
 	// margin stays free on any disk, so that the file system itself can work.
 	margin = 1 << 20
-	// maxStride is the most that is asked for in one call.
+	// maxStride is the maximum size of one fallocate call.
 	maxStride = 1 << 30
 )
 
-// filler gives a file blocks until the file system is full.
+// filler allocates blocks to a file until the file system is full.
 type filler struct {
 	fd int
-	// free is what is left to ordinary users.
+	// free is the number of bytes to leave available to non-root users.
 	free int64
-	// at is the end of what was taken, and stride the size of the next piece.
+	// at is the file offset of the next allocation, and stride is its maximum size.
 	at, stride int64
 }
 
-// work fills the file system once. What others free afterwards stays free.
+// work fills the file system once. Space that is freed later stays free.
 func (f *filler) work() error {
 	for {
 		more, err := f.grow()
@@ -40,7 +40,7 @@ func (f *filler) work() error {
 	}
 }
 
-// grow takes one more piece and says whether there is another one to take.
+// grow allocates one more chunk and reports whether to continue.
 func (f *filler) grow() (more bool, err error) {
 	room, block, err := spaceRoom(f.fd, f.free)
 	if err != nil {
@@ -50,13 +50,12 @@ func (f *filler) grow() (more bool, err error) {
 	if piece <= 0 {
 		return false, nil
 	}
-	// What a call took that then failed is in the file all the same, and the next call
-	// for the same place goes on from there.
+	// A failed call keeps the blocks that it allocated, and a retry at the same offset reuses them.
 	err = unix.Fallocate(f.fd, 0, f.at, piece)
 	switch {
 	case errors.Is(err, unix.EINTR):
 	case errors.Is(err, unix.ENOSPC):
-		// Some of what is free is kept for the file system's own tables.
+		// The file system reserves some free space for metadata.
 		f.stride = piece / 2
 	case err != nil:
 		return false, fmt.Errorf("allocate %d bytes of disk space: %w", piece, err)
@@ -66,8 +65,8 @@ func (f *filler) grow() (more bool, err error) {
 	return true, nil
 }
 
-// spaceRoom is how much can be taken of a file system so that ordinary users have
-// free left and the file system its margin.
+// spaceRoom returns the number of bytes that can be allocated, and the block size. It leaves the given
+// number of bytes for non-root users, and at least margin in total.
 func spaceRoom(fd int, free int64) (room, block int64, err error) {
 	var st unix.Statfs_t
 	if err := unix.Fstatfs(fd, &st); err != nil {
@@ -87,8 +86,8 @@ const (
 // FS_XFLAG_PROJINHERIT in include/uapi/linux/fs.h.
 const inheritProject = 0x200
 
-// dataDir names the instance's data directory: the working directory of its main process,
-// unless the rule has another.
+// dataDir returns the instance's data directory: r.Directory if set, otherwise the main process's
+// working directory.
 func (h *Handler) dataDir(r change.LoadRule) string {
 	if r.Directory != "" {
 		return fmt.Sprintf("%s/%d/root%s", h.procRoot, r.PID, r.Directory)
@@ -96,8 +95,8 @@ func (h *Handler) dataDir(r change.LoadRule) string {
 	return fmt.Sprintf("%s/%d/cwd", h.procRoot, r.PID)
 }
 
-// openDataDir opens it so that no link inside the container can lead elsewhere. The kernel
-// resolves a working directory itself, and the path of another came from it without any.
+// openDataDir opens the data directory without following symlinks, which the container controls. A
+// directory path that was read from the kernel contains none.
 func (h *Handler) openDataDir(r change.LoadRule, flags int) (int, error) {
 	flags |= unix.O_DIRECTORY | unix.O_CLOEXEC
 	if r.Directory == "" {
@@ -111,8 +110,8 @@ func (h *Handler) openDataDir(r change.LoadRule, flags int) (int, error) {
 	return unix.Openat2(root, r.Directory, &unix.OpenHow{Flags: uint64(flags), Resolve: unix.RESOLVE_IN_ROOT | unix.RESOLVE_NO_SYMLINKS})
 }
 
-// openSpace makes the file without a name that takes the space, checks that its file
-// system can be filled, and fills Before.
+// openSpace checks that the file system can be filled, sets r.Before and creates the unnamed file that
+// will fill it.
 func (h *Handler) openSpace(r *change.LoadRule) (*os.File, error) {
 	dir, err := h.openDataDir(*r, unix.O_RDONLY)
 	if errors.Is(err, unix.ELOOP) {
@@ -132,8 +131,8 @@ func (h *Handler) openSpace(r *change.LoadRule) (*os.File, error) {
 	return os.NewFile(uintptr(fd), "space"), nil
 }
 
-// fillable refuses a file system that is not the one meant, or would not be full or
-// not be empty again.
+// fillable rejects a file system that is not on the planned device, or that cannot be filled and
+// released reliably.
 func fillable(dir int, r *change.LoadRule) error {
 	var st unix.Stat_t
 	var fs unix.Statfs_t
@@ -164,7 +163,7 @@ func fillable(dir int, r *change.LoadRule) error {
 	return nil
 }
 
-// projectOf returns the project whose quota holds in a directory, 0 for none.
+// projectOf returns the ID of the project quota that applies in a directory, or 0.
 func projectOf(dir int) (uint32, error) {
 	// struct fsxattr of include/uapi/linux/fs.h.
 	var attr struct {
@@ -174,7 +173,7 @@ func projectOf(dir int) (uint32, error) {
 	_, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(dir), fsGetXAttr, uintptr(unsafe.Pointer(&attr)))
 	switch {
 	case errno == unix.ENOTTY || errno == unix.EOPNOTSUPP:
-		return 0, nil // a file system without projects
+		return 0, nil // the file system has no project quotas
 	case errno != 0:
 		return 0, fmt.Errorf("check the data directory for a quota: %w", errno)
 	case attr.Flags&inheritProject == 0:

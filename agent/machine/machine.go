@@ -19,21 +19,20 @@ import (
 const (
 	// grace is how long after Apply the machine goes down.
 	grace = 2 * time.Second
-	// writing is how long what is still to be written to disks is waited for: one that hangs
-	// must not keep the machine up.
+	// writing is the timeout for syncing file systems, so that a hung disk cannot prevent the fault.
 	writing = 10 * time.Second
-	// leastLeft is what has to be left of that when it goes: writing has taken its time, and
-	// so does going down.
+	// leastLeft is the minimum time that must remain until the wake alarm after the sync, because
+	// powering off also takes time.
 	leastLeft = 30 * time.Second
-	// leastOff is how long a machine is off at least. An alarm that comes before it is off
-	// switches nothing on.
+	// leastOff is the minimum duration of a power-off fault. An alarm that fires before the node is off
+	// would not power it on.
 	leastOff = time.Minute
-	// initProcesses is the inode of the first process namespace (PROC_PID_INIT_INO in
-	// include/linux/proc_ns.h). In any other one reboot(2) ends that one's processes.
+	// initProcesses identifies the host's PID namespace (PROC_PID_INIT_INO in include/linux/proc_ns.h).
+	// In any other PID namespace, reboot(2) only kills that namespace's processes.
 	initProcesses = "pid:[4026531836]"
 )
 
-// Handler carries out changes of class Machine. Use New.
+// Handler applies and reverts changes of class Machine. Create it with New.
 type Handler struct {
 	clocks, vendor, cpuinfo string
 	// boot is CLOCK_BOOTTIME.
@@ -48,7 +47,7 @@ type Handler struct {
 	failed string
 }
 
-// attempt is one order to go down. Once it goes nobody can call it off.
+// attempt is one scheduled restart or power-off. It can be canceled until reboot(2) is called.
 type attempt struct {
 	timer            *time.Timer
 	calledOff, going bool
@@ -62,7 +61,7 @@ func New(sysRoot string, boot func() time.Duration) *Handler {
 	}
 }
 
-// write has the kernel write what is to be written, and waits for it as long as writing.
+// write syncs all file systems, with a timeout.
 func write() {
 	written := make(chan struct{})
 	go func() {
@@ -75,7 +74,7 @@ func write() {
 	}
 }
 
-// down has the kernel restart or switch off the machine. It returns only where that fails.
+// down restarts or powers off the node. It returns only on failure.
 func down(off bool) error {
 	if off {
 		return unix.Reboot(unix.LINUX_REBOOT_CMD_POWER_OFF)
@@ -83,7 +82,7 @@ func down(off bool) error {
 	return unix.Reboot(unix.LINUX_REBOOT_CMD_RESTART)
 }
 
-// Probe finds out whether this process could have the machine restart.
+// Probe checks whether this process may reboot the node.
 func Probe() (string, error) {
 	switch ns, err := os.Readlink("/proc/self/ns/pid"); {
 	case err != nil:
@@ -91,8 +90,8 @@ func Probe() (string, error) {
 	case ns != initProcesses:
 		return "", errors.New("the agent is not in the host's PID namespace: set hostPID in its pod")
 	}
-	// The kernel checks who asks before it looks at what is asked for, which here is nothing
-	// that there is (kernel/reboot.c).
+	// Send an invalid command. The kernel checks the permission first (kernel/reboot.c), so EINVAL means
+	// that rebooting is allowed.
 	const nothing = 0x4d4f4f52
 	switch err := unix.Reboot(nothing); {
 	case errors.Is(err, unix.EPERM):
@@ -103,7 +102,7 @@ func Probe() (string, error) {
 	return "the agent has permission to reboot the node", nil
 }
 
-// ProbeClock finds out whether the machine has a clock that could switch it on.
+// ProbeClock checks whether the node has an RTC wake alarm that can power it on.
 func (h *Handler) ProbeClock() (string, error) {
 	said, err := Probe()
 	if err != nil {
@@ -123,9 +122,8 @@ func (h *Handler) ProbeClock() (string, error) {
 	return said + ", and the node has a wake alarm; test the firmware with `rtcwake -m off -s 120`", f.Close()
 }
 
-// virtual says whether this is a virtual machine. The clock of one has an alarm as well, and
-// nobody heeds it while the machine is off. On x86 the processor says so, elsewhere whoever
-// made the machine.
+// virtual reports whether the node is a virtual machine, whose wake alarm does not work while it is off.
+// It checks the CPU flags on x86, and the SMBIOS vendor elsewhere.
 func (h *Handler) virtual() bool {
 	processor, err := os.ReadFile(h.cpuinfo)
 	if i := strings.Index(string(processor), "\nflags"); err == nil && i >= 0 {
@@ -140,7 +138,7 @@ func (h *Handler) virtual() bool {
 	return err != nil || slices.ContainsFunc(hypervisors, func(v string) bool { return strings.Contains(string(vendor), v) })
 }
 
-// alarm returns the file of the first clock that has an alarm to wake the machine.
+// alarm returns the wakealarm file of the first RTC that has one.
 func (h *Handler) alarm() (string, error) {
 	files, err := filepath.Glob(filepath.Join(h.clocks, "*", "wakealarm"))
 	if err != nil || len(files) == 0 {
@@ -149,7 +147,7 @@ func (h *Handler) alarm() (string, error) {
 	return files[0], nil
 }
 
-// Prepare finds the alarm, and refuses one that somebody else has set.
+// Prepare finds the wake alarm and computes the wake time. It fails if the alarm is already set.
 func (h *Handler) Prepare(c *change.Change) error {
 	m := c.Machine
 	if !m.Off {
@@ -174,7 +172,7 @@ func (h *Handler) Prepare(c *change.Change) error {
 	return nil
 }
 
-// number reads a file that holds one, or nothing for 0.
+// number reads an integer from a file. An empty file means 0.
 func number(file string) (int64, error) {
 	b, err := os.ReadFile(file)
 	if err != nil {
@@ -191,7 +189,7 @@ func number(file string) (int64, error) {
 	return n, nil
 }
 
-// Apply sets the alarm, if there is to be one, and has the machine go down in a moment.
+// Apply sets the wake alarm if needed, and schedules the restart or power-off.
 func (h *Handler) Apply(c change.Change) error {
 	m := c.Machine
 	if m.Off {
@@ -211,7 +209,7 @@ func (h *Handler) Apply(c change.Change) error {
 	return nil
 }
 
-// leave has the machine go down unless somebody thinks better of it before all is written.
+// leave syncs the file systems and takes the node down, unless the fault is canceled first.
 func (h *Handler) leave(a *attempt, m *change.MachineStop) {
 	if !m.NoSync {
 		h.write()
@@ -233,9 +231,9 @@ func (h *Handler) leave(a *attempt, m *change.MachineStop) {
 	h.failed = fmt.Sprintf("the node did not go down: %v", err)
 }
 
-// Revert keeps the machine from going down if it is not going yet, and takes the alarm back
-// where it is still set: the machine was switched on by hand, or never went off. It fails
-// while the machine goes down, which needs the alarm.
+// Revert cancels a pending restart or power-off. It clears the wake alarm if that is still set, because
+// the node was powered on manually or never went down. It fails while the node is going down, when the
+// alarm must stay.
 func (h *Handler) Revert(c change.Change) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -252,10 +250,10 @@ func (h *Handler) Revert(c change.Change) error {
 	}
 	set, err := number(m.Clock)
 	if errors.Is(err, os.ErrNotExist) {
-		return nil // with the clock
+		return nil // the RTC no longer exists
 	}
 	if err != nil || set != m.Alarm {
-		return err // another one is not ours
+		return err // keep an alarm that another program set
 	}
 	if err := os.WriteFile(m.Clock, []byte("0"), 0); err != nil {
 		return fmt.Errorf("clear the wake alarm: %w", err)
@@ -263,14 +261,14 @@ func (h *Handler) Revert(c change.Change) error {
 	return nil
 }
 
-// Failed says why the machine did not go down, "" while nothing is known to be wrong.
+// Failed returns the reason why the node did not go down, or "" if no failure is known.
 func (h *Handler) Failed() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.failed
 }
 
-// Observe reads the alarm, in lines; a machine that restarts has none.
+// Observe returns a line that describes the wake alarm, or nil if none is set.
 func Observe(m *change.MachineStop) ([]string, error) {
 	if m.Clock == "" {
 		return nil, nil

@@ -33,7 +33,7 @@ type header struct {
 	_           [7]byte
 }
 
-// piece is struct dm_target_spec there. Its parameters follow it.
+// piece is struct dm_target_spec, one segment of a table. Its parameter string follows it.
 type piece struct {
 	Start, Length uint64 // sectors of 512 bytes
 	Status        int32
@@ -44,11 +44,11 @@ type piece struct {
 const (
 	headerSize = int(unsafe.Sizeof(header{}))
 	pieceSize  = int(unsafe.Sizeof(piece{}))
-	// room is for the tables that are read; one that is larger is refused.
+	// room is the size of the ioctl data buffer. Larger tables are rejected.
 	room = 64 << 10
 )
 
-// The calls.
+// Device-mapper ioctl commands.
 const (
 	deviceSuspend = 6 // and resume
 	tableLoad     = 9
@@ -57,7 +57,7 @@ const (
 	targetVersion = 17 // since Linux 5.4
 )
 
-// The flags.
+// Flags of struct dm_ioctl.
 const (
 	flagReadOnly    = 1 << 0
 	flagSuspend     = 1 << 1
@@ -69,7 +69,7 @@ const (
 	flagQueryNext   = 1 << 12
 )
 
-// control is where the kernel takes the calls.
+// control is the open /dev/mapper/control device.
 type control struct{ file *os.File }
 
 func openControl() (control, error) {
@@ -93,7 +93,7 @@ func explainOpen(err error, drivers string) error {
 
 func (c control) close() { _ = c.file.Close() } // nothing is written to it
 
-// call makes one call and returns what the kernel has put into the header and behind it.
+// call runs one ioctl and returns the response's header and data.
 func (c control) call(number uintptr, h header, data []byte) (header, []byte, error) {
 	buffer := make([]byte, headerSize+max(len(data), room))
 	h.Version, h.DataSize, h.DataStart = [3]uint32{4}, uint32(len(buffer)), uint32(headerSize)
@@ -120,10 +120,9 @@ func (c control) call(number uintptr, h header, data []byte) (header, []byte, er
 	return h, buffer[h.DataStart:], nil
 }
 
-// patiently does something in the kernel, and interrupts that each time it has taken so
-// long. The signal is one that Go's own scheduler sends to threads, and that does nothing
-// else. The kernel may begin the call again after it, and reads it anew then: spoil has
-// made it one that fails at once.
+// patiently runs a system call and interrupts it with SIGURG, the Go runtime's harmless preemption
+// signal, each time the timeout expires. The kernel may restart the call and read its arguments again.
+// The first callback therefore invalidates them, so that a restarted call fails immediately.
 func patiently(patience time.Duration, spoil func(), do func() syscall.Errno) syscall.Errno {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -138,7 +137,7 @@ func patiently(patience time.Duration, spoil func(), do func() syscall.Errno) sy
 				return
 			case <-late.C:
 				spoil()
-				_ = unix.Tgkill(unix.Getpid(), thread, unix.SIGURG) // it waits for done
+				_ = unix.Tgkill(unix.Getpid(), thread, unix.SIGURG) // the thread stays locked until this goroutine ends
 			}
 		}
 	})
@@ -148,24 +147,24 @@ func patiently(patience time.Duration, spoil func(), do func() syscall.Errno) sy
 	return errno
 }
 
-// device is what the kernel says of one.
+// device is the status of a device-mapper device.
 type device struct {
 	name, uuid string
-	// table has a line for each piece, as dmsetup prints it.
+	// table has one line per segment, as dmsetup prints it.
 	table     []string
 	readOnly  bool
 	suspended bool
-	// loading says that there is a second table, next, which somebody is about to swap in.
+	// loading is true if an inactive table, stored in next, is loaded but not yet swapped in.
 	loading bool
 	next    []string
-	// users is how often it is open; a file system has it open once.
+	// users is the open count. A mounted file system counts once.
 	users int
 }
 
-// errGone says that there is no such device.
+// errGone means that the device does not exist.
 var errGone = errors.New("no device-mapper device")
 
-// read asks for a device by its number, as stat(2) gives it.
+// read returns the status of a device, given its number from stat(2).
 func (c control) read(number uint64) (device, error) {
 	h, table, err := c.table(number, 0)
 	if err != nil {
@@ -181,7 +180,7 @@ func (c control) read(number uint64) (device, error) {
 	return d, err
 }
 
-// table reads the table in force, or with flagQueryNext the one that waits to be swapped in.
+// table reads the active table, or the inactive one with flagQueryNext.
 func (c control) table(number uint64, which uint32) (header, []string, error) {
 	h, data, err := c.call(tableStatus, header{Device: number, Flags: flagStatusTable | flagNoFlush | which}, nil)
 	if errors.Is(err, unix.ENXIO) {
@@ -191,7 +190,7 @@ func (c control) table(number uint64, which uint32) (header, []string, error) {
 		return h, nil, fmt.Errorf("read table: %w", err)
 	}
 	var table []string
-	next := 0 // from the first piece
+	next := 0 // offset from the first segment
 	for range h.TargetCount {
 		var p piece
 		if next < 0 || next > len(data) {
@@ -206,13 +205,13 @@ func (c control) table(number uint64, which uint32) (header, []string, error) {
 	return h, table, nil
 }
 
-// text is what is before the first zero.
+// text converts a NUL-terminated C string.
 func text(b []byte) string {
 	s, _, _ := bytes.Cut(b, []byte{0})
 	return string(s)
 }
 
-// swap gives a device another table and lets it go on.
+// swap loads a new table and resumes the device, which activates it.
 func (c control) swap(number uint64, table []string, readOnly bool) error {
 	h := header{Device: number, TargetCount: uint32(len(table))}
 	if readOnly {
@@ -230,8 +229,7 @@ func (c control) swap(number uint64, table []string, readOnly bool) error {
 		return nil
 	}
 	err = fmt.Errorf("swap tables: %w", err)
-	// The table that was loaded is gone, or still to be removed; and where the kernel did
-	// not take it after all, the device is to go on with the one it has.
+	// Clear the inactive table if it is still loaded, and resume the device with its current table.
 	err = errors.Join(err, c.clear(number))
 	if _, _, rerr := c.call(deviceSuspend, header{Device: number}, nil); rerr != nil {
 		err = errors.Join(err, fmt.Errorf("resume: %w", rerr))
@@ -239,7 +237,7 @@ func (c control) swap(number uint64, table []string, readOnly bool) error {
 	return err
 }
 
-// clear drops the table that waits to be swapped in.
+// clear removes the inactive table.
 func (c control) clear(number uint64) error {
 	if _, _, err := c.call(tableClear, header{Device: number}, nil); err != nil {
 		return fmt.Errorf("clear table: %w", err)
@@ -247,7 +245,7 @@ func (c control) clear(number uint64) error {
 	return nil
 }
 
-// encode writes a table as it is loaded.
+// encode serializes a table for the load ioctl.
 func encode(table []string) ([]byte, error) {
 	var data []byte
 	for _, line := range table {
@@ -261,19 +259,18 @@ func encode(table []string) ([]byte, error) {
 		if f := strings.SplitN(line, " ", 4); len(f) == 4 {
 			params = f[3]
 		}
-		// Each begins at a multiple of eight, and there is a zero behind each text.
+		// Segments are aligned to 8 bytes, and their parameters are NUL-terminated.
 		size := (pieceSize + len(params) + 8) &^ 7
 		p.Next = uint32(size)
 		begin := len(data)
-		data, _ = binary.Append(data, binary.NativeEndian, p) // its size is fixed
+		data, _ = binary.Append(data, binary.NativeEndian, p) // cannot fail for a fixed-size struct
 		data = append(data, params...)
 		data = append(data, make([]byte, begin+size-len(data))...)
 	}
 	return data, nil
 }
 
-// version returns the version of a kind of pieces, which the kernel loads a module for
-// where it has to.
+// version returns the version of a device-mapper target type. The kernel loads its module if needed.
 func (c control) version(kind string) (string, error) {
 	var h header
 	copy(h.Name[:], kind)

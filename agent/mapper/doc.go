@@ -1,23 +1,21 @@
-// Package mapper delays the requests to a device-mapper device, such as an LVM volume,
-// while it is in use: it gives the device another table with the same pieces behind
-// dm-delay, and later the one that was there. It decides nothing; changes of class
-// Table say which device and by how much.
+// Package mapper is the fault back end that delays I/O on a device-mapper device in use, such as an LVM
+// volume. It replaces the device's table with an equivalent dm-delay table, and later restores the
+// original. A change of class Table specifies the device and the delay.
 //
-// Only devices of linear pieces are taken, since of these dm-delay can express each
-// exactly, and only while nobody but one file system has the device open.
+// The device must have only linear segments, which dm-delay can reproduce exactly. One file system must
+// be its only user.
 //
-// The kernel swaps tables in one call: it holds requests back, changes the table and
-// lets them go on (do_resume in drivers/md/dm-ioctl.c). A process that ends meanwhile
-// does not leave the device suspended. The file system is neither frozen nor flushed,
-// as on a device that is very slow that would take very long.
+// The kernel suspends the device, swaps the table and resumes it in one call (do_resume in
+// drivers/md/dm-ioctl.c), so an agent crash cannot leave it suspended. The file system is neither frozen
+// nor flushed, which would take too long on a delayed device.
 //
-// Nothing in the kernel ends a delay. Whoever applies one journals it first and has a
-// keeper, see package keeper. To revert is idempotent, works in any process, and leaves
-// a device alone whose table somebody else has changed since.
+// A delay has no timeout in the kernel. The caller must first journal it and arm a watchdog (see package
+// keeper). Revert is idempotent, works in any process, and skips a device whose table another program
+// has changed.
 //
 // The caller needs CAP_SYS_ADMIN and access to /dev/mapper/control. It does not wait for udev, which
 // handles a swap like any change event and keeps the device's links.
 //
-// A delay is per request, not per call: one commit may be several requests, to the data
-// and to the journal of the file system, one after another.
+// The delay applies to each block request, not to each system call. One commit may issue several
+// requests in sequence, for the data and for the file system's journal.
 package mapper

@@ -16,26 +16,26 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// ErrGone is wrapped when the device of a change is not there any more.
+// ErrGone means that the device of a change no longer exists.
 var ErrGone = errors.New("the device is gone")
 
-// errBusy says that somebody else is giving a device another table.
+// errBusy means that another program is changing the device's table.
 var errBusy = errors.New("retry when that has finished")
 
-// Delays carries out changes of class Table. Its methods are safe for concurrent use;
-// those that swap tables block while requests are under way, at most for some seconds.
+// Delays is the handler for changes of class Table. It is safe for concurrent use. Apply and Revert wait
+// up to a few seconds for in-flight I/O.
 type Delays struct {
 	sysRoot string
 	mu      sync.Mutex
-	// begun has the requests that a device had served before it was delayed.
+	// begun contains each device's count of completed requests at the start of the delay.
 	begun map[string]uint64
 }
 
 // New returns a handler that finds the host's sysfs at sysRoot.
 func New(sysRoot string) *Delays { return &Delays{sysRoot: sysRoot, begun: map[string]uint64{}} }
 
-// Probe asks the kernel for dm-delay, which loads its module. It makes no device: udev
-// would look into it on every start of the agent.
+// Probe checks that dm-delay is available, which loads its module. It creates no test device, because
+// udev would scan that at every agent start.
 func Probe() (string, error) {
 	c, err := openControl()
 	if err != nil {
@@ -49,8 +49,7 @@ func Probe() (string, error) {
 	return "by dm-delay " + v, nil
 }
 
-// Prepare checks that the device can be delayed exactly and for nobody else, and notes
-// its table.
+// Prepare checks that the device is linear and has only one user, and saves its table.
 func (*Delays) Prepare(c *change.Change) error {
 	t := c.Table
 	return with(*t, func(ctl control, d device, err error) error {
@@ -75,24 +74,24 @@ func (*Delays) Prepare(c *change.Change) error {
 	})
 }
 
-// busy is the error while somebody else is changing a device.
+// busy returns errBusy with the device's name.
 func busy(t change.TableSwap, d device) error {
 	return fmt.Errorf("another program is changing device %s (%s): %w", t.Device(), d.name, errBusy)
 }
 
-// left says that a process that was killed has loaded a table for t and not swapped it in.
+// left reports whether the device's inactive table belongs to t. That happens if a process was killed
+// between loading and activating it.
 func left(t change.TableSwap, d device, delaying []string) bool {
 	return d.loading && (slices.Equal(d.next, delaying) || slices.Equal(d.next, t.Old))
 }
 
-// taken says that somebody else is changing a device, as LVM does when it makes a
-// snapshot or extends a volume: to load a table would destroy theirs, and to resume would
-// wake the volume too early.
+// taken reports whether another program is changing the device, as LVM does for a snapshot or resize.
+// Loading a table would discard that program's table, and resuming the device would be premature.
 func taken(t change.TableSwap, d device, delaying []string) bool {
 	return d.suspended || d.loading && !left(t, d, delaying)
 }
 
-// delayed returns the table that delays what t.Old serves.
+// delayed returns the dm-delay equivalent of t.Old.
 func delayed(t change.TableSwap) ([]string, error) {
 	var table []string
 	for _, line := range t.Old {
@@ -100,7 +99,7 @@ func delayed(t change.TableSwap) ([]string, error) {
 		if len(f) != 5 || f[2] != "linear" {
 			return nil, fmt.Errorf("device %s (%s) has the segment %q, and only linear segments can be delayed: use disk-throttle instead", t.Device(), t.Name, line)
 		}
-		// A class of requests each: reads, writes and flushes.
+		// dm-delay takes a device, offset and delay for each of reads, writes and flushes.
 		class := func(d time.Duration) string { return f[3] + " " + f[4] + " " + strconv.FormatInt(d.Milliseconds(), 10) }
 		table = append(table, strings.Join([]string{f[0], f[1], "delay", class(t.Read), class(t.Write), class(t.Write)}, " "))
 	}
@@ -138,12 +137,11 @@ func (h *Delays) Apply(c change.Change) error {
 	})
 }
 
-// Revert gives the device back the table it had. One that is gone, and one whose table
-// is not the delaying one any more, is left alone. While somebody else is changing the
-// device nothing is done, and the error says so.
+// Revert restores the original table. It does nothing if the device is gone or no longer has the delay
+// table. It fails while another program is changing the device.
 func (h *Delays) Revert(c change.Change) error {
 	for try := 1; ; try++ {
-		// At the deadline the agent and the keeper may be at it together.
+		// At the deadline, the agent and the watchdog may revert concurrently.
 		if err := revert(*c.Table); try == tries || !errors.Is(err, errBusy) {
 			return err
 		}
@@ -167,7 +165,7 @@ func revert(t change.TableSwap) error {
 		case !same(t, d):
 			return nil
 		case !delays && left(t, d, table):
-			// The next one to resume the device, for whatever reason, would bring it into force.
+			// Clear the leftover table, or the device's next resume would activate it.
 			return ctl.clear(unix.Mkdev(t.Major, t.Minor))
 		case !delays:
 			return nil
@@ -179,18 +177,16 @@ func revert(t change.TableSwap) error {
 }
 
 const (
-	// tries is how often tables are swapped, as a signal to this thread while the kernel
-	// waits for requests under way has it give up, and how often a device is looked at
-	// that somebody is changing.
+	// tries is the number of attempts to swap a table, because a signal aborts the kernel's wait for
+	// in-flight I/O. It also limits the attempts to revert a busy device.
 	tries = 3
-	// patience is how long that may take: a disk that does not answer at all must not
-	// hold up the agent.
+	// patience is the timeout of a table swap, so that a hung disk cannot block the agent.
 	patience = 5 * time.Second
-	// udevProbe is how long a second user of a device is taken for udev, and waited for.
+	// udevProbe is how long to wait for a second user, which may be udev, to close the device.
 	udevProbe = 500 * time.Millisecond
 )
 
-// swap gives a device a table and reads it back.
+// swap activates a table and verifies it.
 func swap(ctl control, t change.TableSwap, table []string, readOnly bool) error {
 	number := unix.Mkdev(t.Major, t.Minor)
 	var err error
@@ -216,8 +212,8 @@ func swap(ctl control, t change.TableSwap, table []string, readOnly bool) error 
 	return nil
 }
 
-// Read returns the table of the device of a change, a line for each piece. The error
-// wraps ErrGone where there is no such device any more.
+// Read returns the current table of c's device, one line per segment. The error wraps ErrGone if the
+// device no longer exists.
 func (*Delays) Read(c change.Change) (lines []string, err error) {
 	t := *c.Table
 	err = with(t, func(_ control, d device, err error) error {
@@ -230,15 +226,15 @@ func (*Delays) Read(c change.Change) (lines []string, err error) {
 	return lines, err
 }
 
-// Theirs says whether a table is neither the one that a change found nor the one that it
-// has put in its place.
+// Theirs reports whether another program set table: it is neither c's original table nor its delay
+// table.
 func Theirs(c change.Change, table []string) bool {
 	ours, err := delayed(*c.Table)
 	return err != nil || !slices.Equal(table, ours) && !slices.Equal(table, c.Table.Old)
 }
 
-// Hits returns how many requests the device has served since it was delayed. Of a delay
-// that another process began nothing is known.
+// Hits returns the number of requests completed since the delay started, or 0 if another process started
+// it.
 func (h *Delays) Hits(c change.Change) (uint64, error) {
 	h.mu.Lock()
 	begun, known := h.begun[c.Table.Device()]
@@ -269,13 +265,13 @@ func (h *Delays) served(t change.TableSwap) (uint64, error) {
 	return reads + writes, errors.Join(err1, err2)
 }
 
-// same says whether a device is the one that a change was prepared for: its number may
-// be another one's by now. Of the two names only the second stays for good.
+// same reports whether d is the device that t was prepared for, because device numbers are reused. It
+// prefers the UUID, because a device can be renamed.
 func same(t change.TableSwap, d device) bool {
 	return d.uuid == t.UUID && (t.UUID != "" || d.name == t.Name)
 }
 
-// with reads the device of t and hands it on, or the error.
+// with reads the device of t and passes the result, including any error, to do.
 func with(t change.TableSwap, do func(control, device, error) error) error {
 	ctl, err := openControl()
 	if err != nil {

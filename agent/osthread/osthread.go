@@ -1,6 +1,5 @@
-// Package osthread runs a function on an operating system thread that is
-// thrown away afterwards, for work that changes the thread for good, such as
-// entering a network namespace. It knows nothing of what the function does.
+// Package osthread runs a function on a disposable OS thread. Use it for work that changes the thread
+// permanently, such as entering a network namespace.
 package osthread
 
 import (
@@ -9,13 +8,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Discard runs f on a thread that ends with it, so that no other goroutine ever
-// runs in the namespaces f entered. It blocks until f returned; a panic in f is
-// not recovered.
+// Discard runs f on a thread that exits afterwards, so that no other goroutine runs in the namespaces
+// that f entered. It blocks until f returns and does not recover panics.
 //
-// The main thread cannot end, and /proc/PID/ns and /proc/PID/net show its
-// namespaces as the process's: where the scheduler hands it out, it is held
-// while another one is taken.
+// Discard never uses the main thread, which cannot exit and determines what /proc/PID/ns and
+// /proc/PID/net show. If it gets that thread, it keeps it locked and tries again on another.
 func Discard(f func()) {
 	done := make(chan struct{})
 	go func() {

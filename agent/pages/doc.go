@@ -1,24 +1,23 @@
 // Package pages moves the memory of running processes between NUMA nodes.
 //
-// A write to cpuset.mems moves, at best, the pages that the cgroup's processes
-// have in their page tables, all at once, while every other change of cgroups on
-// the node waits. A Mover moves them before that, a small batch at a time, and
-// reads where each page is. It also finds what the kernel leaves behind: the shared
-// memory of a server that forks, whose pages most processes have never touched (see
-// Shared), PostgreSQL's shared_buffers above all, and everything where the kernel
-// does not know where the cpuset was before: on cgroup version 2 before Linux 5.16,
-// and for processes started into their cgroup by clone3, for which cpuset_attach
-// (kernel/cgroup/cpuset.c) never noted that.
+// A write to cpuset.mems migrates only mapped pages, in one step that blocks all other cgroup changes on
+// the node. A Mover migrates the pages beforehand, in small batches, and verifies each page.
 //
-// Huge pages of hugetlbfs move, too. Where the node has none free, the kernel makes them of its free
-// memory and gives back as many where they were: the reserved ones go with whom they serve. It
-// does not make those of 1 GiB.
+// It also covers memory that the kernel misses. One case is the shared memory of a forking server, such
+// as PostgreSQL's shared_buffers, which most processes have not touched (see Shared). The kernel also
+// migrates nothing if it has no record of the previous cpuset. That happens on cgroup v2 before Linux
+// 5.16, and for processes that clone3 started directly in their cgroup (cpuset_attach in
+// kernel/cgroup/cpuset.c).
 //
-// Where only tells on which NUMA nodes the memory of processes lies.
+// hugetlbfs pages migrate too. If the target node has no free huge pages, the kernel allocates them from
+// its free memory and releases as many on the source node, so the reservation moves with the process.
+// This does not work for 1 GiB pages.
 //
-// Nothing here stops, traces or writes to a process. Page cache that nobody has
-// mapped is not moved. Calls block for as long as it takes, at least half of which
-// are rests, and may be made from any goroutine. The caller needs CAP_SYS_NICE for
-// pages that are mapped more than once, CAP_SYS_ADMIN or CAP_CHECKPOINT_RESTORE to
-// open another process's shared memory, and CAP_SYS_PTRACE to look at its mappings.
+// The function Where reports how memory is distributed across NUMA nodes, without moving it.
+//
+// The package never stops, traces or writes to a process, and does not migrate unmapped page cache.
+// Calls may come from any goroutine. They block until done, and sleep for at least half of that time.
+// They require CAP_SYS_NICE for pages that are mapped more than once, CAP_SYS_ADMIN or
+// CAP_CHECKPOINT_RESTORE to open another process's shared memory, and CAP_SYS_PTRACE to read its
+// mappings.
 package pages

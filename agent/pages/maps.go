@@ -13,25 +13,26 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// area is one mapping of a process, as a line of /proc/PID/maps has it: "start-end
-// perms offset device inode path" (fs/proc/task_mmu.c, show_map_vma).
+// area is one line of /proc/PID/maps: "start-end perms offset device inode path" (show_map_vma in
+// fs/proc/task_mmu.c).
 type area struct {
 	start, end                    uintptr
 	access, offset, device, inode string
-	path                          string // its beginning, up to a space; may be empty
-	// inHugePages says that it is a segment of shared memory on hugetlbfs, as MySQL has them
-	// (SHM_HUGETLB): its path is that of any other.
+	path                          string // truncated at the first space; may be empty
+	// inHugePages is true for shared memory on hugetlbfs, such as MySQL's SHM_HUGETLB segments. The path
+	// does not show this.
 	inHugePages bool
 }
 
 func (a area) shared() bool   { return a.access[3] == 's' }
 func (a area) writable() bool { return a.access[1] == 'w' }
 
-// segment says whether an area is shared memory that is moved by way of its file. In one of hugetlbfs
-// nobody sees what is there without having used it (mincore_hugetlb in mm/mincore.c).
+// segment reports whether a is shared memory that is migrated through its file. hugetlbfs is excluded,
+// because there mincore reports only pages that the caller has touched (mincore_hugetlb in
+// mm/mincore.c).
 func (a area) segment() bool { return a.shared() && sharedMemory(a.path) && !a.inHugePages }
 
-// piece names what is mapped of a file.
+// piece returns a key that identifies the mapped file range.
 func (a area) piece() string {
 	return fmt.Sprint(a.device, " ", a.inode, " ", a.offset, " ", a.end-a.start)
 }
@@ -53,13 +54,13 @@ func mapped(dir string) ([]area, error) {
 	return areas, err
 }
 
-// file is by what a mapping of the process at dir can be opened.
+// file returns the mapping's path in /proc/PID/map_files. dir is /proc/PID.
 func (a area) file(dir string) string {
 	return filepath.Join(dir, "map_files", fmt.Sprintf("%x-%x", a.start, a.end))
 }
 
-// A process may have a million mappings, of files with paths of thousands of characters: no more
-// of either is kept than servers have and is needed.
+// These limits bound the agent's memory use. A process could have a million mappings with very long
+// paths, far more than any database needs.
 const mostAreas, mostOfLine = 1 << 17, 128
 
 func parseMaps(r io.Reader) ([]area, error) {
@@ -113,9 +114,8 @@ func segmentsOf(areas []area, dir string) []segment {
 	return out
 }
 
-// SharedSize returns how much memory a process has mapped to share it with its children, in bytes,
-// and how much of that anybody has used yet, swapped out or not. Huge pages are left out: no memory
-// limit counts them.
+// SharedSize returns the size of a process's anonymous shared memory and the allocated part of it
+// (including swapped pages), in bytes. It excludes huge pages, which do not count toward memory limits.
 func SharedSize(procRoot string, pid int) (size, used int64, err error) {
 	dir := filepath.Join(procRoot, strconv.Itoa(pid))
 	areas, err := mapped(dir)

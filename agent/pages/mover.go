@@ -13,53 +13,51 @@ import (
 )
 
 const (
-	// A batch has so many pages that it takes about as much processor time as is
-	// aimed at: few enough that nobody waits for it for long, and enough to spread
-	// the cost of the call.
+	// The batch size adapts so that each batch takes about the target CPU time. That is short enough not
+	// to stall the database, and long enough to amortize the system call.
 	leastPages, mostPages = 64, 1280
 	aim                   = 20 * time.Millisecond
-	// moveAll is MPOL_MF_MOVE_ALL (include/uapi/linux/mempolicy.h): pages that
-	// others have mapped, too.
+	// moveAll is MPOL_MF_MOVE_ALL (include/uapi/linux/mempolicy.h), which includes pages that other
+	// processes also map.
 	moveAll = 4
 )
 
-// ErrFull says that the node has no room for more.
+// ErrFull means that the target NUMA node has no free memory.
 var ErrFull = errors.New("the NUMA node is full")
 
-// ending is an error after which nothing else is tried. It is errEnd.
+// ending wraps an error that aborts the whole migration. It matches errEnd.
 type ending struct{ error }
 
 var errEnd = errors.New("end")
 
 func (e ending) Unwrap() []error { return []error{errEnd, e.error} }
 
-// Mover moves memory of running processes to a NUMA node, one small batch after
-// the other, and rests after each for as long as that took. It is for one goroutine.
+// Mover migrates the memory of running processes to a NUMA node in small batches. After each batch, it
+// sleeps for as long as the batch took. It is not safe for concurrent use.
 type Mover struct {
 	// ProcRoot is where /proc is mounted.
 	ProcRoot string
-	// To is the node.
+	// To is the target NUMA node.
 	To int
-	// Home are nodes whose pages stay, as those of To do.
+	// Home lists additional nodes whose pages are not migrated.
 	Home []int
 	// From, unless it is nil, is the only node whose pages are moved.
 	From *int
-	// Before, unless it is nil, is called before each batch. It may wait, until ctx
-	// ends, and set another To; its error ends the move.
+	// Before, if set, is called before each batch. It may block until ctx ends, and may change To. An
+	// error aborts the migration.
 	Before func(ctx context.Context) error
 
 	batch int
-	// seen is how much of addresses, in bytes, the present call has gone through.
+	// seen is the address space, in bytes, that the current call has scanned.
 	seen int64
-	// owed is the rest that is due for having looked for pages.
+	// owed is the sleep time accumulated by scanning for pages.
 	owed time.Duration
 }
 
-// Move moves all that the processes have mapped, and their shared memory whether
-// they have it mapped or not. It returns how many bytes it found elsewhere and
-// could not move, such as pages under I/O: a second call often can. A process that
-// ended is no error. The error wraps ErrFull or Before's, or is the cause of the end of
-// ctx, when the rest was not tried.
+// Move migrates the processes' mapped memory and all their shared memory. It returns the number of bytes
+// that could not be migrated, such as pages under I/O. A second call often migrates those. Exited
+// processes are ignored. If the migration is aborted, the error wraps ErrFull, the error from Before, or
+// the cause of ctx.
 func (m *Mover) Move(ctx context.Context, pids []int) (left int64, err error) {
 	left, err = m.Shared(ctx, pids)
 	if errors.Is(err, errEnd) {
@@ -69,14 +67,13 @@ func (m *Mover) Move(ctx context.Context, pids []int) (left int64, err error) {
 	return left + more, errors.Join(err, perr)
 }
 
-// finder makes pages known to move_pages, and returns the node of each or a
-// negative error number.
+// finder makes pages visible to move_pages(2), and returns each page's node or a negative errno.
 type finder func(addresses []uintptr) (nodes []int32, err error)
 
-// shift moves the pages at these addresses of a process, 0 for this one, and
-// returns how many of them are elsewhere afterwards.
+// shift migrates the pages at the given addresses of a process (0 for this one). It returns how many
+// could not be migrated.
 func (m *Mover) shift(ctx context.Context, pid int, addresses []uintptr, find finder) (left int, err error) {
-	// The time that a batch takes is that of its thread.
+	// Lock the thread, because batches are timed with its CPU clock.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	for len(addresses) > 0 {
@@ -120,11 +117,11 @@ func (m *Mover) before(ctx context.Context) error {
 	return nil
 }
 
-// farthest is how much of addresses is gone through in one call, in bytes. A process can map far
-// more than there is memory, or make files of it that are as long.
+// farthest limits the address space, in bytes, that one call scans. A process can create sparse mappings
+// and files far larger than physical memory.
 const farthest = 64 << 40
 
-// step is called before so many bytes of addresses are looked at.
+// step accounts for the next bytes to scan. It aborts if ctx has ended or the scan limit is exceeded.
 func (m *Mover) step(ctx context.Context, bytes int64) error {
 	if ctx.Err() != nil {
 		return ending{context.Cause(ctx)}
@@ -135,7 +132,7 @@ func (m *Mover) step(ctx context.Context, bytes int64) error {
 	return nil
 }
 
-// rest follows upon a search for pages and takes as long, once that is worth a pause.
+// rest sleeps for as long as scanning took, once that adds up to a millisecond.
 func (m *Mover) rest(ctx context.Context, took time.Duration) {
 	if m.owed += took; m.owed < time.Millisecond {
 		return
@@ -147,18 +144,16 @@ func (m *Mover) rest(ctx context.Context, took time.Duration) {
 	m.owed = 0
 }
 
-// worked is the processor time of this thread.
+// worked returns this thread's CPU time.
 func worked() time.Duration {
 	var t unix.Timespec
 	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t) // every kernel has that clock
 	return time.Duration(t.Nano())
 }
 
-// adapt chooses the size of the next batch after one of so many pages. A part of the
-// time does not depend on that: each call has all CPUs give up what pages they keep for
-// themselves (lru_cache_disable in mm/swap.c), and where these are busy or virtual it
-// may be the larger part. So when a batch took too long it is asked how long one
-// without pages takes.
+// adapt chooses the next batch size from the duration of the last batch. Each call has a fixed cost for
+// draining the per-CPU page lists (lru_cache_disable in mm/swap.c), which can dominate on busy or
+// virtual CPUs. That cost is measured and subtracted before the batch size is reduced.
 func (m *Mover) adapt(pages int, took time.Duration, unladen func() time.Duration) {
 	switch {
 	case took > aim:
@@ -174,8 +169,8 @@ func (m *Mover) adapt(pages int, took time.Duration, unladen func() time.Duratio
 	}
 }
 
-// unladen is the processor time of a call that has nothing to move: a page of this
-// process stays where it is.
+// unladen measures the fixed CPU cost of move_pages(2), by moving one of this process's pages to its
+// current node.
 func unladen() time.Duration {
 	own := make([]byte, 1)
 	page := []uintptr{addressOf(own)}
@@ -191,7 +186,7 @@ func unladen() time.Duration {
 	return worked() - began
 }
 
-// strays returns which pages are still to be moved.
+// strays returns the pages that still need to migrate.
 func (m *Mover) strays(addresses []uintptr, find finder) ([]uintptr, error) {
 	nodes, err := find(addresses)
 	if err != nil {
@@ -206,11 +201,10 @@ func (m *Mover) strays(addresses []uintptr, find finder) ([]uintptr, error) {
 	return stray, nil
 }
 
-// carry moves one batch by move_pages(2) and returns what is elsewhere afterwards.
-// The statuses of the call are the truth only when all say that the page is there:
-// they are not written for what was not tried after a failure, and of a huge page
-// the first address moves all, while the second is told that it is busy
-// (do_pages_move in mm/migrate.c). So the rest is looked at again.
+// carry migrates one batch with move_pages(2) and returns the pages that did not migrate. It checks
+// again every page whose status is not the target node, because such statuses are unreliable. The kernel
+// leaves them unset after a failure, and reports EBUSY for the second address of a huge page that it
+// does migrate (do_pages_move in mm/migrate.c).
 func (m *Mover) carry(pid int, addresses []uintptr, find finder) (left []uintptr, err error) {
 	nodes := make([]int32, len(addresses))
 	status := make([]int32, len(addresses))
@@ -236,9 +230,8 @@ func (m *Mover) carry(pid int, addresses []uintptr, find finder) (left []uintptr
 	return m.strays(doubtful, find)
 }
 
-// nodesOf returns the node of each page of a process, or a negative error number:
-// ENOENT where there is none, EFAULT for the zero page and for what cannot be moved, and
-// either where the kernel hides it (see visible).
+// nodesOf returns each page's NUMA node or a negative errno: ENOENT for an absent page, and EFAULT for
+// the zero page or an unmovable page. Pages hidden by NUMA balancing can return either.
 func nodesOf(pid int, addresses []uintptr) ([]int32, error) {
 	nodes := make([]int32, len(addresses))
 	_, _, errno := unix.Syscall6(unix.SYS_MOVE_PAGES, uintptr(pid), uintptr(len(addresses)), uintptr(unsafe.Pointer(&addresses[0])),

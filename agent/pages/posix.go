@@ -11,15 +11,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// mostFiles is how many files of shared memory are looked at. PostgreSQL has some dozens.
+// mostFiles limits the number of files examined in /dev/shm. PostgreSQL has a few dozen.
 const mostFiles = 4096
 
-// posix lists the POSIX shared memory of the process at dir that no process
-// need have mapped at the moment: PostgreSQL attaches to its shared statistics
-// only while it uses them. In a pod /dev/shm is a file system of the pod's own;
-// where it is the host's (the same as that of the process at hostDir), or the
-// host's cannot be looked at, other servers' memory may be there too, and
-// nothing is listed. Files of other users are not the server's.
+// posix lists the POSIX shared memory of the process at dir, including unmapped files. PostgreSQL, for
+// example, maps its shared statistics only while it uses them. Files of other users are skipped. The
+// list is empty unless /dev/shm is known to differ from the host's (that of the process at hostDir),
+// which may contain other servers' memory.
 //
 // The segments can be opened until release is called, which is never nil.
 func posix(dir, hostDir string) (found []segment, release func(), err error) {
@@ -30,7 +28,7 @@ func posix(dir, hostDir string) (found []segment, release func(), err error) {
 	}
 	defer func() {
 		if len(found) == 0 {
-			_ = shm.Close() // it was only read
+			_ = shm.Close() // opened read-only
 		}
 	}()
 	device, err := ownDevice(shm, hostDir)
@@ -58,7 +56,7 @@ func posix(dir, hostDir string) (found []segment, release func(), err error) {
 		})
 	}
 	if len(found) > 0 {
-		release = func() { _ = shm.Close() } // it was only read
+		release = func() { _ = shm.Close() } // opened read-only
 	}
 	if len(names) == mostFiles {
 		return found, release, fmt.Errorf("only %d of the files in the instance's /dev/shm were inspected", mostFiles)
@@ -66,11 +64,11 @@ func posix(dir, hostDir string) (found []segment, release func(), err error) {
 	return found, release, nil
 }
 
-// openShm opens the directory /dev/shm of the process at dir. A link on the way
-// is not followed: it is the container's, and would be resolved in the agent's
-// own root.
+// openShm opens /dev/shm of the process at dir. It does not follow symlinks, which the container
+// controls and which would resolve in the agent's root.
 func openShm(dir string) (*os.File, error) {
-	// root itself is a link to follow, and leads to no name (proc_pid_get_link).
+	// /proc/PID/root is a magic link that is safe to follow: it involves no path lookup
+	// (proc_pid_get_link).
 	root, err := unix.Open(filepath.Join(dir, "root"), unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil, fmt.Errorf("open the root of %s: %w", dir, err)
@@ -86,8 +84,8 @@ func openShm(dir string) (*os.File, error) {
 	return os.NewFile(uintptr(fd), filepath.Join(dir, "root/dev/shm")), nil
 }
 
-// ownDevice returns the device of shm. The error wraps fs.ErrNotExist where it
-// is the host's too.
+// ownDevice returns the device of shm. The error wraps fs.ErrNotExist if the host's /dev/shm is on the
+// same device.
 func ownDevice(shm *os.File, hostDir string) (uint64, error) {
 	hosts, err := openShm(hostDir)
 	if err != nil {
@@ -104,7 +102,7 @@ func ownDevice(shm *os.File, hostDir string) (uint64, error) {
 	return own.Dev, nil
 }
 
-// unlessAbsent drops an error that says there is nothing to list.
+// unlessAbsent returns nil if err only means that there is nothing to list.
 func unlessAbsent(err error) error {
 	if gone(err) || errors.Is(err, unix.ENOTDIR) || errors.Is(err, unix.ELOOP) {
 		return nil
@@ -112,14 +110,12 @@ func unlessAbsent(err error) error {
 	return err
 }
 
-// openEntry opens a file of a directory if it is still the one that was seen.
-// The container may put anything in its place at any time: a link is not
-// followed, and a pipe not waited for.
+// openEntry opens a file in dir and checks that it is still the listed one. The container may replace it
+// at any time, so the open neither follows symlinks nor blocks on a FIFO.
 //
-// Reading is enough to map it, and for what mincore says to be true: that asks
-// whether the caller could write to the file, not whether it was opened for it
-// (mm/mincore.c, can_do_mincore). Who could not is told that every page is
-// there, and would allocate them all by touching them; hence the check.
+// The file is opened read-only, but the agent must have write permission. Without it, mincore reports
+// every page as resident (can_do_mincore in mm/mincore.c), and touching the pages would allocate them
+// all.
 func openEntry(dir *os.File, name string, seen *unix.Stat_t) (*os.File, error) {
 	fd, err := unix.Openat(int(dir.Fd()), name, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	if errors.Is(err, unix.ELOOP) {

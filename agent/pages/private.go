@@ -19,16 +19,15 @@ import (
 // Bits of an entry of /proc/PID/pagemap (Documentation/admin-guide/mm/pagemap.rst).
 const (
 	pagePresent = 1 << 63
-	pageOfFile  = 1 << 61 // or of shared memory
+	pageOfFile  = 1 << 61 // file-backed or shared memory
 	pageAlone   = 1 << 56 // mapped once
 )
 
-// hugeStride is the smallest huge page on the machines that have any of hugetlbfs.
+// hugeStride is the smallest hugetlbfs page size that the package handles.
 const hugeStride = 2 << 20
 
-// Private moves the pages that the processes have in their page tables, their own
-// and those of files, but not shared memory, which is for Shared. For what it
-// returns see Move.
+// Private migrates the processes' mapped anonymous and file-backed pages, except shared memory (see
+// Shared). Its results are as for Move.
 func (m *Mover) Private(ctx context.Context, pids []int) (left int64, err error) {
 	m.seen = 0
 	seen := map[string]bool{}
@@ -42,8 +41,8 @@ func (m *Mover) Private(ctx context.Context, pids []int) (left int64, err error)
 	return left, nil
 }
 
-// process moves one process's pages. seen are pieces of files that nobody writes to
-// and that another process has mapped as well.
+// process migrates one process's pages. It skips read-only file ranges in seen, which were already
+// migrated for another process.
 func (m *Mover) process(ctx context.Context, pid int, seen map[string]bool) (left int64, err error) {
 	dir := filepath.Join(m.ProcRoot, strconv.Itoa(pid))
 	areas, err := mapped(dir)
@@ -69,7 +68,7 @@ func (m *Mover) process(ctx context.Context, pid int, seen map[string]bool) (lef
 	return left, nil
 }
 
-// area moves what is there of one mapping, a window at a time.
+// area migrates the resident pages of one mapping, one window at a time.
 func (m *Mover) area(ctx context.Context, pid int, pagemap io.ReaderAt, a area) (left int64, err error) {
 	for at := a.start; at < a.end; at += window {
 		if err := m.step(ctx, int64(min(window, a.end-at))); err != nil {
@@ -97,8 +96,8 @@ func (m *Mover) area(ctx context.Context, pid int, pagemap io.ReaderAt, a area) 
 	return left, nil
 }
 
-// Huge returns how much memory of hugetlbfs a process has on each node, in bytes. No cgroup counts
-// that by node before Linux 5.17, nor where its hugetlb controller is off.
+// Huge returns a process's hugetlbfs memory by NUMA node, in bytes. cgroups report this only since Linux
+// 5.17, and only with the hugetlb controller.
 func Huge(procRoot string, pid int) (map[int]int64, error) {
 	areas, err := mapped(filepath.Join(procRoot, strconv.Itoa(pid)))
 	on := map[int]int64{}
@@ -119,8 +118,8 @@ func Huge(procRoot string, pid int) (map[int]int64, error) {
 	return on, nil
 }
 
-// resident returns the pages between two addresses that are in memory, and those of
-// them that several processes have in common since a fork.
+// resident returns the resident pages between two addresses, and the subset that is shared copy-on-write
+// after a fork.
 func resident(pagemap io.ReaderAt, start, end uintptr) (pages []uintptr, several map[uintptr]bool, err error) {
 	size := uintptr(os.Getpagesize())
 	entries := make([]byte, (end-start)/size*8)
@@ -143,14 +142,13 @@ func resident(pagemap io.ReaderAt, start, end uintptr) (pages []uintptr, several
 	return pages, several, nil
 }
 
-// visible is nodesOf for pages that are there. Automatic NUMA balancing takes the
-// access to pages away to see who uses them, and kernels from 6.1 up to 6.5 say of
-// these that they do not exist (gup_can_follow_protnone in include/linux/mm.h), with
-// EFAULT where a transparent huge page is hidden as a whole (no_page_table in mm/gup.c);
-// they are revealed first. Those that several processes have in common are not: the
-// kernel would make a copy for each. There are few, and the cpuset moves them.
+// visible is like nodesOf, but first reveals resident pages that automatic NUMA balancing has made
+// inaccessible. Linux 6.1 to 6.5 report such pages as ENOENT (gup_can_follow_protnone in
+// include/linux/mm.h), or as EFAULT for a transparent huge page (no_page_table in mm/gup.c).
+// Copy-on-write pages are not revealed, because the kernel would copy them. They are few, and the cpuset
+// change migrates them.
 //
-// To reveal a page often moves it as well: balancing brings it to who asked for it.
+// Revealing a page often makes NUMA balancing migrate it to the caller's node.
 func visible(pid int, addresses []uintptr, several map[uintptr]bool) ([]int32, error) {
 	nodes, err := nodesOf(pid, addresses)
 	if err != nil {
@@ -171,10 +169,9 @@ func visible(pid int, addresses []uintptr, several map[uintptr]bool) ([]int32, e
 	return nodesOf(pid, addresses)
 }
 
-// reveal gives a process back the access to pages that balancing took away, as its
-// own next access would. The kernel does that when it is asked to read them
-// (process_vm_rw_single_vec in mm/process_vm_access.c); as it is to put them where
-// nothing is mapped, no byte is read.
+// reveal restores access to pages that NUMA balancing has hidden, as the process's next access would. It
+// calls process_vm_readv, which faults the pages in (process_vm_rw_single_vec in
+// mm/process_vm_access.c). The destination is unmapped, so no data is copied.
 func reveal(pid int, pages []uintptr) error {
 	size := os.Getpagesize()
 	for len(pages) > 0 {
@@ -193,15 +190,15 @@ func reveal(pid int, pages []uintptr) error {
 	return nil
 }
 
-// ended says whether the process is gone or has no address space left: its size
-// in /proc/PID/statm is 0.
+// ended reports whether the process has exited or has released its address space (size 0 in
+// /proc/PID/statm).
 func ended(procRoot string, pid int) bool {
 	b, err := os.ReadFile(filepath.Join(procRoot, strconv.Itoa(pid), "statm"))
 	return gone(err) || bytes.HasPrefix(b, []byte("0 "))
 }
 
-// private says whether an area's pages are moved by way of the process: not shared
-// memory, nor what belongs to a device or the kernel, nor what nobody may access.
+// private reports whether a is migrated through the process's address space. This excludes shared
+// memory, device and kernel mappings, and inaccessible mappings.
 func (a area) private() bool {
 	switch {
 	case strings.HasPrefix(a.access, "---"), a.segment():
@@ -216,8 +213,8 @@ func (a area) hugetlb() bool {
 	return a.inHugePages || strings.HasPrefix(a.path, "/anon_hugepage") || strings.HasPrefix(a.path, "/dev/hugepages/")
 }
 
-// huge returns the addresses of the huge pages in the window that begins at one,
-// nil where there are none of hugetlbfs. Each moves as a whole.
+// huge returns the address of each huge page in the window that starts at the given address, or nil if a
+// is not on hugetlbfs. Huge pages migrate as a whole.
 func (a area) huge(at uintptr) []uintptr {
 	if !a.hugetlb() {
 		return nil

@@ -9,9 +9,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Probe finds out by doing it whether pages can be moved and looked at here: one of
-// this process's own, to where it is. It returns what was tried, or why it cannot be
-// done: the default profiles of container runtimes refuse these calls.
+// Probe tests page migration by moving one of this process's pages to its current node, and returns a
+// description of the test. The default seccomp profiles of container runtimes block the required system
+// calls.
 func Probe() (detail string, err error) {
 	mem, err := unix.Mmap(-1, 0, os.Getpagesize(), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS)
 	if err != nil {

@@ -18,25 +18,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// window is how much of a mapping or a segment is looked at, and of a segment mapped
-// here, at a time.
+// window is the number of bytes that are scanned, or mapped into the agent, at a time.
 const window = 64 << 20
 
-// segment is one piece of shared memory that some process has mapped.
+// segment is one shared memory object.
 type segment struct {
 	device, inode string
 	file          string // below /proc/PID/map_files, unless open is set
 	length        int64
-	// open opens the file where its name alone would not be safe to.
+	// open, if set, is used instead of opening the file by path, which would be unsafe.
 	open func() (*os.File, error)
 }
 
-// Shared moves all pages of the processes' shared memory, whether any of them has
-// a page mapped at the moment or not: each segment is mapped here as well, and only
-// pages that exist are touched. For what it returns see Move.
+// Shared migrates all pages of the processes' shared memory, including pages that they have not mapped.
+// It maps each segment into the agent and touches only existing pages. Its results are as for Move.
 //
-// Segments are those of mmap (anonymous and shared), System V, POSIX (in a pod also
-// those that nobody has mapped) and memfd.
+// It covers anonymous shared mappings, System V, memfd and POSIX shared memory. In a pod, that includes
+// unmapped files in /dev/shm.
 func (m *Mover) Shared(ctx context.Context, pids []int) (left int64, err error) {
 	m.seen = 0
 	var errs []error
@@ -59,7 +57,7 @@ func (m *Mover) Shared(ctx context.Context, pids []int) (left int64, err error) 
 			}
 			n, err := m.segment(ctx, s, swap)
 			if gone(err) {
-				continue // another process may still have it
+				continue // another process may still map the segment
 			}
 			done[key] = true
 			left += n
@@ -76,9 +74,8 @@ func (m *Mover) Shared(ctx context.Context, pids []int) (left int64, err error) 
 	return left, errors.Join(errs...)
 }
 
-// swaps says whether pages may have been swapped out: whether procRoot/swaps
-// lists anything below its heading (mm/swapfile.c, swap_show). A kernel without
-// swap has no such file; one that cannot be read may list something.
+// swaps reports whether /proc/swaps lists a swap area (swap_show in mm/swapfile.c). A missing file means
+// that the kernel has no swap support. On other errors, it assumes that there is swap.
 func swaps(procRoot string) bool {
 	b, err := os.ReadFile(filepath.Join(procRoot, "swaps"))
 	if err != nil {
@@ -92,7 +89,7 @@ func gone(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ESRCH)
 }
 
-// sharedMemory says whether a mapped path is memory rather than a file on disk.
+// sharedMemory reports whether a mapped path is shared memory rather than a file on disk.
 func sharedMemory(path string) bool {
 	for _, prefix := range []string{"/dev/zero", "/SYSV", "/memfd:", "/dev/shm/"} {
 		if strings.HasPrefix(path, prefix) {
@@ -102,10 +99,9 @@ func sharedMemory(path string) bool {
 	return false
 }
 
-// segment moves a segment's existing pages, a window at a time. The file behind
-// the map_files entry may be longer than what the process has mapped of it; it
-// is walked to its end. swap says that pages may be swapped out: these count as
-// allocated as well, and touching them would read them back.
+// segment migrates a segment's existing pages, one window at a time. It scans the whole file, which may
+// be longer than the mapping. If swap is true, it touches only resident pages, because allocated pages
+// may be swapped out and touching them would read them back.
 func (m *Mover) segment(ctx context.Context, s segment, swap bool) (left int64, err error) {
 	open := s.open
 	if open == nil {
@@ -127,7 +123,7 @@ func (m *Mover) segment(ctx context.Context, s segment, swap bool) (left int64, 
 	whole := !swap && allocated(fi) >= length
 	for at := int64(0); at < length; at += window {
 		if whole {
-			// The server may have given pages back meanwhile (fallocate, punching holes).
+			// The server may have released pages since the last check, by punching holes with fallocate.
 			if fi, err = f.Stat(); err != nil {
 				return left, fmt.Errorf("look at %s: %w", s.file, err)
 			}
@@ -151,33 +147,31 @@ func (m *Mover) segment(ctx context.Context, s segment, swap bool) (left int64, 
 	return left, nil
 }
 
-// nextData returns the first window, from an offset on, in which a file has any pages that mincore
-// could find.
+// nextData skips holes: it returns the offset of the next window that contains data.
 func nextData(f *os.File, at int64) int64 {
 	next, err := unix.Seek(int(f.Fd()), at, unix.SEEK_DATA)
 	switch {
 	case errors.Is(err, unix.ENXIO):
 		return math.MaxInt64
 	case err != nil:
-		return at // hugetlbfs cannot tell
+		return at // hugetlbfs cannot report holes
 	}
 	return next / window * window
 }
 
-// allocated is how many bytes of a file exist.
+// allocated returns the number of bytes allocated to a file.
 func allocated(fi fs.FileInfo) int64 {
 	st, ok := fi.Sys().(*syscall.Stat_t)
 	if !ok {
 		return 0
 	}
-	return st.Blocks * 512 // the unit of st_blocks, whatever the file system's
+	return st.Blocks * 512 // st_blocks always counts 512-byte units
 }
 
-// part maps a part of a segment, moves it and unmaps it. whole says that all of its
-// pages exist. That cannot be seen otherwise of pages that were reserved by
-// fallocate, as PostgreSQL does, and not used yet: mincore says that they are not
-// there (they are not up to date, mm/mincore.c), and yet they lie on some node and
-// are charged to the instance.
+// part maps, migrates and unmaps one window of a segment. If whole is true, all pages exist and the
+// result of mincore is ignored. This covers unused pages that PostgreSQL reserved with fallocate: they
+// are charged to the instance, but mincore reports them as absent because they are not up to date
+// (mm/mincore.c).
 func (m *Mover) part(ctx context.Context, fd int, at, length int64, whole bool) (left int, err error) {
 	began := time.Now()
 	mem, err := unix.Mmap(fd, at, int(length), unix.PROT_READ, unix.MAP_SHARED)
@@ -212,18 +206,17 @@ func (m *Mover) part(ctx context.Context, fd int, at, length int64, whole bool) 
 	})
 }
 
-// addressOf is where memory that was mapped begins; it does not move.
+// addressOf returns the start address of mapped memory, which the Go runtime never moves.
 func addressOf(mem []byte) uintptr { return uintptr(unsafe.Pointer(&mem[0])) }
 
-// touch reads a byte at each offset, so that the pages are mapped here. The
-// server may truncate the file meanwhile, and a page beyond its end is SIGBUS,
-// which would end the agent if it were not made a panic.
+// touch reads a byte at each offset to map the pages into the agent. If the server truncates the file, a
+// read raises SIGBUS, which touch converts to an error.
 func touch(mem []byte, offsets []int) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		switch r := recover().(type) {
 		case nil:
-		case interface{ Addr() uintptr }: // a fault, and where (runtime/debug)
+		case interface{ Addr() uintptr }: // a memory fault; see debug.SetPanicOnFault
 			err = fmt.Errorf("shared memory shrank while it was moved: no page at %#x", r.Addr())
 		default:
 			panic(r)

@@ -14,24 +14,24 @@ import (
 )
 
 const (
-	// piece is how much of a mapping is looked at in one go: the kernel keeps the process's memory
-	// map locked for as many bytes of addresses at a time (PAGEMAP_WALK_SIZE in fs/proc/task_mmu.c).
+	// piece is the address range covered by one read of pagemap. It equals the range for which the
+	// kernel locks the process's memory map (PAGEMAP_WALK_SIZE in fs/proc/task_mmu.c).
 	piece = 2 << 20
-	// mostPieces is how many are looked at; they hold 32 GiB.
+	// mostPieces limits the sample to 32 GiB of address space.
 	mostPieces = 16 << 10
-	// mostStretches is how many mappings all processes may have together: to keep them in mind takes
-	// 32 MiB, and a pod can have as many as it likes.
+	// mostStretches limits the total number of mappings, which the pod controls. Tracking this many
+	// takes 32 MiB.
 	mostStretches = 1 << 20
-	// frameOf is where an entry of pagemap has the number of the page frame.
+	// frameOf masks the page frame number in a pagemap entry.
 	frameOf = 1<<55 - 1
 )
 
-// Where returns which share (0 to 1) of the memory that processes have in their page tables lies on
-// each NUMA node. What several of them have in common counts for each, and page cache does not count.
+// Where returns the fraction (0 to 1) of the processes' mapped memory on each NUMA node. Shared pages
+// count once per process. Page cache is excluded.
 //
-// /proc/PID/numa_maps has the same. But a process that maps memory or starts a thread while that is
-// read waits until the kernel has gone through a whole mapping, for large shared buffers seconds. So
-// pagemap is read, a small piece at a time, and of a server with very much memory not every piece.
+// It reads pagemap in small chunks, and only samples very large servers. It avoids /proc/PID/numa_maps,
+// because reading that file blocks mmap and thread creation in the process, for seconds with large
+// shared buffers.
 func Where(ctx context.Context, procRoot string, pids []int) (map[int]float64, error) {
 	spans, err := readSpans(procRoot)
 	if err != nil {
@@ -63,8 +63,8 @@ func Where(ctx context.Context, procRoot string, pids []int) (map[int]float64, e
 	return c.shares(), nil
 }
 
-// stretch is a mapping that may have memory of the process's own. In one of memory alone, all pages
-// are; in others those that it has written to, and the rest is page cache.
+// stretch is a mapping to sample. For shared memory and hugetlbfs, all pages count. In other mappings
+// only anonymous pages count, because the rest is page cache.
 type stretch struct {
 	start, end int64
 	pieces     int
@@ -75,10 +75,11 @@ type stretch struct {
 type counter struct {
 	spans []span
 	on    map[int]int
-	// every is of how many pieces one is looked at. It is one of them at random: memory that is dealt
-	// out to the nodes in turn would look as if it were all on one.
+	// every is the sampling interval in chunks. The chunk within each interval is random, because a
+	// fixed stride could make interleaved memory appear to be on one node.
 	every int
-	// last is the frame before. Memory that was only read is the same page everywhere, and on no node.
+	// last is the previous page frame. Repeats are skipped, because memory that was never written maps
+	// to the shared zero page.
 	last uint64
 }
 

@@ -1,6 +1,5 @@
-// Package peek looks at files inside instances. A pod decides what they are and hold: where a
-// small file of a database should be there may be a pipe that nobody fills, a device that acts
-// when it is opened, or a volume whose server is away.
+// Package peek safely reads files inside containers. A pod controls its files, so an expected small file
+// may instead be a FIFO that blocks, a device with side effects, or on an unreachable volume.
 package peek
 
 import (
@@ -15,11 +14,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// patience is how long a file system is waited for.
+// patience is the timeout of a file operation.
 const patience = 2 * time.Second
 
-// Head returns the first bytes of a file of /proc whose length its process chooses: a command
-// line can be made to have a hundred gigabytes (prctl(2), PR_SET_MM_MAP).
+// Head reads a limited number of bytes from a /proc file whose size the process controls. For example, a
+// process can make its command line 100 GB long (PR_SET_MM_MAP in prctl(2)).
 func Head(name string, most int) ([]byte, error) { return head(name, 0, most) }
 
 func head(name string, flags, most int) ([]byte, error) {
@@ -31,26 +30,25 @@ func head(name string, flags, most int) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, int64(most)))
 }
 
-// Files looks at files inside instances. Its zero value is ready, and it is safe for
-// concurrent use. What does not answer within two seconds is an error.
+// Files reads files inside instances, with a timeout of two seconds. Its zero value is ready, and it is
+// safe for concurrent use.
 type Files struct {
-	// looks are those under way. However often a file is asked for, there is one, so that a
-	// volume that hangs holds one thread of this process and not all.
+	// looks merges concurrent operations on the same file, so that a hung volume blocks only one thread
+	// per file.
 	looks singleflight.Group
 }
 
-// Read returns the first bytes of a regular file, at most so many, by the path that a process
-// sees.
+// Read reads a limited number of bytes from a regular file. name is resolved in the process's root.
 func (f *Files) Read(procRoot string, pid int, name string, most int) ([]byte, error) {
 	return await(f, fmt.Sprint("read ", pid, " ", name), func() ([]byte, error) { return read(procRoot, pid, name, most) })
 }
 
-// Stat returns what a path that a process sees leads to, of whatever kind.
+// Stat returns the status of a file of any type. name is resolved in the process's root.
 func (f *Files) Stat(procRoot string, pid int, name string) (unix.Stat_t, error) {
 	return await(f, fmt.Sprint("stat ", pid, " ", name), func() (unix.Stat_t, error) {
 		fd, st, err := find(procRoot, pid, name)
 		if err == nil {
-			_ = unix.Close(fd) // opened for its place alone
+			_ = unix.Close(fd) // opened with O_PATH only
 		}
 		return st, err
 	})
@@ -60,16 +58,16 @@ func await[T any](f *Files, what string, look func() (T, error)) (T, error) {
 	return Await(f, patience, what, look)
 }
 
-// Await returns what look does, or an error if that takes longer. It is then still under way,
-// and who asks for the same again waits for that one. What nobody waits for any more is left to
-// the garbage collector, which closes files and connections.
+// Await calls a function with a timeout. After a timeout the function keeps running, and later calls
+// with the same description wait for it instead of starting another. An abandoned result is left to the
+// garbage collector, which closes files and connections.
 func Await[T any](f *Files, patience time.Duration, what string, look func() (T, error)) (T, error) {
 	answer := f.looks.DoChan(what, func() (any, error) { return look() })
 	t := time.NewTimer(patience)
 	defer t.Stop()
 	select {
 	case a := <-answer:
-		found, _ := a.Val.(T) // an interface may be nil beside an error
+		found, _ := a.Val.(T) // the value may be a nil interface on error
 		return found, a.Err
 	case <-t.C:
 		var none T
@@ -86,8 +84,8 @@ func read(procRoot string, pid int, name string, most int) ([]byte, error) {
 	if st.Mode&unix.S_IFMT != unix.S_IFREG {
 		return nil, fmt.Errorf("%q in the instance is not a regular file", name)
 	}
-	// This opens what was looked at, whatever has its name by now. Without O_NONBLOCK a
-	// process with a lease on the file could have it wait (fcntl(2), F_SETLEASE).
+	// Reopen through the descriptor, in case the file was replaced. Without O_NONBLOCK, a lease on the
+	// file could block the open (F_SETLEASE in fcntl(2)).
 	b, err := head(fmt.Sprintf("/proc/self/fd/%d", fd), unix.O_NONBLOCK, most)
 	if err != nil {
 		return nil, fmt.Errorf("read %q in the instance: %w", name, err)
@@ -95,8 +93,8 @@ func read(procRoot string, pid int, name string, most int) ([]byte, error) {
 	return b, nil
 }
 
-// find opens the place of a file as a process would, so that no link leads out of its
-// instance.
+// find opens a file with O_PATH. It resolves the path in the process's root, so symlinks cannot escape
+// the container.
 func find(procRoot string, pid int, name string) (fd int, st unix.Stat_t, err error) {
 	root, err := unix.Open(filepath.Join(procRoot, strconv.Itoa(pid), "root"), unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {

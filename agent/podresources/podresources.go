@@ -1,5 +1,6 @@
-// Package podresources asks the kubelet of a node which CPUs and memory nodes it has given to
-// containers of their own, by its API for that (KEP 606 and 2043). Those are never touched.
+// Package podresources is a client of the kubelet's pod resources API (KEP 606 and 2043). It lists the
+// CPUs and memory nodes that the kubelet has assigned exclusively to containers. Mooring never changes
+// those assignments.
 package podresources
 
 import (
@@ -19,29 +20,29 @@ import (
 )
 
 const (
-	// socket is below the kubelet's directory.
+	// socket is relative to the kubelet's root directory.
 	socket = "pod-resources/kubelet.sock"
-	// within is how long the kubelet may take.
+	// within is the timeout for querying the kubelet.
 	within = 2 * time.Second
-	// mostReply holds more pods than a node may have.
+	// mostReply is the maximum response size, which is enough for any node.
 	mostReply = 16 << 20
 )
 
-// ErrNone is of a node without a kubelet that can be asked.
+// ErrNone means that the node has no usable pod resources API.
 var ErrNone = errors.New("the kubelet's pod resources API is not available")
 
-// Given is what a kubelet has given away.
+// Given describes the kubelet's exclusive assignments.
 type Given struct {
-	// Owners are the pods with CPUs or memory nodes of their own, as "namespace/name".
+	// Owners contains the pods with exclusive CPUs or assigned memory nodes, as "namespace/name".
 	Owners map[string]bool
-	// Taken are the CPUs that have an owner, Allocatable those that can have one, which no
-	// pod can where the CPU manager is not static.
+	// Taken lists the exclusively assigned CPUs. Allocatable lists the CPUs that can be assigned, and is
+	// empty unless the CPU manager policy is static.
 	Taken, Allocatable []int64
 }
 
-// Ask returns what the kubelet that keeps its files in dir has given away. Shared says whether CPUs
-// are all that pods have together: older kubelets name those of a container that has none of its own
-// (kubernetes/kubernetes#100211). It blocks for two seconds at most.
+// Ask queries the kubelet whose root directory is dir, for up to two seconds. shared must report whether
+// a CPU list is the shared pool, because older kubelets list that pool for containers without exclusive
+// CPUs (kubernetes/kubernetes#100211).
 func Ask(ctx context.Context, dir string, shared func(cpus []int64) bool) (*Given, error) {
 	path := filepath.Join(dir, socket)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
@@ -57,9 +58,9 @@ func Ask(ctx context.Context, dir string, shared func(cpus []int64) bool) (*Give
 	c := api.NewPodResourcesListerClient(conn)
 	pods, err := c.List(ctx, &api.ListPodResourcesRequest{})
 	switch status.Code(err) {
-	case codes.Unavailable: // a socket that it left behind
+	case codes.Unavailable: // a stale socket
 		return nil, fmt.Errorf("%w: %w", ErrNone, err)
-	case codes.Unimplemented: // before Kubernetes 1.20: v1alpha1 knows of devices alone
+	case codes.Unimplemented: // before Kubernetes 1.20, only v1alpha1 exists, which lists only devices
 		return nil, fmt.Errorf("%w: %w", ErrNone, err)
 	}
 	if err != nil {
@@ -83,6 +84,6 @@ func Ask(ctx context.Context, dir string, shared func(cpus []int64) bool) (*Give
 	if err != nil && status.Code(err) != codes.Unimplemented && status.Code(err) != codes.Unknown {
 		return nil, fmt.Errorf("get the kubelet's allocatable resources: %w", err)
 	}
-	g.Allocatable = all.GetCpuIds() // older ones do not say
+	g.Allocatable = all.GetCpuIds() // empty for older kubelets
 	return g, nil
 }

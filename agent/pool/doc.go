@@ -1,13 +1,15 @@
-// Package pool measures what the instances of a node may use against three lines, and
-// says how much more one of them could get.
+// Package pool does the capacity accounting of a node. It compares the CPU and memory committed to
+// instances with three thresholds, and computes how much an instance can grow. A NUMA node accepts
+// migrated instances up to the blue threshold. Above yellow, moves away from it are proposed. Red limits
+// growth.
 //
-// Each resource is counted for the machine and for each of its NUMA nodes: a machine
-// that is half full may have a node that is not. An instance that may use several nodes
-// counts on each of them for its part of their processors and memory.
+// Each resource is counted for the machine and for each NUMA node, because one NUMA node can be full
+// while the machine is not. An instance that spans NUMA nodes is split in proportion to the CPUs and
+// memory that it can use on each.
 //
-// What may be promised is what is there times the ratio of the node's density class.
-// Memory is promised once in every class: a database gives none back. Only databases
-// are counted; what else runs on the node lives from what is above the red line.
+// CPU capacity is the number of CPUs times the overcommit ratio of the density class. Memory is never
+// overcommitted, because databases do not release it. Only databases are counted. The capacity above the
+// red threshold is left for other workloads.
 //
-// The package is pure: it reads nothing, and whoever asks decides.
+// The package does no I/O. Its callers make the decisions.
 package pool

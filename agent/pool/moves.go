@@ -10,12 +10,11 @@ import (
 	"github.com/mooring-dev/mooring/numa"
 )
 
-// moves proposes, for each NUMA node that is above a yellow line, one instance that could
-// live on another and leave that below its blue lines. The smallest that takes the node
-// below yellow is the cheapest to move; where none does, it is the largest.
+// moves proposes one instance to move from each NUMA node that exceeds a yellow threshold. The
+// destination must stay below its blue thresholds. It prefers the smallest instance that brings the
+// source below yellow, which is the cheapest to move, and otherwise the largest.
 //
-// Whoever carries out one after another comes to an end. Each takes something from a place
-// above yellow, and none brings a place above blue, from where it would have to go on.
+// Repeated moves always terminate: each relieves a node above yellow, and none takes a node above blue.
 func (p *Pool) moves() []state.PoolMove {
 	var out []state.PoolMove
 	for i := 1; i < len(p.places); i++ {
@@ -50,7 +49,7 @@ func (p *Pool) moves() []state.PoolMove {
 	return out
 }
 
-// gain says how far a place comes down that is above its yellow lines.
+// gain describes how much a move reduces the committed resources that exceed their yellow threshold.
 func (p *Pool) gain(from *place, leaves amounts) string {
 	var gains []string
 	for r := range resourceCount {
@@ -68,11 +67,11 @@ type candidate struct {
 	*Member
 	to     int
 	leaves amounts
-	// enough says that its old node is below yellow without it.
+	// enough is true if the move brings the source node below the yellow thresholds.
 	enough bool
 }
 
-// compare is negative for the one that should rather move.
+// compare returns a negative number if c is a better candidate than o.
 func (c *candidate) compare(o *candidate) int {
 	switch order := cmp.Compare(c.Order, o.Order); {
 	case order != 0:
@@ -87,7 +86,7 @@ func (c *candidate) compare(o *candidate) int {
 	return cmp.Compare(o.MemoryBytes, c.MemoryBytes)
 }
 
-// on is what a member, which New has counted, counts for at a place.
+// on returns the amounts that m commits on one NUMA node. m must have been passed to New.
 func (p *Pool) on(m *Member, place int) amounts {
 	has := m.amounts()
 	for r, share := range p.parts[[2]string{m.CPUs, m.MemoryNodes}][place] {
@@ -96,25 +95,25 @@ func (p *Pool) on(m *Member, place int) amounts {
 	return has
 }
 
-// confined says that a member's memory is on that node alone.
+// confined reports whether a member's memory is restricted to this NUMA node.
 func confined(m *Member, node int) bool {
 	return m.MemoryNodes == numa.NewCPUSet(node).String()
 }
 
-// hasRelative says that another member of m's database cluster is on that node.
+// hasRelative reports whether another member of m's database cluster is pinned to this NUMA node.
 func (p *Pool) hasRelative(m *Member, node int) bool {
 	return m.Cluster != "" && slices.ContainsFunc(p.members, func(o Member) bool {
 		return o.Cluster == m.Cluster && o.ID != m.ID && confined(&o, node)
 	})
 }
 
-// above says that a resource of a place is above that level.
+// above reports whether resource r of q exceeds the given level.
 func (p *Pool) above(q *place, r resource, most state.PoolLevel) bool {
 	order := []state.PoolLevel{state.PoolFree, state.PoolBlue, state.PoolYellow, state.PoolRed}
 	return q.capacity[r] > 0 && slices.Index(order, p.level(q, r)) > slices.Index(order, most)
 }
 
-// below says that with more, both resources of a place are at that level at most.
+// below reports whether both resources of q stay at or below the given level after adding more.
 func (p *Pool) below(q *place, more amounts, most state.PoolLevel) bool {
 	with := *q
 	for r := range more {
@@ -126,8 +125,8 @@ func (p *Pool) below(q *place, more amounts, most state.PoolLevel) bool {
 	return true
 }
 
-// Elsewhere returns the NUMA node to which an instance could move that is confined to another one
-// and would be as large as m says. ok is false where there is none, or no room on the machine.
+// Elsewhere returns another NUMA node that can take a pinned instance at the size given in m. ok is
+// false if there is none, or if the machine lacks capacity.
 func (p *Pool) Elsewhere(m Member) (node int, ok bool) {
 	on, err := numa.ParseCPUSet(m.MemoryNodes)
 	if err != nil || on.Len() != 1 {
@@ -145,9 +144,9 @@ func (p *Pool) Elsewhere(m Member) (node int, ok bool) {
 	return node, node >= 0 && p.below(&p.places[0], grows, state.PoolYellow)
 }
 
-// AboveBlue returns the NUMA nodes that m would bring above a blue line if it came there, each with the
-// least number of equal parts of it of which the node could take one and stay below; where none is
-// small enough that is more than there are nodes. What the member of m's ID has now does not count.
+// AboveBlue returns the NUMA nodes on which m would exceed a blue threshold. Each value is the smallest
+// n for which 1/n of m fits on that node, or the number of nodes plus one if no split fits. The
+// instance's current allocation is ignored.
 func (p *Pool) AboveBlue(m Member) (map[int]int64, error) {
 	others, err := p.without(m.ID)
 	if err != nil {
@@ -167,7 +166,7 @@ func (p *Pool) AboveBlue(m Member) (map[int]int64, error) {
 	return above, nil
 }
 
-// part is what one of so many equal parts of a member counts for.
+// part returns m's amounts divided by parts.
 func (m *Member) part(parts int) amounts {
 	has := m.amounts()
 	for r := range has {
@@ -176,9 +175,9 @@ func (m *Member) part(parts int) amounts {
 	return has
 }
 
-// roomiest is the node with the least committed memory that takes a member and stays
-// below blue, -1 where none does. One without processors takes nobody, and none takes a
-// second member of a database cluster: what befalls the node would befall both.
+// roomiest returns the NUMA node with the lowest share of committed memory that can take m and stay
+// below the blue thresholds, or -1. It skips nodes without CPUs, and nodes with another member of m's
+// cluster, so that one node's failure cannot affect both.
 func (p *Pool) roomiest(m *Member, but int) int {
 	node, least := -1, 0.0
 	for i := 1; i < len(p.places); i++ {

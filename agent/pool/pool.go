@@ -9,7 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/numa"
 )
 
-// resource is an index into what is kept of both.
+// resource indexes the per-resource arrays: CPU or memory.
 type resource int
 
 const (
@@ -26,17 +26,19 @@ var (
 // amounts are millicores and bytes.
 type amounts [resourceCount]float64
 
-// Member is an instance: what it counts for, and where it may be.
+// Member is an instance's committed resources and cpuset.
 type Member struct {
 	ID                         string
 	CPUMillicores, MemoryBytes int64
-	// ReservedCPU and ReservedMemory are what it does not have of them now, and may get back.
+	// ReservedCPU and ReservedMemory are the parts of those amounts that the instance does not have now,
+	// but that are reserved for it.
 	ReservedCPU, ReservedMemory int64
-	// CPUs and MemoryNodes are its effective cpuset as kernel lists; empty is everywhere.
+	// CPUs and MemoryNodes are the effective cpuset, in the kernel's list format. Empty means
+	// unrestricted.
 	CPUs, MemoryNodes string
 	// Cluster is the database cluster, empty where that is not known.
 	Cluster string
-	// Order is who moves first: those with a lower one, whatever their size.
+	// Order is the priority for moves. Lower values move first, regardless of size.
 	Order int
 }
 
@@ -49,25 +51,25 @@ func (m *Member) reserved() amounts {
 type place struct {
 	node      int
 	cpus      numa.CPUSet
-	there     amounts // what there is
-	capacity  amounts // what may be promised
+	there     amounts // installed CPU and memory
+	capacity  amounts // includes CPU overcommit
 	committed amounts
-	reserved  amounts // of what is committed
+	reserved  amounts // included in committed
 }
 
-// Pool is the table of one node. It is not safe for concurrent use.
+// Pool is the capacity accounting of one machine. It is not safe for concurrent use.
 type Pool struct {
 	class string
 	from  string
 	lines [resourceCount][]float64
-	// places begin with the machine.
+	// places contains the whole machine first, then each NUMA node.
 	places  []place
 	members []Member
-	// parts are those of members by their cpusets, of which there are few.
+	// parts caches the results of shares by cpuset. There are few distinct cpusets.
 	parts map[[2]string][]amounts
 }
 
-// New returns the table of a machine with these members. The rules must name a class.
+// New returns the Pool of a machine with these members. The rules must name a class.
 func New(r Rules, nodes []state.Node, members []Member) (*Pool, error) {
 	if err := r.Check(); err != nil {
 		return nil, err
@@ -107,7 +109,7 @@ func New(r Rules, nodes []state.Node, members []Member) (*Pool, error) {
 	return p, nil
 }
 
-// count adds a member to all places, or with a sign of -1 takes it away.
+// count adds a member's amounts to the machine and its NUMA nodes, or subtracts them if sign is -1.
 func (p *Pool) count(m *Member, sign float64) error {
 	shares, err := p.shares(m)
 	if err != nil {
@@ -123,7 +125,7 @@ func (p *Pool) count(m *Member, sign float64) error {
 	return nil
 }
 
-// shares is which part of a member counts at each place.
+// shares returns the fraction of a member that counts on the machine and on each NUMA node.
 func (p *Pool) shares(m *Member) ([]amounts, error) {
 	key := [2]string{m.CPUs, m.MemoryNodes}
 	if known := p.parts[key]; known != nil {
@@ -161,7 +163,7 @@ func (p *Pool) shares(m *Member) ([]amounts, error) {
 	return out, nil
 }
 
-// level is the highest line that a share is above.
+// level returns the highest threshold that resource r of q exceeds.
 func (p *Pool) level(q *place, r resource) state.PoolLevel {
 	const rounding = 1e-9
 	l, share := p.lines[r], q.committed[r]/q.capacity[r]-rounding
@@ -176,8 +178,8 @@ func (p *Pool) level(q *place, r resource) state.PoolLevel {
 	return state.PoolFree
 }
 
-// State returns the table for a snapshot. A machine with one NUMA node is listed as a
-// machine alone, and a node without processors without them.
+// State returns the pool's part of the snapshot. It lists NUMA nodes only if there are several, and
+// omits resources that a node does not have.
 func (p *Pool) State() *state.Pool {
 	out := &state.Pool{Class: p.class, NodePool: p.from, Moves: p.moves()}
 	places := p.places
@@ -201,7 +203,7 @@ func (p *Pool) State() *state.Pool {
 	return out
 }
 
-// without returns the table in which the member of that ID counts for nothing.
+// without returns a copy of the pool with the amounts of one member subtracted.
 func (p *Pool) without(id string) (*Pool, error) {
 	others := *p
 	others.places = slices.Clone(p.places)
@@ -215,19 +217,19 @@ func (p *Pool) without(id string) (*Pool, error) {
 	return &others, nil
 }
 
-// Room is how much one instance may have before something is above its red line.
+// Room is the maximum size of an instance that exceeds no red threshold.
 type Room struct {
-	// Most is in millicores or bytes, 0 where there is no room at all.
+	// Most is that maximum in millicores or bytes, or 0 if no capacity is left.
 	Most int64
-	// Node is the place that has the least room, Red its line.
+	// Node is the limiting NUMA node (or state.AllNodes for the machine), and Red is its threshold.
 	Node int
 	Red  float64
-	// Reserved is what others may get back there: room that is not free yet.
+	// Reserved is the capacity on Node that is reserved for other instances.
 	Reserved int64
 }
 
-// Room returns what the member of m's ID, who is where m says, may have at most of both
-// resources. Its amounts do not matter.
+// Room returns the maximum CPU and memory for the instance with m's ID and cpuset. It ignores m's
+// amounts.
 func (p *Pool) Room(m Member) (processors, bytes Room, err error) {
 	shares, err := p.shares(&m)
 	if err != nil {

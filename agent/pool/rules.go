@@ -7,15 +7,14 @@ import (
 	"strings"
 )
 
-// Class says how densely a node is filled.
+// Class is a density class, which sets a node's CPU overcommit.
 type Class struct {
 	Name string
-	// CPU is how often each processor may be promised.
+	// CPU is the CPU overcommit ratio.
 	CPU  float64
 	Help string
 }
 
-// classes is the one table of density classes.
 var classes = []Class{
 	{"dedicated", 1, "no CPU overcommit: one or two large databases"},
 	{"standard", 1.5, "up to eight databases"},
@@ -26,31 +25,31 @@ var classes = []Class{
 // Classes lists the density classes.
 func Classes() []Class { return append([]Class(nil), classes...) }
 
-// Rules are the lines of a node. Each resource has three, blue, yellow and red, as
-// shares of what may be promised.
+// Rules contains a node's capacity thresholds. Each resource has three (blue, yellow and red), as
+// fractions of its capacity.
 type Rules struct {
-	// Class names a density class; without one there are no lines.
+	// Class names a density class. If it is empty, the thresholds are disabled.
 	Class string `json:"class"`
-	// Overcommit is how often each processor may be promised, 0 for what the class says.
+	// Overcommit, if not 0, overrides the class's CPU overcommit ratio.
 	Overcommit float64 `json:"overcommit,omitempty"`
-	// CPU and Memory have three shares each.
+	// CPU and Memory each contain the blue, yellow and red thresholds.
 	CPU    []float64 `json:"cpu"`
 	Memory []float64 `json:"memory"`
-	// From names the NodePool that sets them, empty for the agent's own flags.
+	// From names the NodePool that sets these rules. It is empty if they come from the agent's flags.
 	From string `json:"from,omitempty"`
-	// Rebalance says that the NodePool has moves carried out.
+	// Rebalance is true if the NodePool applies the proposed moves automatically.
 	Rebalance bool `json:"rebalance,omitempty"`
 }
 
-// maxOvercommit is how often a processor can be promised at most.
+// maxOvercommit is the highest allowed CPU overcommit ratio.
 const maxOvercommit = 100
 
-// Default returns rules that set no lines until a class is named.
+// Default returns the default thresholds. They apply only after Class is set.
 func Default() Rules {
 	return Rules{CPU: []float64{0.60, 0.75, 0.90}, Memory: []float64{0.70, 0.80, 0.88}}
 }
 
-// Check returns everything that is wrong with the rules, joined.
+// Check validates the rules and returns all errors, joined.
 func (r Rules) Check() error {
 	var errs []error
 	if _, err := r.class(); err != nil && r.Class != "" {

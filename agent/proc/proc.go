@@ -1,10 +1,10 @@
-// Package proc has one process of an instance stand still while the others go on, by the
-// signals STOP and CONT. It reads no memory and traces nothing.
+// Package proc is the fault back end that pauses one process of an instance with SIGSTOP and resumes it
+// with SIGCONT. It does not trace the process or read its memory.
 //
-// A process is known by its number and by when it started, and held by a descriptor from before
-// it is looked at until it was signalled: another one that has its number by now is left alone.
+// A process is identified by its PID and start time, and signaled through a pidfd that is opened before
+// that check. A reused PID is therefore never signaled.
 //
-// The kernel tells its parent, unless that does not want to know, as PostgreSQL's does not.
+// The kernel sends SIGCHLD to the parent unless the parent has opted out, as PostgreSQL does.
 package proc
 
 import (
@@ -22,21 +22,21 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// effect is how long all threads may take to stop. One that waits for a disk does so first.
+// effect is how long to wait for all threads to stop or resume. A thread finishes its disk I/O first.
 const effect = 2 * time.Second
 
-// ErrEnded says that the process is gone.
+// ErrEnded means that the process has exited.
 var ErrEnded = errors.New("the process has ended")
 
-// Handler carries out changes of class Process.
+// Handler applies and reverts changes of class Process.
 type Handler struct {
-	// Proc is where the host's proc file system is.
+	// Proc is the mount point of the host's proc file system.
 	Proc string
 }
 
 var _ change.Handler = Handler{}
 
-// Prepare checks that the process is there, goes on and may be signalled.
+// Prepare checks that the process exists, is not stopped and may be signaled.
 func (h Handler) Prepare(c *change.Change) error {
 	stopped, _, err := h.threads(c.Process)
 	if err != nil {
@@ -48,7 +48,7 @@ func (h Handler) Prepare(c *change.Change) error {
 	return h.signal(c.Process, 0)
 }
 
-// Apply stops it and returns when all its threads stand still.
+// Apply sends SIGSTOP and waits until all threads have stopped.
 func (h Handler) Apply(c change.Change) error {
 	if err := h.signal(c.Process, unix.SIGSTOP); err != nil {
 		return err
@@ -56,7 +56,7 @@ func (h Handler) Apply(c change.Change) error {
 	return h.await(c.Process, func(stopped, all int) bool { return stopped == all })
 }
 
-// Revert lets it go on. One that has ended needs nothing.
+// Revert resumes the process. A process that has exited counts as reverted.
 func (h Handler) Revert(c change.Change) error {
 	err := h.signal(c.Process, unix.SIGCONT)
 	if err == nil {
@@ -68,8 +68,8 @@ func (h Handler) Revert(c change.Change) error {
 	return err
 }
 
-// Stands says whether the process is stopped, by whomever. The error wraps ErrEnded when it is
-// gone.
+// Stands reports whether the process is stopped, by Mooring or another program. The error wraps ErrEnded
+// if it has exited.
 func (h Handler) Stands(p *change.ProcessStop) (bool, error) {
 	stopped, _, err := h.threads(p)
 	return stopped > 0, err
@@ -87,7 +87,7 @@ func (h Handler) await(p *change.ProcessStop, done func(stopped, all int) bool) 
 	}
 }
 
-// signal sends one signal; 0 is none, for which the kernel only checks whether it could.
+// signal sends a signal to the process. Signal 0 only checks the permission.
 func (h Handler) signal(p *change.ProcessStop, sig unix.Signal) error {
 	fd, err := unix.PidfdOpen(p.PID, 0)
 	if errors.Is(err, unix.ESRCH) {
@@ -110,7 +110,7 @@ func (h Handler) signal(p *change.ProcessStop, sig unix.Signal) error {
 	return nil
 }
 
-// dir returns the directory of the process, if that is still the same one.
+// dir returns the process's /proc directory, or ErrEnded if it has exited or its PID was reused.
 func (h Handler) dir(p *change.ProcessStop) (string, error) {
 	dir := filepath.Join(h.Proc, strconv.Itoa(p.PID))
 	state, started, err := stat(dir)
@@ -120,7 +120,7 @@ func (h Handler) dir(p *change.ProcessStop) (string, error) {
 	return dir, err
 }
 
-// threads counts those of the process that are stopped, and all.
+// threads returns the number of stopped threads and the total.
 func (h Handler) threads(p *change.ProcessStop) (stopped, all int, err error) {
 	dir, err := h.dir(p)
 	if err != nil {
@@ -133,7 +133,7 @@ func (h Handler) threads(p *change.ProcessStop) (stopped, all int, err error) {
 	for _, t := range tasks {
 		state, _, err := stat(filepath.Join(dir, "task", t.Name()))
 		if errors.Is(err, ErrEnded) {
-			continue // a thread, meanwhile
+			continue // this thread has exited
 		}
 		if err != nil {
 			return 0, 0, err
@@ -151,9 +151,9 @@ func Started(procRoot string, pid int) (uint64, error) {
 	return started, err
 }
 
-// stat reads the state of a process or thread and when it started, in clock ticks after boot:
-// the 3rd and the 22nd field of its stat line. The name before them may hold anything; the last
-// parenthesis ends it.
+// stat returns the state and start time (clock ticks since boot) of a process or thread: fields 3 and 22
+// of its stat file. The name in field 2 may contain any character, so parsing starts after the last
+// parenthesis.
 func stat(dir string) (state string, started uint64, err error) {
 	b, err := os.ReadFile(filepath.Join(dir, "stat"))
 	if err != nil {
@@ -167,7 +167,7 @@ func stat(dir string) (state string, started uint64, err error) {
 	return f[0], started, err
 }
 
-// ended tells what is no longer there from what cannot be read.
+// ended converts ENOENT and ESRCH to ErrEnded.
 func ended(err error) error {
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ESRCH) {
 		return ErrEnded

@@ -1,16 +1,17 @@
-// Package service stops services of systemd as faults. Before one is stopped, systemd
-// itself is told to start it again at the deadline, by a transient timer of the service's
-// name: that fires whatever becomes of the agent.
+// Package service is the fault back end that stops systemd services. It also keeps systemd's record of
+// resource limits up to date.
 //
-// A service is stopped alone or not at all. Others that systemd would stop along with it,
-// since they require it, would not be started again by the timer, and one that a socket or
-// another timer starts would not stay down; both are refused.
+// Before it stops a service, it creates a transient timer of the same name. The timer restarts the
+// service at the deadline, even if the agent has died.
 //
-// It also has systemd keep limits that a service was given beside it. systemd would bring back its
-// own whenever it reads its units again.
+// The fault is rejected if systemd would also stop dependent units, which the timer would not restart.
+// It is also rejected if a socket or another timer could start the service early.
+//
+// Handler.Keep sends a service's cgroup limits to systemd, which would otherwise restore its own values
+// at the next daemon-reload.
 //
 // Units does the same for the slices and scopes of pods.
 //
-// systemd is asked by its bus, or by its own socket where there is no bus, with one
-// connection for each step.
+// Each operation opens a new connection to systemd, through D-Bus or, if there is no bus, systemd's
+// private socket.
 package service

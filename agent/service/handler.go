@@ -15,16 +15,16 @@ import (
 )
 
 const (
-	// askTimeout bounds one step with all its questions.
+	// askTimeout limits one operation, including all its D-Bus calls.
 	askTimeout = 15 * time.Second
-	// patience is how long a service is waited for to stop or to start. What takes longer
-	// goes on without anybody waiting.
+	// patience is how long to wait for a service to stop or start. After that, the systemd job continues
+	// in the background.
 	patience = 5 * time.Second
-	// description marks the timers that are ours.
+	// description identifies the timers that Mooring created.
 	description = "Mooring restarts a service that a fault has stopped"
 )
 
-// manager is what is asked of systemd.
+// manager is the part of systemd's D-Bus API that this package uses.
 type manager interface {
 	GetManagerProperty(property string) (string, error)
 	GetUnitPropertiesContext(ctx context.Context, unit string) (map[string]any, error)
@@ -37,7 +37,7 @@ type manager interface {
 	Close()
 }
 
-// Handler carries out changes of class Service. Use New.
+// Handler applies and reverts changes of class Service. Create it with New.
 type Handler struct {
 	connect func(context.Context) (manager, error)
 	// boot is CLOCK_BOOTTIME, and monotonic is CLOCK_MONOTONIC.
@@ -45,7 +45,7 @@ type Handler struct {
 	patience        time.Duration
 }
 
-// New returns a handler that asks the systemd of this machine. It connects to nothing yet.
+// New returns a Handler for the local systemd, without connecting.
 func New() *Handler {
 	return &Handler{connect: system, boot: bootTime, monotonic: monotonicTime, patience: patience}
 }
@@ -58,7 +58,7 @@ func system(ctx context.Context) (manager, error) {
 	return c, nil
 }
 
-// Probe finds out whether systemd can be asked.
+// Probe checks whether systemd is reachable.
 func Probe() (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
 	defer cancel()
@@ -74,7 +74,7 @@ func Probe() (string, error) {
 	return "systemd " + strings.Trim(version, `"`) + " is available", nil
 }
 
-// with has do ask systemd.
+// with calls do on a new connection to systemd.
 func (h *Handler) with(do func(context.Context, manager) error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
 	defer cancel()
@@ -86,8 +86,8 @@ func (h *Handler) with(do func(context.Context, manager) error) error {
 	return do(ctx, m)
 }
 
-// Prepare checks that the service runs, that it is the one that was meant, and that
-// nobody would go down with it or start it before its time.
+// Prepare checks that the service is active in the expected cgroup, and that no other unit would stop
+// with it or start it early.
 func (h *Handler) Prepare(c *change.Change) error {
 	s := c.Service
 	return h.with(func(ctx context.Context, m manager) error {
@@ -105,7 +105,7 @@ func (h *Handler) Prepare(c *change.Change) error {
 		if at, _ := group.Value.Value().(string); at != s.Group {
 			return fmt.Errorf("%s is in cgroup %q instead of %q, where the instance was found: retry in a few seconds", s.Unit, at, s.Group)
 		}
-		// Those to which systemd passes a stop on (core/unit-dependency-atom.c).
+		// systemd propagates a stop along these dependencies (core/unit-dependency-atom.c).
 		for _, relation := range []string{"RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo"} {
 			if err := idle(ctx, m, u.list(relation), "would be stopped with "+s.Unit+" and not be restarted"); err != nil {
 				return err
@@ -122,7 +122,7 @@ func (h *Handler) Prepare(c *change.Change) error {
 	})
 }
 
-// idle refuses when one of the units is active.
+// idle returns an error if any of the units is active.
 func idle(ctx context.Context, m manager, units []string, why string) error {
 	for _, name := range units {
 		u, err := look(ctx, m, name)
@@ -136,8 +136,8 @@ func idle(ctx context.Context, m manager, units []string, why string) error {
 	return nil
 }
 
-// Apply tells systemd to start the service again at the deadline, makes sure that it
-// will, and then has it stopped.
+// Apply creates and verifies the timer that restarts the service at the deadline, then stops the
+// service.
 func (h *Handler) Apply(c change.Change) error {
 	s := c.Service
 	return h.with(func(ctx context.Context, m manager) error {
@@ -153,7 +153,8 @@ func (h *Handler) Apply(c change.Change) error {
 			Base string
 			USec uint64
 		}
-		// A timer starts the service of its own name. OnActiveSec would start counting again at every reload.
+		// A timer starts the service with the same name. Avoid OnActiveSec, which starts counting again
+		// at every reload.
 		deadline := h.monotonic() + left - started
 		_, err = m.StartTransientUnitContext(ctx, timerOf(s.Unit), "fail", []dbus.Property{
 			dbus.PropDescription(description),
@@ -178,7 +179,7 @@ func (h *Handler) Apply(c change.Change) error {
 	})
 }
 
-// Revert has the service started unless it is up, and takes back the timer once it is.
+// Revert starts the service if necessary, then removes the timer.
 func (h *Handler) Revert(c change.Change) error {
 	s := c.Service
 	return h.with(func(ctx context.Context, m manager) error {
@@ -187,8 +188,7 @@ func (h *Handler) Revert(c change.Change) error {
 			return err
 		}
 		if !u.up() {
-			// This takes the place of a stop that systemd has not come to, and waits for one
-			// that is under way.
+			// The start job replaces a queued stop job, and waits for a stop that is in progress.
 			if _, err := m.StartUnitContext(ctx, s.Unit, "replace", nil); err != nil {
 				return fmt.Errorf("start %s again: %w", s.Unit, err)
 			}
@@ -207,7 +207,7 @@ func (h *Handler) Revert(c change.Change) error {
 			return err
 		}
 		if t.text("Description") != description || t.text("ActiveState") != "active" {
-			return nil // it has done its work, or is not ours
+			return nil // the timer has fired, or Mooring did not create it
 		}
 		if _, err := m.StopUnitContext(ctx, timerOf(s.Unit), "replace", nil); err != nil {
 			return fmt.Errorf("stop the timer of %s: %w", s.Unit, err)
@@ -217,7 +217,7 @@ func (h *Handler) Revert(c change.Change) error {
 	})
 }
 
-// Observe says whether the service is up, and which timer of ours there is for it.
+// Observe returns "started" or "stopped", followed by the name of the service's timer if that is active.
 func (h *Handler) Observe(s *change.ServiceStop) (lines []string, err error) {
 	err = h.with(func(ctx context.Context, m manager) error {
 		u, err := look(ctx, m, s.Unit)
@@ -237,8 +237,7 @@ func (h *Handler) Observe(s *change.ServiceStop) (lines []string, err error) {
 	return lines, err
 }
 
-// await waits until a unit is in one of the states, for the patience of h at most, and
-// returns the one it is in then.
+// await waits until a unit is in one of the states or the timeout expires, and returns its last state.
 func (h *Handler) await(ctx context.Context, m manager, unit string, states ...string) (string, error) {
 	for end := time.Now().Add(h.patience); ; time.Sleep(20 * time.Millisecond) {
 		u, err := look(ctx, m, unit)
@@ -247,7 +246,7 @@ func (h *Handler) await(ctx context.Context, m manager, unit string, states ...s
 		}
 		now := u.text("ActiveState")
 		for _, s := range states {
-			// One that is queued to start is not down for good.
+			// The state is not final while the unit has a pending job.
 			if now == s && !u.queued() {
 				return now, nil
 			}
@@ -258,7 +257,7 @@ func (h *Handler) await(ctx context.Context, m manager, unit string, states ...s
 	}
 }
 
-// unit are the properties of one, as systemd has them.
+// unit contains the D-Bus properties of a systemd unit.
 type unit map[string]any
 
 func look(ctx context.Context, m manager, name string) (unit, error) {
@@ -279,12 +278,11 @@ func (u unit) list(property string) []string {
 	return l
 }
 
-// up says whether a unit is active and stays so: one that systemd still has something to
-// do for may be about to stop.
+// up reports whether a unit is active and has no pending job, which could stop it.
 func (u unit) up() bool { return u.text("ActiveState") == "active" && !u.queued() }
 
-// queued says whether systemd has something to do for the unit still: its Job is a
-// number, 0 for none, and a path.
+// queued reports whether the unit has a pending job. The Job property is a job ID (0 if none) and an
+// object path.
 func (u unit) queued() bool {
 	job, _ := u["Job"].([]any)
 	if len(job) == 0 {
@@ -316,7 +314,7 @@ func monotonicTime() time.Duration { return readClock(unix.CLOCK_MONOTONIC) }
 func readClock(id int32) time.Duration {
 	var t unix.Timespec
 	if err := unix.ClockGettime(id, &t); err != nil {
-		// CLOCK_BOOTTIME exists since 2.6.39; without it nothing here works.
+		// CLOCK_BOOTTIME is available since Linux 2.6.39, and deadlines cannot work without it.
 		panic(err)
 	}
 	return time.Duration(t.Nano())

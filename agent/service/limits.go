@@ -12,20 +12,19 @@ import (
 	value "github.com/godbus/dbus/v5"
 )
 
-// Limits are those that are in force in the cgroup of a unit. 0 is none.
+// Limits contains the current limits of a unit's cgroup. 0 means unlimited.
 type Limits struct {
 	Unit, Group   string
 	CPUMillicores int64
 	MemoryBytes   int64
-	// KeepCPU and KeepMemory say which of them systemd is to keep.
+	// KeepCPU and KeepMemory select the limits to send to systemd.
 	KeepCPU, KeepMemory bool
-	// Pinned says that the cgroup has CPUs and memory nodes of which systemd does not know.
+	// Pinned is true if the cgroup has a cpuset that was not set through systemd.
 	Pinned bool
 }
 
-// UnitOf returns the unit that a cgroup is of, by its path: systemd gives each service, and each
-// container that it was asked to look after, one of its name, below slices only. It is empty where
-// there is none.
+// UnitOf returns the service or scope that owns a cgroup path, or "". systemd names such a cgroup after
+// its unit, and all its ancestors are slices.
 func UnitOf(group string) string {
 	parts := strings.Split(strings.TrimPrefix(group, "/"), "/")
 	unit := parts[len(parts)-1]
@@ -35,7 +34,7 @@ func UnitOf(group string) string {
 	return unit
 }
 
-// typeOf is what systemd calls the kind of a unit on its bus.
+// typeOf returns the D-Bus name of a unit's type.
 func typeOf(unit string) string {
 	switch {
 	case strings.HasSuffix(unit, ".service"):
@@ -48,18 +47,18 @@ func typeOf(unit string) string {
 	return ""
 }
 
-// limit is one as systemd has it.
+// limit is a cgroup limit expressed as a systemd property.
 type limit struct {
 	property string
 	inForce  uint64
 	keep     bool
-	// least is the least difference that means something.
+	// least is the smallest difference that is not due to rounding.
 	least uint64
 }
 
-// Keep has systemd take over limits, as `systemctl set-property --runtime` does. With them it
-// writes all else that it has on record of the unit (cgroup_context_apply in its core/cgroup.c). So
-// it is not told where that would change what somebody else has written.
+// Keep sends limits to systemd, like `systemctl set-property --runtime`. systemd then rewrites all of
+// the unit's control files (cgroup_context_apply in core/cgroup.c). Keep therefore fails if that would
+// overwrite a value that was set outside systemd.
 func (h *Handler) Keep(l Limits) error {
 	limits := []limit{
 		{"CPUQuotaPerSecUSec", uint64(l.CPUMillicores) * 1000, l.KeepCPU, 10_000},
@@ -94,7 +93,7 @@ func (h *Handler) Keep(l Limits) error {
 	})
 }
 
-// mayKeep refuses what would change more than is asked for.
+// mayKeep rejects an update that would also change other limits or the cpuset.
 func (u unit) mayKeep(l Limits, limits []limit) error {
 	if at := u.text("ControlGroup"); at != l.Group {
 		return fmt.Errorf("%s is in cgroup %q instead of %q, where the instance was found", l.Unit, at, l.Group)
@@ -112,14 +111,14 @@ func (u unit) mayKeep(l Limits, limits []limit) error {
 	return nil
 }
 
-// has says whether systemd has a limit on record as it is in force.
+// has reports whether systemd's value of a limit matches the cgroup's.
 func (u unit) has(l limit) bool {
 	has, ok := u[l.property].(uint64)
 	want := orInfinity(l.inForce)
 	return ok && max(has, want)-min(has, want) < l.least
 }
 
-// orInfinity is how systemd writes a limit.
+// orInfinity converts 0 (unlimited) to systemd's value for infinity.
 func orInfinity(limit uint64) uint64 {
 	if limit == 0 {
 		return math.MaxUint64
@@ -127,7 +126,7 @@ func orInfinity(limit uint64) uint64 {
 	return limit
 }
 
-// lookInto returns what is special to a service or a scope.
+// lookInto returns the type-specific properties of a unit, which include its limits.
 func lookInto(ctx context.Context, m manager, name string) (unit, error) {
 	u, err := m.GetUnitTypePropertiesContext(ctx, name, typeOf(name))
 	if err != nil {

@@ -14,9 +14,9 @@ type Resources struct {
 	CgroupV1 bool
 	// CPUMillicores must be a multiple of 10. It and MemoryBytes are 0 without a limit.
 	CPUMillicores, MemoryBytes int64
-	// KeepHigher leaves a limit that systemd has on record if it is higher.
+	// KeepHigher keeps systemd's current limit if that is higher.
 	KeepHigher bool
-	// CPUWeight is in shares on cgroup v1. With 0 the record stays.
+	// CPUWeight is in shares on cgroup v1. 0 leaves systemd's value unchanged.
 	CPUWeight int64
 	// NoSwap sets the swap limit to 0. runc before 1.2 writes that to the cgroup only.
 	NoSwap bool

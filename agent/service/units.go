@@ -93,8 +93,8 @@ func (u *Units) Version() (version string, err error) {
 // Update sets those properties of a slice or scope that differ from the result of desired, like `systemctl
 // set-property --runtime`. systemd then rewrites all control files of the unit, so desired must be complete.
 //
-// desired runs after the record is read. If the kubelet changes both in between, its new values are kept.
-// A cgroup that systemd does not manage is left alone.
+// desired is called after systemd's properties are read, so a concurrent update by the kubelet is
+// preserved. A cgroup that systemd does not manage is skipped.
 func (u *Units) Update(name string, desired func() (Resources, error)) error {
 	return u.with(askTimeout, func(ctx context.Context, m manager) error {
 		record, err := lookInto(ctx, m, name)

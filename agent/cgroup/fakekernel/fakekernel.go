@@ -1,11 +1,10 @@
-// Package fakekernel answers writes to plain files as the kernel answers those to the control
-// files of cgroups, for tests without privilege. It keeps whole values, rounded and spelt
-// the kernel's way, and refuses what the kernel refuses between parents and children. A memory
-// limit below what is charged takes page cache, more than it would have to, and below what is
-// in use it kills (version 2) or is refused (version 1).
+// Package fakekernel simulates cgroup control files on regular files, for unprivileged tests. Like the
+// kernel, it rounds and formats values, and rejects conflicts between parent and child cgroups. A memory
+// limit below the current usage reclaims page cache (more than necessary). A limit below the
+// unreclaimable usage causes an OOM kill (cgroup v2) or is rejected (v1).
 //
-// What it knows was measured on Linux 6.1 (version 2) and 6.18 (version 1). It stands for one
-// writer at a time, has no clock and throttles nobody. Nothing that is shipped imports it.
+// The behavior was measured on Linux 6.1 (v2) and 6.18 (v1). The package supports one writer at a time
+// and does not simulate time or throttling. Shipped code does not import it.
 package fakekernel
 
 import (
@@ -22,10 +21,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// noLimit1 is how version 1 spells that there is none.
+// noLimit1 is the value that cgroup v1 shows for unlimited memory.
 const noLimit1 = "9223372036854771712"
 
-// Write writes a value to an open control file, whose name is file. Its errors are the kernel's.
+// Write writes a value to the open control file with the given name. It returns the errors that the
+// kernel would.
 func Write(fd int, file, value string) error {
 	path, err := os.Readlink("/proc/self/fd/" + strconv.Itoa(fd))
 	if err != nil {
@@ -39,10 +39,10 @@ func Write(fd int, file, value string) error {
 	if _, err := unix.Pwrite(fd, line, 0); err != nil {
 		return fmt.Errorf("write control file: %w", err)
 	}
-	return unix.Ftruncate(fd, int64(len(line))) // whoever reads meanwhile finds a whole line
+	return unix.Ftruncate(fd, int64(len(line))) // truncate last, so that concurrent readers see a complete line
 }
 
-// keep returns what a control file holds after a write.
+// keep simulates a write and returns the new content of the control file.
 func keep(dir, file, value string) (string, error) {
 	switch file {
 	case "memory.max":
@@ -66,7 +66,8 @@ func keep(dir, file, value string) (string, error) {
 	return value, nil
 }
 
-// limit2 is a write of memory.max: it always succeeds, and the kernel gets the cgroup below it.
+// limit2 simulates a write to memory.max. A valid limit is always accepted, and is enforced by reclaim
+// or an OOM kill.
 func limit2(dir, value string) (string, error) {
 	n, err := bytesOf(value)
 	if err != nil || value == "-1" {
@@ -86,12 +87,13 @@ func limit2(dir, value string) (string, error) {
 	return spelt(n, "max"), err
 }
 
-// usedOf is what reclaim cannot take.
+// usedOf returns the unreclaimable memory.
 func usedOf(stat map[string]int64) int64 {
 	return stat["anon"] + stat["shmem"] + stat["sock"] + stat["slab_unreclaimable"] + stat["kernel_stack"] + stat["pagetables"]
 }
 
-// limit1 is a write of one of version 1's two memory limits, which may not pass one another.
+// limit1 simulates a write to a cgroup v1 memory limit. The memory limit must not exceed the memory+swap
+// limit.
 func limit1(dir, file, value string) (string, error) {
 	n, err := bytesOf(value)
 	if err != nil {
@@ -107,14 +109,13 @@ func limit1(dir, file, value string) (string, error) {
 			return "", err
 		}
 		if used > n {
-			return "", unix.EBUSY // and its page cache is gone all the same
+			return "", unix.EBUSY // the page cache was reclaimed anyway
 		}
 	}
 	return spelt(n, noLimit1), nil
 }
 
-// disks2 is a write of io.max, which leaves other devices, and the limits that it does not name, as
-// they are.
+// disks2 simulates a write to io.max. Devices and limits that value does not name stay unchanged.
 func disks2(dir, value string) string {
 	device, limits, _ := strings.Cut(value, " ")
 	b, _ := os.ReadFile(filepath.Join(dir, "io.max"))
@@ -137,7 +138,8 @@ func disks2(dir, value string) string {
 	return strings.Join(append(lines, device), "\n")
 }
 
-// quota2 refuses a CPU limit of version 2 below the burst, and else leaves a thousandth of that.
+// quota2 simulates a write to cpu.max. It rejects a limit below the burst. Otherwise it divides the
+// burst by 1000, as Linux does before 6.10.
 func quota2(dir, value string) error {
 	quota, _, _ := strings.Cut(value, " ")
 	burst := number(dir, "cpu.max.burst")
@@ -150,7 +152,7 @@ func quota2(dir, value string) error {
 	return put(dir, "cpu.max.burst", strconv.FormatInt(burst/1000, 10))
 }
 
-// quota1 refuses a CPU limit of version 1 above the parent's or below a child's.
+// quota1 rejects a cgroup v1 CPU limit above the parent's or below a child's.
 func quota1(dir, value string) error {
 	n, err := strconv.ParseInt(value, 10, 64)
 	if err != nil {
@@ -167,7 +169,7 @@ func quota1(dir, value string) error {
 	return nil
 }
 
-// cpuset notes what a set comes to: on version 2 one that is empty is that of the cgroup above.
+// cpuset updates the effective set. On cgroup v2, an empty set inherits from the parent.
 func cpuset(dir, file, value string) error {
 	if value == "" && read(dir, "cgroup.procs") != "" {
 		return unix.ENOSPC
@@ -184,7 +186,7 @@ func cpuset(dir, file, value string) error {
 	return nil
 }
 
-// children are the cgroups right below one.
+// children returns the direct child cgroups.
 func children(dir string) (out []string) {
 	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {
@@ -195,7 +197,7 @@ func children(dir string) (out []string) {
 	return out
 }
 
-// read returns the first line of a file, "" without one.
+// read returns the first line of a file, or "" if the file is missing.
 func read(dir, file string) string {
 	b, _ := os.ReadFile(filepath.Join(dir, file))
 	line, _, _ := strings.Cut(string(b), "\n")
@@ -239,7 +241,7 @@ func limitOf(dir, file string) int64 {
 	return n
 }
 
-// bytesOf reads a memory size; the largest number is no limit.
+// bytesOf parses a memory size. math.MaxInt64 means unlimited.
 func bytesOf(value string) (int64, error) {
 	if value == "max" || value == "-1" || value == noLimit1 {
 		return math.MaxInt64, nil
@@ -251,7 +253,7 @@ func bytesOf(value string) (int64, error) {
 	return n, nil
 }
 
-// spelt writes a memory size as the kernel keeps it, in whole pages.
+// spelt formats a memory size as the kernel does, rounded down to whole pages.
 func spelt(n int64, none string) string {
 	if n == math.MaxInt64 {
 		return none
