@@ -42,7 +42,7 @@ func (g *Group) PlanBurst(percent int64, parents bool) ([]Burst, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := append([]place{at}, scope...)
+	all := append([]location{at}, scope...)
 	if parents && over[0].path != "/" {
 		all = append(all, over[0])
 	}

@@ -58,7 +58,7 @@ func (h Files) Prepare(c *change.Change) error {
 		return fmt.Errorf("prepare %s: %w", t.path, explain(t.file, err))
 	}
 	if c.Class == change.Freeze {
-		if err := frozenAlready(t.file, old); err != nil {
+		if err := checkNotFrozen(t.file, old); err != nil {
 			return fmt.Errorf("prepare %s: %w", t.path, err)
 		}
 	}
@@ -118,7 +118,7 @@ func (h Files) Revert(c change.Change) error {
 			return nil
 		}
 	}
-	if err := t.survivable(old); err != nil {
+	if err := t.checkRestoredLimit(old); err != nil {
 		return err
 	}
 	return ignoreGone(h.set(t, old))
@@ -198,10 +198,10 @@ func (t target) read(like string) (string, error) {
 	return t.control.part(string(content), like), nil
 }
 
-// survivable returns an error if the old memory.max is below the current unreclaimable usage. Restoring
+// checkRestoredLimit returns an error if the old memory.max is below the current unreclaimable usage. Restoring
 // it would OOM-kill the database, which is worse than keeping the higher limit. On cgroup v1, the kernel
 // itself rejects such a write with EBUSY.
-func (t target) survivable(old string) error {
+func (t target) checkRestoredLimit(old string) error {
 	limit, err := strconv.ParseInt(old, 10, 64)
 	if t.file != "memory.max" || err != nil {
 		return nil // not a numeric memory limit
@@ -321,7 +321,7 @@ func writeControl(fd int, file, value string) error {
 	write := func() (int, error) { return unix.Write(fd, line) }
 	if file == "memory.high" {
 		whole := write
-		write = func() (int, error) { return hurry(reclaiming, whole) }
+		write = func() (int, error) { return interruptAfter(reclaimTimeout, whole) }
 	}
 	for {
 		n, err := write()
@@ -335,20 +335,20 @@ func writeControl(fd int, file, value string) error {
 	}
 }
 
-// reclaiming limits how long a write to memory.high may reclaim memory. The new limit applies
+// reclaimTimeout limits how long a write to memory.high may reclaim memory. The new limit applies
 // immediately, and a signal stops only the reclaim (memory_high_write in mm/memcontrol.c). Without a
 // timeout, the write could block beyond the end of a fault.
-const reclaiming = time.Second
+const reclaimTimeout = time.Second
 
-// hurry makes a system call and interrupts it after limit. It uses SIGURG, the Go runtime's preemption
+// interruptAfter makes a system call and interrupts it after limit. It uses SIGURG, the Go runtime's preemption
 // signal, because the runtime tolerates extra ones.
-func hurry(limit time.Duration, call func() (int, error)) (int, error) {
-	return interrupted(limit, 10*time.Millisecond, func() bool { return true }, call)
+func interruptAfter(limit time.Duration, call func() (int, error)) (int, error) {
+	return interruptWhen(limit, 10*time.Millisecond, func() bool { return true }, call)
 }
 
-// interrupted makes a system call and interrupts it when enough returns true. The two durations are the
+// interruptWhen makes a system call and interrupts it when enough returns true. The two durations are the
 // delay before the first check and the interval between checks.
-func interrupted(first, pace time.Duration, enough func() bool, call func() (int, error)) (int, error) {
+func interruptWhen(first, pace time.Duration, enough func() bool, call func() (int, error)) (int, error) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	thread, done := unix.Gettid(), make(chan struct{})

@@ -35,9 +35,9 @@ func changeOf(t *testing.T, root, file, value string) change.Change {
 }
 
 func TestACallThatTakesTooLongIsInterrupted(t *testing.T) {
-	_, err := hurry(10*time.Millisecond, func() (int, error) { return unix.Poll(nil, 20_000) })
+	_, err := interruptAfter(10*time.Millisecond, func() (int, error) { return unix.Poll(nil, 20_000) })
 	require.ErrorIs(t, err, unix.EINTR)
-	n, err := hurry(20*time.Second, func() (int, error) { return unix.Poll(nil, 1) })
+	n, err := interruptAfter(20*time.Second, func() (int, error) { return unix.Poll(nil, 1) })
 	require.NoError(t, err)
 	require.Zero(t, n)
 }

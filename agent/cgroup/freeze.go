@@ -77,9 +77,9 @@ func isFrozenValue(file, value string) bool {
 	return file == "cgroup.freeze" && value == "1" || file == "freezer.state" && value == "FROZEN"
 }
 
-// frozenAlready returns an error if another program has frozen the cgroup. A rollback would then either
+// checkNotFrozen returns an error if another program has frozen the cgroup. A rollback would then either
 // leave the cgroup frozen or undo that program's freeze.
-func frozenAlready(file, now string) error {
+func checkNotFrozen(file, now string) error {
 	if file == "freezer.state" && now != "THAWED" || file == "cgroup.freeze" && now != "0" {
 		return fmt.Errorf("%s is already %q: another program has frozen this cgroup", file, now)
 	}

@@ -99,7 +99,7 @@ func (f *FS) Open(paths map[string]string) (*Group, error) {
 	if f.version == 2 {
 		required = []string{""}
 	}
-	g := &Group{fs: f, places: make(map[string]place, len(paths))}
+	g := &Group{fs: f, locations: make(map[string]location, len(paths))}
 	for _, controller := range required {
 		p, ok := paths[controller]
 		if !ok {
@@ -114,13 +114,13 @@ func (f *FS) Open(paths map[string]string) (*Group, error) {
 		if !f.uses(controller) {
 			continue
 		}
-		at, err := f.place(controller, p)
+		at, err := f.locate(controller, p)
 		if err != nil {
 			return nil, fmt.Errorf("open cgroup %s%q: %w", forController(controller), p, err)
 		}
-		g.places[controller] = at
+		g.locations[controller] = at
 	}
-	f.findUsage(g)
+	f.findCPUAcct(g)
 	return g, nil
 }
 
@@ -137,14 +137,14 @@ func (f *FS) uses(controller string) bool {
 	return false
 }
 
-// findUsage locates the cpuacct cgroup if no path was given for it. It normally has the same path as the
+// findCPUAcct locates the cpuacct cgroup if no path was given for it. It normally has the same path as the
 // cpu cgroup. Without it, Stat omits only the CPU time.
-func (f *FS) findUsage(g *Group) {
-	if _, ok := g.places["cpuacct"]; ok || f.version == 2 {
+func (f *FS) findCPUAcct(g *Group) {
+	if _, ok := g.locations["cpuacct"]; ok || f.version == 2 {
 		return
 	}
-	if at, err := f.place("cpuacct", g.places["cpu"].path); err == nil {
-		g.places["cpuacct"] = at
+	if at, err := f.locate("cpuacct", g.locations["cpu"].path); err == nil {
+		g.locations["cpuacct"] = at
 	}
 }
 
@@ -167,28 +167,28 @@ func (f *FS) Dirs(paths map[string]string) map[string]string {
 	return dirs
 }
 
-// place is one directory of a cgroup file system.
-type place struct {
+// location is one directory of a cgroup file system.
+type location struct {
 	dir  string // absolute
 	path string // below the hierarchy's root, beginning with "/"
 	id   uint64 // inode number
 }
 
-func (f *FS) place(controller, p string) (place, error) {
+func (f *FS) locate(controller, p string) (location, error) {
 	if slices.Contains(strings.Split(p, "/"), "..") {
-		return place{}, errors.New(`path contains "..", so it is outside the agent's cgroup namespace; run the agent in the host's cgroup namespace`)
+		return location{}, errors.New(`path contains "..", so it is outside the agent's cgroup namespace; run the agent in the host's cgroup namespace`)
 	}
 	if !path.IsAbs(p) || path.Clean(p) != p {
-		return place{}, errors.New("path is not absolute and clean")
+		return location{}, errors.New("path is not absolute and clean")
 	}
-	at := place{dir: filepath.Join(f.hierarchy(controller), p), path: p}
+	at := location{dir: filepath.Join(f.hierarchy(controller), p), path: p}
 	dir := at.dir
 	if p == "/" {
 		dir += "/" // follows a link: systemd mounts cpu as "cpu,cpuacct"
 	}
 	id, err := inode(dir)
 	if err != nil {
-		return place{}, err
+		return location{}, err
 	}
 	at.id = id
 	return at, nil

@@ -17,8 +17,8 @@ import (
 // Group is one existing cgroup. It is immutable; when the cgroup disappears,
 // its methods return ErrGone.
 type Group struct {
-	fs     *FS
-	places map[string]place // by controller; "" on cgroup v2
+	fs        *FS
+	locations map[string]location // by controller; "" on cgroup v2
 }
 
 // ID returns the inode number of the cgroup's directory. On cgroup v1, that is the memory controller's
@@ -28,11 +28,11 @@ func (g *Group) ID() uint64 { return g.main().id }
 // Path returns the path below the hierarchy's root.
 func (g *Group) Path() string { return g.main().path }
 
-func (g *Group) main() place {
+func (g *Group) main() location {
 	if g.fs.version == 2 {
-		return g.places[""]
+		return g.locations[""]
 	}
-	return g.places["memory"]
+	return g.locations["memory"]
 }
 
 // Procs returns the sorted PIDs of the cgroup and its descendants.
@@ -124,7 +124,7 @@ func (g *Group) manager1(controllers ...string) (cgroup1.Cgroup, error) {
 		}
 		return s, nil
 	}
-	where := func(name cgroup1.Name) (string, error) { return g.places[string(name)].path, nil }
+	where := func(name cgroup1.Name) (string, error) { return g.locations[string(name)].path, nil }
 	m, err := cgroup1.Load(where, cgroup1.WithHierarchy(hierarchy))
 	if errors.Is(err, cgroup1.ErrCgroupDeleted) {
 		return nil, ErrGone
@@ -137,32 +137,32 @@ func (g *Group) manager1(controllers ...string) (cgroup1.Cgroup, error) {
 
 // changeable returns a controller's directory if it is safe to change: it is not the root cgroup and
 // contains only the instance's processes.
-func (g *Group) changeable(controller string) (place, error) {
+func (g *Group) changeable(controller string) (location, error) {
 	if err := g.check(); err != nil {
-		return place{}, err
+		return location{}, err
 	}
 	if g.fs.version == 2 {
 		return g.main(), nil
 	}
-	at, ok := g.places[controller]
+	at, ok := g.locations[controller]
 	if !ok {
-		return place{}, fmt.Errorf("cgroup %q has no %s controller", g.Path(), controller)
+		return location{}, fmt.Errorf("cgroup %q has no %s controller", g.Path(), controller)
 	}
 	if at.path == "/" {
-		return place{}, fmt.Errorf("the %s cgroup of %q is the node's root cgroup, which Mooring never changes",
+		return location{}, fmt.Errorf("the %s cgroup of %q is the node's root cgroup, which Mooring never changes",
 			controller, g.Path())
 	}
-	return at, g.alone(controller, at)
+	return at, g.checkExclusive(controller, at)
 }
 
-// alone returns an error if a v1 controller's cgroup contains processes outside the instance's memory
+// checkExclusive returns an error if a v1 controller's cgroup contains processes outside the instance's memory
 // cgroup. The v1 hierarchies are independent, and systemd lets services share a cgroup in hierarchies
 // that it does not need. The check is retried because processes may start or exit during it.
-func (g *Group) alone(controller string, at place) error {
+func (g *Group) checkExclusive(controller string, at location) error {
 	if controller == "memory" {
 		return nil
 	}
-	var stranger int
+	var foreignPID int
 	for range 3 {
 		theirs, err := g.procs(controller)
 		if err != nil {
@@ -176,10 +176,10 @@ func (g *Group) alone(controller string, at place) error {
 		if i < 0 {
 			return nil
 		}
-		stranger = theirs[i]
+		foreignPID = theirs[i]
 	}
 	return fmt.Errorf("cannot change the %s cgroup %q: it also contains processes outside the memory cgroup %q (pid %d)",
-		controller, at.path, g.Path(), stranger)
+		controller, at.path, g.Path(), foreignPID)
 }
 
 // controllerKey returns the map key for a controller: its name on cgroup v1, "" on v2.
@@ -191,11 +191,11 @@ func (g *Group) controllerKey(controller string) string {
 }
 
 // ancestors returns the ancestor cgroups with their inode numbers, from the parent up to the root.
-func (g *Group) ancestors(controller string, at place) ([]place, error) {
-	var above []place
+func (g *Group) ancestors(controller string, at location) ([]location, error) {
+	var above []location
 	for p := at.path; p != "/"; {
 		p = path.Dir(p)
-		a, err := g.fs.place(controller, p)
+		a, err := g.fs.locate(controller, p)
 		if err != nil {
 			return nil, err
 		}
@@ -205,7 +205,7 @@ func (g *Group) ancestors(controller string, at place) ([]place, error) {
 }
 
 // file returns a change that writes value to the named control file.
-func (p place) file(name, value string) change.FileChange {
+func (p location) file(name, value string) change.FileChange {
 	return change.FileChange{Path: filepath.Join(p.dir, name), CgroupID: p.id, New: value}
 }
 

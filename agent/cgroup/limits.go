@@ -34,7 +34,7 @@ var limitFiles = map[int]map[string][]string{
 func (g *Group) LimitPaths() []string {
 	var paths []string
 	for _, controller := range []string{"cpu", "memory"} {
-		if at, ok := g.places[g.controllerKey(controller)]; ok {
+		if at, ok := g.locations[g.controllerKey(controller)]; ok {
 			for _, name := range limitFiles[g.fs.version][controller] {
 				paths = append(paths, filepath.Join(at.dir, name))
 			}
@@ -47,7 +47,7 @@ func (g *Group) LimitPaths() []string {
 func (g *Group) OpenLimits() (*Limits, error) {
 	l := &Limits{version: g.fs.version, files: map[string]int{}}
 	for controller, names := range limitFiles[g.fs.version] {
-		at, ok := g.places[g.controllerKey(controller)]
+		at, ok := g.locations[g.controllerKey(controller)]
 		for _, name := range names {
 			if !ok {
 				continue

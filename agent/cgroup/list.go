@@ -37,11 +37,11 @@ func parseList(s string) (list, error) {
 		}
 		l = append(l, span{int(a), int(b)})
 	}
-	return l.normal(), nil
+	return l.normalize(), nil
 }
 
-// normal sorts the ranges and merges adjacent or overlapping ones.
-func (l list) normal() list {
+// normalize sorts the ranges and merges adjacent or overlapping ones.
+func (l list) normalize() list {
 	slices.SortFunc(l, func(a, b span) int { return a.first - b.first })
 	out := l[:0]
 	for _, s := range l {

@@ -22,7 +22,7 @@ func (g *Group) Processor() ([]change.Group, error) {
 	var all []change.Group
 	for _, controller := range []string{"cpu", "cpuacct", "cpuset"} {
 		// The root cgroup restricts nothing, so there is no need to join it.
-		at, ok := g.places[controller]
+		at, ok := g.locations[controller]
 		if ok && at.path != "/" && !slices.Contains(all, at.group()) {
 			all = append(all, at.group())
 		}
@@ -43,7 +43,7 @@ func (g *Group) Above() (change.Group, error) {
 	return change.Group{Path: dir, ID: id}, nil
 }
 
-func (p place) group() change.Group { return change.Group{Path: p.dir, ID: p.id} }
+func (p location) group() change.Group { return change.Group{Path: p.dir, ID: p.id} }
 
 // MemoryOf returns the memory limit (0 if unlimited) and the unreclaimable usage of the v1 or v2 cgroup
 // in dir, including descendants. See Stat.MemoryInUseBytes.

@@ -41,7 +41,7 @@ func (g *Group) CPUControl() (file change.FileChange, periodMicros, millicores i
 		return file, 0, 0, err
 	}
 	millicores = all * 1000
-	for _, p := range append([]place{at}, over...) {
+	for _, p := range append([]location{at}, over...) {
 		limit, err := g.fs.cpuOf(p.dir)
 		if err != nil {
 			return file, 0, 0, err
@@ -103,7 +103,7 @@ func (g *Group) OwnLimits() (Own, error) {
 		own.QuotaMicros = -1
 		return own, nil
 	}
-	follows, err := g.fs.weightBy(cpu, l.millicores())
+	follows, err := g.fs.weightFormula(cpu, l.millicores())
 	if err != nil {
 		return Own{}, err
 	}
@@ -272,17 +272,17 @@ func Held(c change.FileChange) (map[string]uint64, error) {
 	case "pids.max":
 		return count("pids.events", "max")
 	case "io.max":
-		return heldDisk2(dir, c.New)
+		return diskRequestsV2(dir, c.New)
 	}
 	if strings.HasPrefix(file, "blkio.throttle.") {
-		return heldDisk1(dir, file, c.New)
+		return diskRequestsV1(dir, file, c.New)
 	}
 	return nil, nil
 }
 
-// heldDisk2 returns the read or write request counts for the directions that limit restricts. Lines in
+// diskRequestsV2 returns the read or write request counts for the directions that limit restricts. Lines in
 // io.stat look like "8:0 rbytes=1 wbytes=2 rios=3 wios=4 …".
-func heldDisk2(dir, limit string) (map[string]uint64, error) {
+func diskRequestsV2(dir, limit string) (map[string]uint64, error) {
 	device, _, _ := strings.Cut(limit, " ")
 	content, err := os.ReadFile(filepath.Join(dir, "io.stat"))
 	if err != nil {
@@ -297,9 +297,9 @@ func heldDisk2(dir, limit string) (map[string]uint64, error) {
 	return held, nil
 }
 
-// heldDisk1 counts requests from blkio.throttle.io_serviced, whose lines read
+// diskRequestsV1 counts requests from blkio.throttle.io_serviced, whose lines read
 // "8:0 Read 3".
-func heldDisk1(dir, file, limit string) (map[string]uint64, error) {
+func diskRequestsV1(dir, file, limit string) (map[string]uint64, error) {
 	device, _, _ := strings.Cut(limit, " ")
 	content, err := os.ReadFile(filepath.Join(dir, "blkio.throttle.io_serviced"))
 	if err != nil {

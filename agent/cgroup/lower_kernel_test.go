@@ -74,7 +74,7 @@ func TestLoweredLimitsHoldAndAreCounted(t *testing.T) {
 		file.New = strconv.FormatInt(32*mib, 10)
 		c := change.Change{Class: change.File, File: &file}
 		require.NoError(t, Files{}.Prepare(&c))
-		_, err = hurry(0, func() (int, error) { return 0, Files{}.Apply(c) })
+		_, err = interruptAfter(0, func() (int, error) { return 0, Files{}.Apply(c) })
 		require.NoError(t, err, "whoever is interrupted has set the limit all the same")
 		require.NoError(t, Files{}.Revert(c))
 	})

@@ -91,7 +91,7 @@ func (g *Group) PlanMove(cpus, mems string) (widen, narrow []change.FileChange, 
 		}
 	}
 	if len(narrow) > 0 {
-		wide, err := g.beside(at, mems)
+		wide, err := g.planAddMemoryNodes(at, mems)
 		if err != nil {
 			return nil, nil, fmt.Errorf("pin cgroup %q: %w", g.Path(), err)
 		}
@@ -102,8 +102,8 @@ func (g *Group) PlanMove(cpus, mems string) (widen, narrow []change.FileChange, 
 	return widen, narrow, nil
 }
 
-// beside returns the writes that add mems to the cgroup's memory nodes, if any are needed.
-func (g *Group) beside(at place, mems string) ([]change.FileChange, error) {
+// planAddMemoryNodes returns the writes that add mems to the cgroup's memory nodes, if any are needed.
+func (g *Group) planAddMemoryNodes(at location, mems string) ([]change.FileChange, error) {
 	_, now, err := g.fs.effective(at.dir)
 	if err != nil {
 		return nil, err
@@ -127,7 +127,7 @@ func (g *Group) beside(at place, mems string) ([]change.FileChange, error) {
 		}
 	}
 	if !more.within(has) {
-		changes = append(changes, at.file("cpuset.mems", slices.Concat(has, more).normal().String()))
+		changes = append(changes, at.file("cpuset.mems", slices.Concat(has, more).normalize().String()))
 	}
 	return changes, nil
 }
@@ -136,7 +136,7 @@ func (g *Group) beside(at place, mems string) ([]change.FileChange, error) {
 // removes offline CPUs from every cpuset, but adds CPUs that come online only to the root
 // (kernel/cgroup/cpuset.c).
 func (g *Group) Allowed() (cpus, mems string, err error) {
-	_, over, err := g.enclosing("cpuset", g.places[g.controllerKey("cpuset")])
+	_, over, err := g.enclosing("cpuset", g.locations[g.controllerKey("cpuset")])
 	if err == nil {
 		cpus, mems, err = g.fs.allowed(over)
 	}
@@ -147,7 +147,7 @@ func (g *Group) Allowed() (cpus, mems string, err error) {
 }
 
 // allowed returns the effective cpuset of the nearest ancestor that has one.
-func (f *FS) allowed(over []place) (cpus, mems string, err error) {
+func (f *FS) allowed(over []location) (cpus, mems string, err error) {
 	for _, p := range over {
 		cpus, mems, err = f.effective(p.dir)
 		if !errors.Is(err, os.ErrNotExist) {

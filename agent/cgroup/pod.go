@@ -16,12 +16,12 @@ type Amount struct {
 // the pod's cgroup. 0 means unlimited.
 type podLimit struct {
 	limit
-	at             place
+	at             location
 	container, pod int64
 }
 
 func (g *Group) podLimit(l limit) (podLimit, error) {
-	at := g.places[g.controllerKey(l.controller)]
+	at := g.locations[g.controllerKey(l.controller)]
 	_, over, err := g.enclosing(l.controller, at)
 	if err != nil {
 		return podLimit{}, err

@@ -33,7 +33,7 @@ func (g *Group) Reclaim(bytes int64, limit time.Duration) error {
 	}
 	fd, err := unix.Open(filepath.Join(g.main().dir, "memory.reclaim"), unix.O_WRONLY|unix.O_CLOEXEC, 0)
 	if errors.Is(err, fs.ErrNotExist) {
-		return cmp.Or(g.staysIn(), ErrByHigh)
+		return cmp.Or(g.checkNoSwap(), ErrByHigh)
 	}
 	if err != nil {
 		return fmt.Errorf("open memory.reclaim: %w", gone(err))
@@ -42,12 +42,12 @@ func (g *Group) Reclaim(bytes int64, limit time.Duration) error {
 	amount := strconv.FormatInt(bytes, 10)
 	// swappiness=0 requires Linux 6.8. Older kernels would also swap, so reclaim there only if the
 	// cgroup cannot use swap.
-	err = g.ask(fd, amount+" swappiness=0", limit)
+	err = g.writeReclaim(fd, amount+" swappiness=0", limit)
 	if errors.Is(err, unix.EINVAL) {
-		if err := g.staysIn(); err != nil {
+		if err := g.checkNoSwap(); err != nil {
 			return err
 		}
-		err = g.ask(fd, amount, limit)
+		err = g.writeReclaim(fd, amount, limit)
 	}
 	// EAGAIN means that less memory was reclaimed than requested. EINTR means that the timeout expired.
 	if err != nil && !errors.Is(err, unix.EAGAIN) && !errors.Is(err, unix.EINTR) {
@@ -56,8 +56,8 @@ func (g *Group) Reclaim(bytes int64, limit time.Duration) error {
 	return nil
 }
 
-// staysIn returns ErrNoReclaim if unrestricted reclaim could swap out the server's memory.
-func (g *Group) staysIn() error {
+// checkNoSwap returns ErrNoReclaim if unrestricted reclaim could swap out the server's memory.
+func (g *Group) checkNoSwap() error {
 	swaps, err := g.MaySwap()
 	var node unix.Sysinfo_t
 	if err = errors.Join(err, unix.Sysinfo(&node)); err != nil {
@@ -85,7 +85,7 @@ func (g *Group) reclaim1(bytes int64, limit time.Duration) error {
 		return fmt.Errorf("open memory.force_empty: %w", gone(err))
 	}
 	defer unix.Close(fd)
-	if err := g.staysIn(); err != nil || bytes <= 0 {
+	if err := g.checkNoSwap(); err != nil || bytes <= 0 {
 		return err
 	}
 	usage := filepath.Join(at.dir, "memory.usage_in_bytes")
@@ -94,7 +94,7 @@ func (g *Group) reclaim1(bytes int64, limit time.Duration) error {
 		return gone(err)
 	}
 	end := time.Now().Add(limit)
-	_, err = interrupted(0, time.Millisecond, func() bool {
+	_, err = interruptWhen(0, time.Millisecond, func() bool {
 		now, err := readBytes(usage)
 		return err != nil || now <= before-bytes || time.Now().After(end)
 	}, func() (int, error) { return unix.Write(fd, []byte("0")) })
@@ -104,10 +104,10 @@ func (g *Group) reclaim1(bytes int64, limit time.Duration) error {
 	return nil
 }
 
-// ask writes to memory.reclaim. The write blocks until the amount is reclaimed, nothing reclaimable is
+// writeReclaim writes to memory.reclaim. The write blocks until the amount is reclaimed, nothing reclaimable is
 // left, or a signal arrives (user_proactive_reclaim in mm/vmscan.c).
-func (g *Group) ask(fd int, text string, limit time.Duration) error {
-	_, err := hurry(limit, func() (int, error) { return unix.Write(fd, []byte(text)) })
+func (g *Group) writeReclaim(fd int, text string, limit time.Duration) error {
+	_, err := interruptAfter(limit, func() (int, error) { return unix.Write(fd, []byte(text)) })
 	return err
 }
 
@@ -123,12 +123,12 @@ func (g *Group) MaySwap() (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	for _, p := range append([]place{at}, above...) {
-		most, err := readValue(filepath.Join(p.dir, "memory.swap.max"))
+	for _, p := range append([]location{at}, above...) {
+		swapMax, err := readValue(filepath.Join(p.dir, "memory.swap.max"))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) { // the root cgroup has no such file
 			return false, fmt.Errorf("read memory.swap.max: %w", gone(err))
 		}
-		if most == "0" {
+		if swapMax == "0" {
 			return false, nil
 		}
 	}

@@ -41,7 +41,7 @@ type Size struct {
 // With want.Parents, the CPU weight tracks the CPU limit if the pod's requests equal its limits.
 func (g *Group) PlanResize(cur Stat, want Size) ([]change.FileChange, error) {
 	var ups, downs []change.FileChange
-	wishes := []struct {
+	requests := []struct {
 		limit limit
 		from  int64
 		to    *int64
@@ -49,7 +49,7 @@ func (g *Group) PlanResize(cur Stat, want Size) ([]change.FileChange, error) {
 		{g.fs.cpuResource(), cur.CPUMillicores, want.CPUMillicores},
 		{g.fs.memoryResource(), cur.MemoryLimitBytes, want.MemoryBytes},
 	}
-	for _, w := range wishes {
+	for _, w := range requests {
 		if w.to == nil || *w.to == w.from {
 			continue
 		}
@@ -76,7 +76,7 @@ type limit struct {
 	controller string
 	name       string
 	read       func(dir string) (int64, error)
-	set        func(at place, from, to int64) ([]change.FileChange, error)
+	set        func(at location, from, to int64) ([]change.FileChange, error)
 	text       func(int64) string
 }
 
@@ -87,7 +87,7 @@ func (f *FS) memoryResource() limit {
 }
 
 // round rounds a limit to the precision that systemd keeps, if it manages the parent cgroup.
-func (l limit) round(parent place, value int64) int64 {
+func (l limit) round(parent location, value int64) int64 {
 	if l.controller == "cpu" && parent.isSlice() {
 		return RoundCPU(value)
 	}
@@ -112,7 +112,7 @@ func (g *Group) planLimit(l limit, from, to int64, parents bool) (grow, shrink [
 	if err != nil {
 		return nil, nil, err
 	}
-	scope, over, err := g.enclosing(l.controller, at)
+	scope, ancestors, err := g.enclosing(l.controller, at)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -121,14 +121,14 @@ func (g *Group) planLimit(l limit, from, to int64, parents bool) (grow, shrink [
 		return nil, nil, err
 	}
 	if above(to, from) {
-		raise, err := planParents(l, over, from, to, parents)
+		raise, err := planParents(l, ancestors, from, to, parents)
 		return append(raise, own...), nil, err
 	}
 	if from == 0 { // previously unlimited: an ancestor's limit may be below the new limit
-		raise, err := planParents(l, over, from, to, parents)
+		raise, err := planParents(l, ancestors, from, to, parents)
 		return raise, own, err
 	}
-	if parent := over[0]; parents && parent.path != "/" {
+	if parent := ancestors[0]; parents && parent.path != "/" {
 		have, err := l.read(parent.dir)
 		if err != nil {
 			return nil, nil, err
@@ -143,7 +143,7 @@ func (g *Group) planLimit(l limit, from, to int64, parents bool) (grow, shrink [
 
 // planContainer plans the limit of a cgroup, and of its enclosing systemd scope if the scope has a
 // limit. The scope is raised first and lowered last.
-func planContainer(l limit, at place, scope []place, from, to int64) ([]change.FileChange, error) {
+func planContainer(l limit, at location, scope []location, from, to int64) ([]change.FileChange, error) {
 	if len(scope) == 0 {
 		return l.set(at, from, to)
 	}
@@ -162,13 +162,13 @@ func planContainer(l limit, at place, scope []place, from, to int64) ([]change.F
 
 // planParents returns the writes that raise the parent's limit to allow the cgroup's new limit. Removing
 // a limit needs no such writes.
-func planParents(l limit, over []place, from, to int64, parents bool) ([]change.FileChange, error) {
+func planParents(l limit, ancestors []location, from, to int64, parents bool) ([]change.FileChange, error) {
 	if to == 0 {
 		return nil, nil
 	}
 	var raise []change.FileChange
 	need := to
-	for i, p := range over {
+	for i, p := range ancestors {
 		have, err := l.read(p.dir)
 		if err != nil {
 			return nil, err
@@ -180,11 +180,11 @@ func planParents(l limit, over []place, from, to int64, parents bool) ([]change.
 			return nil, fmt.Errorf("%s limit %s exceeds the %s that the parent cgroup %q allows: raise that limit first or request less",
 				l.name, l.text(need), l.text(have), p.path)
 		}
-		if beside := have - from; from > 0 && beside > 0 {
-			if need > math.MaxInt64-beside {
+		if sidecars := have - from; from > 0 && sidecars > 0 {
+			if need > math.MaxInt64-sidecars {
 				return nil, fmt.Errorf("%s limit %d is out of range", l.name, to)
 			}
-			need += beside
+			need += sidecars
 		}
 		if raise, err = l.set(p, have, l.round(p, need)); err != nil {
 			return nil, err
@@ -199,7 +199,7 @@ func (f *FS) cpuOf(dir string) (int64, error) {
 }
 
 // setCPU returns the write that sets a CPU limit and keeps the period.
-func (f *FS) setCPU(at place, _, to int64) ([]change.FileChange, error) {
+func (f *FS) setCPU(at location, _, to int64) ([]change.FileChange, error) {
 	now, err := f.readCPULimit(at.dir)
 	if err != nil {
 		return nil, err
@@ -227,7 +227,7 @@ func (f *FS) setCPU(at place, _, to int64) ([]change.FileChange, error) {
 
 // setMemory returns the writes that set a memory limit. On cgroup v1, memory.memsw.limit_in_bytes is
 // raised first and lowered last.
-func (f *FS) setMemory(at place, from, to int64) ([]change.FileChange, error) {
+func (f *FS) setMemory(at location, from, to int64) ([]change.FileChange, error) {
 	if f.version == 2 {
 		return []change.FileChange{at.file("memory.max", bytesOr(to, "max"))}, nil
 	}

@@ -107,14 +107,14 @@ func (g *Group) stat2(s *Stat) error {
 	if err != nil {
 		return err
 	}
-	figures, err := m.StatFiltered(cgroup2.StatCPU | cgroup2.StatMemoryEvents)
+	metrics, err := m.StatFiltered(cgroup2.StatCPU | cgroup2.StatMemoryEvents)
 	if err != nil {
 		return err
 	}
-	s.CPUUsage = time.Duration(figures.CPU.UsageUsec) * time.Microsecond
-	s.CPUThrottled = time.Duration(figures.CPU.ThrottledUsec) * time.Microsecond
-	if figures.MemoryEvents != nil {
-		s.OOMKills = int64(figures.MemoryEvents.OomKill)
+	s.CPUUsage = time.Duration(metrics.CPU.UsageUsec) * time.Microsecond
+	s.CPUThrottled = time.Duration(metrics.CPU.ThrottledUsec) * time.Microsecond
+	if metrics.MemoryEvents != nil {
+		s.OOMKills = int64(metrics.MemoryEvents.OomKill)
 	}
 	limit, err := g.fs.containerCPULimit(dir)
 	if err != nil {
@@ -155,37 +155,37 @@ func kernelInUse(keys map[string]int64) int64 {
 
 func (g *Group) stat1(s *Stat) error {
 	controllers := []string{"cpu", "memory"}
-	if at, ok := g.places["cpuacct"]; ok && at.path != "/" {
+	if at, ok := g.locations["cpuacct"]; ok && at.path != "/" {
 		controllers = append(controllers, "cpuacct")
 	}
 	m, err := g.manager1(controllers...)
 	if err != nil {
 		return err
 	}
-	figures, err := m.Stat()
+	metrics, err := m.Stat()
 	if err != nil {
 		return err
 	}
-	if figures.Memory == nil || figures.MemoryOomControl == nil {
+	if metrics.Memory == nil || metrics.MemoryOomControl == nil {
 		return ErrGone
 	}
-	s.CPUUsage = time.Duration(figures.CPU.Usage.Total)
-	s.CPUThrottled = time.Duration(figures.CPU.Throttling.ThrottledTime)
-	s.OOMKills = int64(figures.MemoryOomControl.OomKill)
-	s.MemoryUsageBytes = int64(figures.Memory.Usage.Usage)
-	if s.MemoryLimitBytes, err = g.fs.containerMemoryLimit(g.places["memory"].dir); err != nil {
+	s.CPUUsage = time.Duration(metrics.CPU.Usage.Total)
+	s.CPUThrottled = time.Duration(metrics.CPU.Throttling.ThrottledTime)
+	s.OOMKills = int64(metrics.MemoryOomControl.OomKill)
+	s.MemoryUsageBytes = int64(metrics.Memory.Usage.Usage)
+	if s.MemoryLimitBytes, err = g.fs.containerMemoryLimit(g.locations["memory"].dir); err != nil {
 		return err
 	}
-	limit, err := g.fs.containerCPULimit(g.places["cpu"].dir)
+	limit, err := g.fs.containerCPULimit(g.locations["cpu"].dir)
 	if err != nil {
 		return err
 	}
 	s.CPUMillicores = limit.millicores()
-	if s.CPUBurstMillicores, err = g.fs.readBurst(g.places["cpu"].dir, limit); err != nil {
+	if s.CPUBurstMillicores, err = g.fs.readBurst(g.locations["cpu"].dir, limit); err != nil {
 		return err
 	}
 
-	dir := g.places["memory"].dir
+	dir := g.locations["memory"].dir
 	keys, err := readKeys(filepath.Join(dir, "memory.stat"))
 	if err != nil {
 		return err
@@ -194,7 +194,7 @@ func (g *Group) stat1(s *Stat) error {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	s.MemoryInUseBytes = int64(figures.Memory.TotalRSS) + keys["total_shmem"] + kernel
+	s.MemoryInUseBytes = int64(metrics.Memory.TotalRSS) + keys["total_shmem"] + kernel
 	s.SwappedBytes = keys["total_swap"]
 	s.NodeBytes, err = g.nodeBytes1(dir)
 	return err
@@ -214,7 +214,7 @@ func (g *Group) nodeBytes1(dir string) (map[int]int64, error) {
 
 // readCPUSet fills CPUs and MemoryNodes.
 func (g *Group) readCPUSet(s *Stat) error {
-	at, ok := g.places[g.controllerKey("cpuset")]
+	at, ok := g.locations[g.controllerKey("cpuset")]
 	if !ok {
 		return nil
 	}
@@ -222,7 +222,7 @@ func (g *Group) readCPUSet(s *Stat) error {
 	if err != nil {
 		return err
 	}
-	for _, p := range append([]place{at}, above...) {
+	for _, p := range append([]location{at}, above...) {
 		s.CPUs, s.MemoryNodes, err = g.fs.effective(p.dir)
 		if !errors.Is(err, os.ErrNotExist) {
 			return err

@@ -26,7 +26,7 @@ func PodPath(cgroup string) string { return path.Dir(ContainerPath(cgroup)) }
 
 // enclosing returns a cgroup's ancestors, nearest first, in two parts: the scope around crun's subgroup
 // (if any), and the cgroups above the container.
-func (g *Group) enclosing(controller string, at place) (scope, over []place, err error) {
+func (g *Group) enclosing(controller string, at location) (scope, over []location, err error) {
 	over, err = g.ancestors(g.controllerKey(controller), at)
 	if err != nil || ContainerPath(at.path) == at.path {
 		return nil, over, err
@@ -91,7 +91,7 @@ func PlanScopeCpusets(files []change.FileChange) ([]change.FileChange, error) {
 		if err != nil {
 			return nil, err
 		}
-		plan = append(plan, place{dir: scope, id: id}.file(file, slices.Concat(has, want).normal().String()))
+		plan = append(plan, location{dir: scope, id: id}.file(file, slices.Concat(has, want).normalize().String()))
 	}
 	return plan, nil
 }

@@ -24,8 +24,8 @@ type Settings struct {
 
 // Settings reads the cgroup at path, which must be the same in all hierarchies.
 func (f *FS) Settings(path string) (Settings, error) {
-	cpu, errCPU := f.place("cpu", path)
-	memory, errMemory := f.place("memory", path)
+	cpu, errCPU := f.locate("cpu", path)
+	memory, errMemory := f.locate("memory", path)
 	if err := errors.Join(errCPU, errMemory); err != nil {
 		return Settings{}, err
 	}
@@ -108,4 +108,4 @@ func RoundCPU(millicores int64) int64 {
 }
 
 // isSlice reports whether systemd created the cgroup, judging by its name.
-func (p place) isSlice() bool { return strings.HasSuffix(p.path, ".slice") }
+func (p location) isSlice() bool { return strings.HasSuffix(p.path, ".slice") }

@@ -23,7 +23,7 @@ func (g *Group) planWeight(from, to int64) ([]change.FileChange, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := append([]place{at}, scope...)
+	all := append([]location{at}, scope...)
 	if has, err := g.fs.cpuOf(over[0].dir); err != nil {
 		return nil, err
 	} else if has == from && over[0].path != "/" {
@@ -31,7 +31,7 @@ func (g *Group) planWeight(from, to int64) ([]change.FileChange, error) {
 	}
 	var changes []change.FileChange
 	for _, p := range all {
-		weight, err := g.fs.weightBy(p, from)
+		weight, err := g.fs.weightFormula(p, from)
 		if err != nil {
 			return nil, err
 		}
@@ -53,10 +53,10 @@ func (f *FS) weightFile() string {
 // pkg/kubelet/cm/helpers_linux.go).
 func sharesOf(millicores int64) int64 { return min(max(millicores*1024/1000, 2), 262144) }
 
-// weightBy returns the shares-to-weight formula that produces the cgroup's current weight from a request
+// weightFormula returns the shares-to-weight formula that produces the cgroup's current weight from a request
 // of millicores, or nil if none does. Runtimes use either a linear formula or, since 2025, one that maps
 // the cgroup v1 default to the v2 default.
-func (f *FS) weightBy(at place, millicores int64) (func(shares int64) int64, error) {
+func (f *FS) weightFormula(at location, millicores int64) (func(shares int64) int64, error) {
 	// Burstable and BestEffort pods have requests below their limits, or no requests.
 	if strings.Contains(at.path, "burstable") || strings.Contains(at.path, "besteffort") {
 		return nil, nil
@@ -68,7 +68,7 @@ func (f *FS) weightBy(at place, millicores int64) (func(shares int64) int64, err
 	if err != nil {
 		return nil, err
 	}
-	ways := []func(int64) int64{
+	formulas := []func(int64) int64{
 		func(shares int64) int64 { return 1 + (shares-2)*9999/262142 },
 		func(shares int64) int64 {
 			l := math.Log2(float64(shares))
@@ -76,11 +76,11 @@ func (f *FS) weightBy(at place, millicores int64) (func(shares int64) int64, err
 		},
 	}
 	if f.version == 1 {
-		ways = []func(int64) int64{func(shares int64) int64 { return shares }}
+		formulas = []func(int64) int64{func(shares int64) int64 { return shares }}
 	}
-	for _, way := range ways {
-		if way(sharesOf(millicores)) == has {
-			return way, nil
+	for _, formula := range formulas {
+		if formula(sharesOf(millicores)) == has {
+			return formula, nil
 		}
 	}
 	return nil, nil

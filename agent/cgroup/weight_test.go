@@ -59,8 +59,8 @@ func TestSharesAreToldToTheRuntimeWhereTheyGoWithTheLimit(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []string{"cpu.cfs_quota_us=200000", "cpu.shares=2048"}, listed(plan))
 
-	at := place{path: "/kubepods/burstable/pod1/db", dir: root + "/cpu/pod/db"}
-	weight, err := g.fs.weightBy(at, 500)
+	at := location{path: "/kubepods/burstable/pod1/db", dir: root + "/cpu/pod/db"}
+	weight, err := g.fs.weightFormula(at, 500)
 	require.NoError(t, err)
 	require.Nil(t, weight, "its requests are smaller than its limits, whatever they come to")
 	tree{"cpu/pod/db/cpu.shares": "1024\n"}.make(t, root)

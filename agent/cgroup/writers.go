@@ -124,14 +124,14 @@ func (w *Writers) read() {
 			if int(e.Event_len) < size || int(e.Event_len) > len(b) {
 				break
 			}
-			w.note(int(e.Fd), int(e.Pid))
+			w.recordEvent(int(e.Fd), int(e.Pid))
 			b = b[e.Event_len:]
 		}
 	}
 }
 
-// note records the writer from one event and closes the event's file descriptor.
-func (w *Writers) note(fd, pid int) {
+// recordEvent records the writer from one event and closes the event's file descriptor.
+func (w *Writers) recordEvent(fd, pid int) {
 	if fd < 0 {
 		return // events were lost
 	}

@@ -35,7 +35,7 @@ type claim struct {
 func (c *claims) take(e *Executor, op *Operation) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if err := c.free(e, op); err != nil {
+	if err := c.checkFreeLocked(e, op); err != nil {
 		return err
 	}
 	for i := range op.Changes {
@@ -44,15 +44,15 @@ func (c *claims) take(e *Executor, op *Operation) error {
 	return nil
 }
 
-// look checks for conflicting claims without claiming anything.
-func (c *claims) look(e *Executor, op *Operation) error {
+// checkFree checks for conflicting claims without claiming anything.
+func (c *claims) checkFree(e *Executor, op *Operation) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.free(e, op)
+	return c.checkFreeLocked(e, op)
 }
 
-// free returns a HeldError if another operation has claimed a target of op. The caller holds mu.
-func (c *claims) free(e *Executor, op *Operation) error {
+// checkFreeLocked returns a HeldError if another operation has claimed a target of op. The caller holds mu.
+func (c *claims) checkFreeLocked(e *Executor, op *Operation) error {
 	for i := range op.Changes {
 		target := op.Changes[i].target()
 		if h, ok := c.by[target]; ok && (h.owner != e || h.id != op.ID) && !slices.Contains(op.InsteadOf, h.id) {

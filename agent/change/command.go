@@ -32,7 +32,7 @@ type CommandRun struct {
 }
 
 func (r *CommandRun) describe() string {
-	return fmt.Sprintf("run %s, then %s to revert it", words(r.Start), words(r.Revert))
+	return fmt.Sprintf("run %s, then %s to revert it", quoteCommand(r.Start), quoteCommand(r.Revert))
 }
 
 func (r *CommandRun) target() string {
@@ -54,8 +54,8 @@ func (r *CommandRun) check() error {
 	return nil
 }
 
-// words quotes a program and its arguments.
-func words(program []string) string {
+// quoteCommand quotes a program and its arguments.
+func quoteCommand(program []string) string {
 	var all []string
 	for _, w := range program {
 		all = append(all, strconv.QuoteToASCII(w))

@@ -25,25 +25,25 @@ type Executor struct {
 	journal  Journal
 	claims   *claims
 
-	mu   sync.Mutex
-	held map[string]*holding
+	mu      sync.Mutex
+	openOps map[string]*openOperation
 }
 
-// holding is an operation whose journal record may be open.
-type holding struct {
+// openOperation is an operation whose journal record may be open.
+type openOperation struct {
 	op *Operation
 	// rebooted is true if the node has rebooted since op was applied.
 	rebooted bool
-	// settled is true if op is fully applied or fully reverted, but its record is not closed. err is the
+	// finished is true if op is fully applied or fully reverted, but its record is not closed. err is the
 	// journal's error.
-	settled bool
-	err     error
+	finished bool
+	err      error
 }
 
 // NewExecutor returns an executor with one handler per class. It shares claims with the given executors
 // on the same node, so that they cannot change the same target.
 func NewExecutor(handlers map[Class]Handler, j Journal, beside ...*Executor) *Executor {
-	e := &Executor{handlers: handlers, journal: j, claims: &claims{by: map[string]claim{}}, held: map[string]*holding{}}
+	e := &Executor{handlers: handlers, journal: j, claims: &claims{by: map[string]claim{}}, openOps: map[string]*openOperation{}}
 	for _, o := range beside {
 		e.claims = o.claims
 	}
@@ -90,7 +90,7 @@ func (e *Executor) Apply(ctx context.Context, op *Operation, keep bool) error {
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("apply %q (nothing was changed): %w", op.ID, err)
 	}
-	h := &holding{op: op}
+	h := &openOperation{op: op}
 	if err := e.record(h); err != nil {
 		return fmt.Errorf("apply %q (nothing was changed): %w", op.ID, err)
 	}
@@ -108,7 +108,7 @@ func (e *Executor) Apply(ctx context.Context, op *Operation, keep bool) error {
 
 // applyAll applies the changes of h and then verifies them all. tried is the number of changes to roll
 // back on error.
-func (e *Executor) applyAll(ctx context.Context, h *holding) (tried int, err error) {
+func (e *Executor) applyAll(ctx context.Context, h *openOperation) (tried int, err error) {
 	for i, c := range h.op.Changes {
 		if err := ctx.Err(); err != nil {
 			return i, err
@@ -141,7 +141,7 @@ func (e *Executor) applyAll(ctx context.Context, h *holding) (tried int, err err
 func (e *Executor) Undo(op *Operation) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	h := e.held[op.ID]
+	h := e.openOps[op.ID]
 	if h == nil {
 		if err := e.check(op); err != nil {
 			return err
@@ -151,8 +151,8 @@ func (e *Executor) Undo(op *Operation) error {
 			return err
 		}
 		defer release()
-		h = &holding{op: op}
-	} else if !h.settled {
+		h = &openOperation{op: op}
+	} else if !h.finished {
 		return e.revert(h, len(h.op.Changes))
 	}
 	// The journal may have no record of a closed or finished operation.
@@ -167,7 +167,7 @@ func (e *Executor) Undo(op *Operation) error {
 func (e *Executor) GiveUp(id string) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	h := e.held[id]
+	h := e.openOps[id]
 	if h == nil {
 		return nil
 	}
@@ -181,7 +181,7 @@ func (e *Executor) claim(op *Operation) (release func(), err error) {
 		return nil, err
 	}
 	return func() {
-		if e.held[op.ID] == nil {
+		if e.openOps[op.ID] == nil {
 			e.claims.drop(e, op.ID)
 		}
 	}, nil
@@ -204,12 +204,12 @@ func (e *Executor) check(op *Operation) error {
 	if err := op.check(); err != nil {
 		return err
 	}
-	e.settle()
-	if e.held[op.ID] != nil {
+	e.closeFinished()
+	if e.openOps[op.ID] != nil {
 		return fmt.Errorf("operation %q is already open: roll it back first", op.ID)
 	}
-	taken := map[string]*holding{}
-	for _, h := range e.held {
+	taken := map[string]*openOperation{}
+	for _, h := range e.openOps {
 		for _, c := range h.op.Changes {
 			taken[c.target()] = h
 		}
@@ -222,31 +222,31 @@ func (e *Executor) check(op *Operation) error {
 		if h == nil {
 			continue
 		}
-		if h.settled {
+		if h.finished {
 			return fmt.Errorf("%s: operation %q cannot be closed in the journal: %w", c.target(), h.op.ID, h.err)
 		}
 		return &HeldError{Target: c.target(), ID: h.op.ID, Kind: h.op.Kind, Instance: h.op.Instance}
 	}
-	return e.claims.look(e, op)
+	return e.claims.checkFree(e, op)
 }
 
 // record copies the operation of h, marks it as open and writes it to the journal.
-func (e *Executor) record(h *holding) error {
+func (e *Executor) record(h *openOperation) error {
 	op, data, err := h.op.clone()
 	if err != nil {
 		return err
 	}
-	h.op, h.settled, h.err = op, false, nil
-	e.held[op.ID] = h
+	h.op, h.finished, h.err = op, false, nil
+	e.openOps[op.ID] = h
 	if err := e.journal.Append(op.ID, data); err != nil {
-		h.settled, h.err = true, err
+		h.finished, h.err = true, err
 		return fmt.Errorf("write to journal: %w", err)
 	}
 	return nil
 }
 
 // revert reverts the first n changes of h in reverse order, and closes its record.
-func (e *Executor) revert(h *holding, n int) error {
+func (e *Executor) revert(h *openOperation, n int) error {
 	var errs []error
 	for i := n - 1; i >= 0; i-- {
 		if h.rebooted && !h.op.Changes[i].Class.survivesReboot() {
@@ -263,20 +263,20 @@ func (e *Executor) revert(h *holding, n int) error {
 }
 
 // close closes the record of a finished operation and releases its claims.
-func (e *Executor) close(h *holding) error {
-	h.settled = true
+func (e *Executor) close(h *openOperation) error {
+	h.finished = true
 	if h.err = e.journal.Done(h.op.ID); h.err != nil {
 		return fmt.Errorf("close %q in journal: %w: %w", h.op.ID, ErrOpen, h.err)
 	}
-	delete(e.held, h.op.ID)
+	delete(e.openOps, h.op.ID)
 	e.claims.drop(e, h.op.ID)
 	return nil
 }
 
-// settle retries closing the records of finished operations.
-func (e *Executor) settle() {
-	for _, h := range e.held {
-		if h.settled {
+// closeFinished retries closing the records of finished operations.
+func (e *Executor) closeFinished() {
+	for _, h := range e.openOps {
+		if h.finished {
 			// The error is saved in h and reported to operations on the same targets.
 			_ = e.close(h)
 		}

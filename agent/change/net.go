@@ -86,11 +86,11 @@ func (r *NetRule) Turn() int {
 // Meets reports whether two rules on one interface conflict, so that some packet would not get the
 // effect of both.
 func (r *NetRule) Meets(o *NetRule) bool {
-	return (r.hides(o) || o.hides(r) || r.same(o)) &&
-		common(r.Peers, o.Peers, netip.Prefix.Overlaps) &&
-		common(r.Ports, o.Ports, func(a, b uint16) bool { return a == b }) &&
+	return (r.hides(o) || o.hides(r) || r.redundantWith(o)) &&
+		overlap(r.Peers, o.Peers, netip.Prefix.Overlaps) &&
+		overlap(r.Ports, o.Ports, func(a, b uint16) bool { return a == b }) &&
 		(r.Statement == "" || o.Statement == "" ||
-			r.Statement == o.Statement || begins(r.Statement, o.Statement) || begins(o.Statement, r.Statement))
+			r.Statement == o.Statement || matchesPrefix(r.Statement, o.Statement) || matchesPrefix(o.Statement, r.Statement))
 }
 
 // hides reports whether r suppresses an effect of o on packets that match both rules.
@@ -105,15 +105,15 @@ func (r *NetRule) hides(o *NetRule) bool {
 	case r.SpoiltPPM > 0 && o.Statement != "":
 		return true // a corrupted statement no longer matches by text
 	}
-	deaf, mute := r.LossPPM == 1_000_000, r.Sent == Drop && r.SentPPM == 1_000_000
+	dropsIngress, dropsEgress := r.LossPPM == 1_000_000, r.Sent == Drop && r.SentPPM == 1_000_000
 	// Total egress loss drops resets. Total loss in either direction prevents connection refusals and
 	// DNS responses.
-	return mute && o.Sent == Reset || (deaf || mute) && (o.Sent == Refuse || r.meetsNames(o))
+	return dropsEgress && o.Sent == Reset || (dropsIngress || dropsEgress) && (o.Sent == Refuse || r.matchesDNS(o))
 }
 
-// meetsNames reports whether r matches the DNS responses that o rewrites. The peers of r count as DNS
+// matchesDNS reports whether r matches the DNS responses that o rewrites. The peers of r count as DNS
 // servers only if r specifies port 53 or o also specifies peers.
-func (r *NetRule) meetsNames(o *NetRule) bool {
+func (r *NetRule) matchesDNS(o *NetRule) bool {
 	return (o.DNSCode > 0 || o.DNSAddress.IsValid()) &&
 		(slices.Contains(r.Ports, 53) || len(r.Ports) == 0 && (len(r.Peers) == 0 || len(o.Peers) > 0))
 }
@@ -125,9 +125,9 @@ func (r *NetRule) covers(o *NetRule) bool {
 		r.LossPPM >= o.LossPPM && r.DuplicatePPM >= o.DuplicatePPM && r.CorruptPPM >= o.CorruptPPM && r.ReorderPPM == o.ReorderPPM
 }
 
-// same reports whether two rules without a queue have a redundant effect. Two loss rules can both drop
+// redundantWith reports whether two rules without a queue have a redundant effect. Two loss rules can both drop
 // packets, so they conflict only if they are equally specific.
-func (r *NetRule) same(o *NetRule) bool {
+func (r *NetRule) redundantWith(o *NetRule) bool {
 	lose := r.Turn() == 1 && o.Turn() == 1 || r.Sent == Drop && o.Sent == Drop
 	return lose && (r.Peers == nil) == (o.Peers == nil) && (r.Ports == nil) == (o.Ports == nil) ||
 		r.Sent != "" && r.Sent != Drop && r.Sent == o.Sent ||
@@ -136,15 +136,15 @@ func (r *NetRule) same(o *NetRule) bool {
 		r.DNSAddress.IsValid() && r.DNSAddress.BitLen() == o.DNSAddress.BitLen()
 }
 
-// common reports whether two lists overlap. An empty list matches everything.
-func common[T any](a, b []T, same func(T, T) bool) bool {
+// overlap reports whether two lists overlap. An empty list matches everything.
+func overlap[T any](a, b []T, same func(T, T) bool) bool {
 	return len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(x T) bool {
 		return slices.ContainsFunc(b, func(y T) bool { return same(x, y) })
 	})
 }
 
-// begins reports whether a statement matches a prefix pattern, which ends with an ellipsis.
-func begins(one, with string) bool {
+// matchesPrefix reports whether a statement matches a prefix pattern, which ends with an ellipsis.
+func matchesPrefix(one, with string) bool {
 	for _, end := range []string{"…", "..."} {
 		if beginning, open := strings.CutSuffix(with, end); open {
 			return strings.HasPrefix(one, beginning)

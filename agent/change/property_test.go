@@ -75,14 +75,14 @@ func (s *scenario) play(t *rapid.T, w *world, e *Executor, op *Operation, before
 		_, crashed = run(func() error { _, err := e.Recover(w.open(), boot); return err })
 	}
 	w.step = func(string) outcome { return works }
-	for _, h := range e.held {
-		if !h.settled {
+	for _, h := range e.openOps {
+		if !h.finished {
 			require.NoError(t, e.Undo(h.op))
 		}
 	}
-	e.settle()
+	e.closeFinished()
 	require.Empty(t, w.records)
-	require.Empty(t, e.held)
+	require.Empty(t, e.openOps)
 	if done && !s.keep {
 		require.Equal(t, after, w.files, "what was reported as done stays")
 	}

@@ -22,14 +22,14 @@ func (e *Executor) Recover(records [][]byte, bootID string) (undone []*Operation
 			errs = append(errs, fmt.Errorf("skipped journal record %d: %w", i, err))
 			continue
 		}
-		h := &holding{op: op, rebooted: op.BootID != bootID}
-		e.held[op.ID] = h
+		h := &openOperation{op: op, rebooted: op.BootID != bootID}
+		e.openOps[op.ID] = h
 		// A conflicting claim can only come from another recovered record, and both are reverted.
 		_ = e.claims.take(e, op)
 		if err := e.revert(h, len(h.op.Changes)); err != nil {
 			errs = append(errs, err)
 		}
-		if h.settled {
+		if h.finished {
 			undone = append(undone, op)
 		}
 	}

@@ -119,11 +119,11 @@ func TestWhatOthersCanWriteIsNotRun(t *testing.T) {
 
 func TestAReadOnlyMountExcusesModesAndNoOwner(t *testing.T) {
 	other := os.Geteuid() + 1000
-	require.NoError(t, safe("/x", 0, 0o777, true), "as ConfigMaps are")
-	require.ErrorContains(t, safe("/x", 0, 0o777, false), "/x has mode")
+	require.NoError(t, checkPermissions("/x", 0, 0o777, true), "as ConfigMaps are")
+	require.ErrorContains(t, checkPermissions("/x", 0, 0o777, false), "/x has mode")
 	for _, readOnly := range []bool{false, true} {
-		require.ErrorContains(t, safe("/x", other, 0o755, readOnly), "/x belongs to user")
-		require.NoError(t, safe("/x", os.Geteuid(), 0o755, readOnly))
+		require.ErrorContains(t, checkPermissions("/x", other, 0o755, readOnly), "/x belongs to user")
+		require.NoError(t, checkPermissions("/x", os.Geteuid(), 0o755, readOnly))
 	}
 }
 

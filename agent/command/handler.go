@@ -28,7 +28,7 @@ func (h Handler) Prepare(c *change.Change) error {
 		r.Debt = filepath.Join(h.Dir, rand.Text())
 	}
 	for _, program := range []string{r.Start[0], r.Revert[0]} {
-		if err := rootsOwn(program); err != nil {
+		if err := checkRootOwned(program); err != nil {
 			return fmt.Errorf("command %q: %w", r.Name, err)
 		}
 		if err := unix.Access(program, unix.X_OK); err != nil {
@@ -40,41 +40,41 @@ func (h Handler) Prepare(c *change.Change) error {
 
 // Apply creates the marker for the pending revert, then runs the start program.
 func (h Handler) Apply(c change.Change) error {
-	debt, err := owe(c.Command.Debt)
+	marker, err := createMarker(c.Command.Debt)
 	if err != nil {
 		return err
 	}
-	defer debt.Close()
-	if err := run(c.Command, c.Command.Start, debt); err != nil {
+	defer marker.Close()
+	if err := run(c.Command, c.Command.Start, marker); err != nil {
 		return err // surviving child processes keep the lock, so Revert waits for them
 	}
-	return unlock(debt)
+	return unlock(marker)
 }
 
 // Revert waits for the start program to exit, then runs the revert program if it is still pending.
 func (h Handler) Revert(c change.Change) error {
 	r := c.Command
-	debt, err := os.Open(r.Debt)
+	marker, err := os.Open(r.Debt)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("open the pending rollback of command %q: %w", r.Name, err)
 	}
-	defer debt.Close()
-	if err := lock(debt, r.Timeout); err != nil {
+	defer marker.Close()
+	if err := lock(marker, r.Timeout); err != nil {
 		return fmt.Errorf("lock the pending rollback of command %q: %w", r.Name, err)
 	}
 	if !Owed(r) {
-		return unlock(debt) // another process has already reverted the command
+		return unlock(marker) // another process has already reverted the command
 	}
-	if err := run(r, r.Revert, debt); err != nil {
+	if err := run(r, r.Revert, marker); err != nil {
 		return err
 	}
 	if err := os.Remove(r.Debt); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("close the pending rollback of command %q: %w", r.Name, err)
 	}
-	return unlock(debt)
+	return unlock(marker)
 }
 
 // Owed reports whether the revert program still has to run.
@@ -83,24 +83,24 @@ func Owed(r *change.CommandRun) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// owe creates and locks the marker of a pending revert. It syncs the marker so that, like the journal
+// createMarker creates and locks the marker of a pending revert. It syncs the marker so that, like the journal
 // record, it survives a node crash.
-func owe(path string) (*os.File, error) {
+func createMarker(path string) (*os.File, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return nil, fmt.Errorf("make directory of debts: %w", err)
 	}
-	debt, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
+	marker, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("make debt: %w", err)
 	}
 	dir, err := os.Open(filepath.Dir(path))
 	if err == nil {
-		err = errors.Join(lock(debt, 0), debt.Sync(), dir.Sync(), dir.Close())
+		err = errors.Join(lock(marker, 0), marker.Sync(), dir.Sync(), dir.Close())
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("keep debt: %w", err), debt.Close(), os.Remove(path))
+		return nil, errors.Join(fmt.Errorf("keep debt: %w", err), marker.Close(), os.Remove(path))
 	}
-	return debt, nil
+	return marker, nil
 }
 
 // grace is the time allowed for a killed program to exit.
@@ -108,9 +108,9 @@ const grace = 2 * time.Second
 
 // lock locks the marker, waiting up to the program's timeout plus grace. After that, it assumes that the
 // holder is stuck and returns nil: reverting twice is better than not reverting.
-func lock(debt *os.File, patience time.Duration) error {
-	for end := time.Now().Add(patience + grace); ; time.Sleep(10 * time.Millisecond) {
-		err := unix.Flock(int(debt.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+func lock(marker *os.File, timeout time.Duration) error {
+	for end := time.Now().Add(timeout + grace); ; time.Sleep(10 * time.Millisecond) {
+		err := unix.Flock(int(marker.Fd()), unix.LOCK_EX|unix.LOCK_NB)
 		if !errors.Is(err, unix.EWOULDBLOCK) {
 			return err
 		}
@@ -122,8 +122,8 @@ func lock(debt *os.File, patience time.Duration) error {
 
 // unlock releases the marker's lock explicitly, because background processes that the program started
 // share the descriptor.
-func unlock(debt *os.File) error {
-	if err := unix.Flock(int(debt.Fd()), unix.LOCK_UN); err != nil {
+func unlock(marker *os.File) error {
+	if err := unix.Flock(int(marker.Fd()), unix.LOCK_UN); err != nil {
 		return fmt.Errorf("unlock debt: %w", err)
 	}
 	return nil

@@ -56,7 +56,7 @@ type Parameter struct {
 
 // Read reads an allowlist file. The error lists all validation failures.
 func Read(path string) (List, error) {
-	if err := rootsOwn(path); err != nil {
+	if err := checkRootOwned(path); err != nil {
 		return nil, fmt.Errorf("file of commands: %w", err)
 	}
 	file, err := os.Open(path)
@@ -106,13 +106,13 @@ func parse(data []byte) (List, error) {
 	return l, errors.Join(errs...)
 }
 
-// named matches the command and parameter names that package chaos accepts.
-var named = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
+// validName matches the command and parameter names that package chaos accepts.
+var validName = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 
 // check validates c and parses its patterns and timeout.
 func (c *Allowed) check() error {
 	var errs []error
-	if !named.MatchString(c.Name) || len(c.Name) > 63 {
+	if !validName.MatchString(c.Name) || len(c.Name) > 63 {
 		errs = append(errs, errors.New("a name must have at most 63 lowercase letters, digits and dashes"))
 	}
 	c.timeout = DefaultTimeout
@@ -127,7 +127,7 @@ func (c *Allowed) check() error {
 		// Compile the pattern alone first, because "a)|(b" would escape the anchoring group.
 		_, err := regexp.Compile(p.Pattern)
 		switch {
-		case !named.MatchString(p.Name) || c.patterns[p.Name] != nil:
+		case !validName.MatchString(p.Name) || c.patterns[p.Name] != nil:
 			errs = append(errs, fmt.Errorf("parameter %q needs a unique name of lowercase letters, digits and dashes", p.Name))
 		case err != nil || p.Pattern == "":
 			errs = append(errs, errors.Join(fmt.Errorf("parameter %q has no valid pattern", p.Name), err))

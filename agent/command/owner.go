@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// rootsOwn rejects a file that can be modified or replaced by a user other than root or the agent's
+// checkRootOwned rejects a file that can be modified or replaced by a user other than root or the agent's
 // user.
-func rootsOwn(path string) error {
+func checkRootOwned(path string) error {
 	real, err := filepath.EvalSymlinks(path)
 	if err != nil {
 		return fmt.Errorf("find %s: %w", path, err)
@@ -32,7 +32,7 @@ func rootsOwn(path string) error {
 		if err := unix.Statfs(at, &st); err != nil {
 			return fmt.Errorf("inspect the file system of %s: %w", at, err)
 		}
-		if err := safe(at, int(info.Sys().(*syscall.Stat_t).Uid), info.Mode(), st.Flags&unix.ST_RDONLY != 0); err != nil {
+		if err := checkPermissions(at, int(info.Sys().(*syscall.Stat_t).Uid), info.Mode(), st.Flags&unix.ST_RDONLY != 0); err != nil {
 			return err
 		}
 		if at == "/" {
@@ -41,10 +41,10 @@ func rootsOwn(path string) error {
 	}
 }
 
-// safe checks the owner and mode of a file or directory. The mode is ignored on read-only mounts,
+// checkPermissions checks the owner and mode of a file or directory. The mode is ignored on read-only mounts,
 // because ConfigMap volumes are world-writable. The owner is always checked, because it can still write
 // through the host's mount.
-func safe(at string, owner int, mode fs.FileMode, readOnly bool) error {
+func checkPermissions(at string, owner int, mode fs.FileMode, readOnly bool) error {
 	switch {
 	case owner != 0 && owner != os.Geteuid():
 		return fmt.Errorf("%s belongs to user %d, who could change what runs as root: make root its owner", at, owner)

@@ -26,22 +26,22 @@ const maxOutput = 512
 // run runs a program and kills its process group after r.Timeout. The program and its children inherit
 // the locked marker. If this process dies, the kernel kills only the program, and the lock stays held
 // until its children exit.
-func run(r *change.CommandRun, program []string, debt *os.File) error {
+func run(r *change.CommandRun, program []string, marker *os.File) error {
 	// Pdeathsig kills the program when the thread that started it exits. Lock the thread, so that it
 	// lives until the program ends.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	ctx, cancel := context.WithTimeout(context.Background(), r.Timeout)
 	defer cancel()
-	var said tail
+	var output tail
 	cmd := exec.CommandContext(ctx, program[0], program[1:]...)
 	cmd.Dir, cmd.Env = "/", environment(r)
-	cmd.Stdout, cmd.Stderr = &said, &said
-	cmd.ExtraFiles = []*os.File{debt}
+	cmd.Stdout, cmd.Stderr = &output, &output
+	cmd.ExtraFiles = []*os.File{marker}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: unix.SIGKILL}
 	cmd.Cancel = func() error { return unix.Kill(-cmd.Process.Pid, unix.SIGKILL) }
 	cmd.WaitDelay = time.Second
-	err := unspared(cmd.Start)
+	err := withoutOOMProtection(cmd.Start)
 	if err == nil {
 		err = cmd.Wait()
 	}
@@ -52,20 +52,20 @@ func run(r *change.CommandRun, program []string, debt *os.File) error {
 		err = errors.New("a background process keeps its output open: redirect that process's output")
 	}
 	if err != nil {
-		return fmt.Errorf("run %s: %w; output: %q", program[0], err, said.text)
+		return fmt.Errorf("run %s: %w; output: %q", program[0], err, output.text)
 	}
 	return nil
 }
 
-// starting serializes the temporary changes to this process's oom_score_adj.
-var starting sync.Mutex
+// oomScoreMu serializes the temporary changes to this process's oom_score_adj.
+var oomScoreMu sync.Mutex
 
-// unspared calls start with oom_score_adj set to 0. Otherwise the program and its children, such as a
+// withoutOOMProtection calls start with oom_score_adj set to 0. Otherwise the program and its children, such as a
 // restarted database, would inherit the agent's OOM protection.
-func unspared(start func() error) error {
+func withoutOOMProtection(start func() error) error {
 	const score = "/proc/self/oom_score_adj"
-	starting.Lock()
-	defer starting.Unlock()
+	oomScoreMu.Lock()
+	defer oomScoreMu.Unlock()
 	if own, err := os.ReadFile(score); err == nil {
 		// Ignore errors: a revert program must run in any case.
 		_ = os.WriteFile(score, []byte("0"), 0)
@@ -95,14 +95,14 @@ func environment(r *change.CommandRun) []string {
 		return env
 	}
 	env = append(env, "MOORING_CGROUP="+r.Group.Path)
-	if holds(r.Group.Path, r.PID) {
+	if cgroupContains(r.Group.Path, r.PID) {
 		env = append(env, "MOORING_PID="+strconv.Itoa(r.PID))
 	}
 	return env
 }
 
-// holds reports whether a process is in a cgroup or one of its descendants.
-func holds(group string, pid int) bool {
+// cgroupContains reports whether a process is in a cgroup or one of its descendants.
+func cgroupContains(group string, pid int) bool {
 	found := false
 	// Ignore read errors: they mean that the cgroup was removed.
 	_ = filepath.WalkDir(group, func(path string, d os.DirEntry, err error) error {

@@ -48,11 +48,11 @@ var sockets = []string{
 }
 
 const (
-	// answerWithin is the timeout of one request to the runtime.
-	answerWithin = 10 * time.Second
-	// remembered is how long the cpuset of a stopped container is kept. The kubelet's restart backoff is
+	// requestTimeout is the timeout of one request to the runtime.
+	requestTimeout = 10 * time.Second
+	// cpusetRetention is how long the cpuset of a stopped container is kept. The kubelet's restart backoff is
 	// up to five minutes.
-	remembered = 15 * time.Minute
+	cpusetRetention = 15 * time.Minute
 )
 
 // Container identifies a container in a pod, across restarts.
@@ -83,28 +83,28 @@ type Runtime struct {
 	sockets    []string // paths on the host
 	log        *slog.Logger
 
-	mu     sync.Mutex
-	places map[Container]remember
-	// born contains the containers that the NRI plug-in pinned at creation, until Noted is called.
-	born map[Container]bool
-	told teller
-	// met is true if the runtime has ever been connected.
-	met bool
-	// how describes the connection, or why there is none.
-	how string
+	mu      sync.Mutex
+	cpusets map[Container]cpusetRecord
+	// pinnedAtCreation contains the containers that the NRI plug-in pinned at creation, until Noted is called.
+	pinnedAtCreation map[Container]bool
+	updater          resourceUpdater
+	// wasConnected is true if the runtime has ever been connected.
+	wasConnected bool
+	// description describes the connection, or why there is none.
+	description string
 	// pluggedIn is true while the NRI plug-in is registered.
 	pluggedIn bool
 }
 
-// remember contains a container's cpuset for restarts, its current cpuset, and when it was last seen.
-type remember struct {
-	begins, now Place
-	seen        time.Time
+// cpusetRecord contains a container's cpuset for restarts, its current cpuset, and when it was last seen.
+type cpusetRecord struct {
+	initial, now Place
+	seen         time.Time
 }
 
-// teller sends resource updates to the runtime.
-type teller interface {
-	tell(ctx context.Context, id string, p Place, l Limits) error
+// resourceUpdater sends resource updates to the runtime.
+type resourceUpdater interface {
+	update(ctx context.Context, id string, p Place, l Limits) error
 }
 
 // New returns a Runtime for the host file system mounted at root, without connecting. socket is the host
@@ -117,7 +117,7 @@ func New(mode, socket, root string, log *slog.Logger) *Runtime {
 		}
 		all = []string{socket}
 	}
-	return &Runtime{mode: mode, root: root, sockets: all, log: log.With("component", "cri"), places: map[Container]remember{}, born: map[Container]bool{}, how: notAsked}
+	return &Runtime{mode: mode, root: root, sockets: all, log: log.With("component", "cri"), cpusets: map[Container]cpusetRecord{}, pinnedAtCreation: map[Container]bool{}, description: notConnectedYet}
 }
 
 // Keep records the cpusets of the running containers, for use on updates and restarts. An entry expires
@@ -127,20 +127,20 @@ func (r *Runtime) Keep(all map[Container]Place, now time.Time) {
 	defer r.mu.Unlock()
 	for c, p := range all {
 		if p.CPUs == "" {
-			delete(r.places, c)
-			delete(r.born, c)
+			delete(r.cpusets, c)
+			delete(r.pinnedAtCreation, c)
 			continue
 		}
 		begins := p
 		if p.Passing {
-			begins = r.places[c].begins
+			begins = r.cpusets[c].initial
 		}
-		r.places[c] = remember{begins, p, now}
+		r.cpusets[c] = cpusetRecord{begins, p, now}
 	}
-	for c, p := range r.places {
-		if now.Sub(p.seen) > remembered {
-			delete(r.places, c)
-			delete(r.born, c)
+	for c, p := range r.cpusets {
+		if now.Sub(p.seen) > cpusetRetention {
+			delete(r.cpusets, c)
+			delete(r.pinnedAtCreation, c)
 		}
 	}
 }
@@ -149,13 +149,13 @@ func (r *Runtime) Keep(all map[Container]Place, now time.Time) {
 func (r *Runtime) Now(c Container) Place {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.places[c].now
+	return r.cpusets[c].now
 }
 
-func (r *Runtime) begins(c Container) Place {
+func (r *Runtime) initialCpuset(c Container) Place {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.places[c].begins
+	return r.cpusets[c].initial
 }
 
 // Born reports whether the NRI plug-in pinned the container at creation and Noted has not been called
@@ -163,14 +163,14 @@ func (r *Runtime) begins(c Container) Place {
 func (r *Runtime) Born(c Container) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.born[c]
+	return r.pinnedAtCreation[c]
 }
 
 // Noted clears the Born flag. Call it after recording the pin.
 func (r *Runtime) Noted(c Container) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	delete(r.born, c)
+	delete(r.pinnedAtCreation, c)
 }
 
 // How describes the connection to the runtime, and reports whether updates can be sent.
@@ -179,11 +179,11 @@ func (r *Runtime) How() (string, bool) {
 	defer r.mu.Unlock()
 	switch {
 	case r.pluggedIn:
-		return r.how + "; the NRI plug-in pins restarted containers before they start", r.told != nil
-	case r.told != nil:
-		return r.how + "; without the NRI plug-in, restarted containers are pinned shortly after they start", true
+		return r.description + "; the NRI plug-in pins restarted containers before they start", r.updater != nil
+	case r.updater != nil:
+		return r.description + "; without the NRI plug-in, restarted containers are pinned shortly after they start", true
 	}
-	return r.how, false
+	return r.description, false
 }
 
 // Way returns Off if no updates can be sent, NRI if the agent is also a plug-in, and CRI otherwise.
@@ -191,7 +191,7 @@ func (r *Runtime) Way() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
-	case r.told == nil:
+	case r.updater == nil:
 		return Off
 	case r.pluggedIn:
 		return NRI
@@ -199,12 +199,12 @@ func (r *Runtime) Way() string {
 	return CRI
 }
 
-func (r *Runtime) now(t teller, how string) {
+func (r *Runtime) setConnection(t resourceUpdater, how string) {
 	r.mu.Lock()
-	news := r.how != how
-	r.told, r.how, r.met = t, how, r.met || t != nil
+	changed := r.description != how
+	r.updater, r.description, r.wasConnected = t, how, r.wasConnected || t != nil
 	r.mu.Unlock()
-	if news { // log outside the lock, so that a slow log cannot block NRI events
+	if changed { // log outside the lock, so that a slow log cannot block NRI events
 		r.log.Info("container runtime", "how", how)
 	}
 }
@@ -214,7 +214,7 @@ func (r *Runtime) now(t teller, how string) {
 // ever reachable, and returns ErrAway if the runtime is temporarily disconnected.
 func (r *Runtime) Tell(ctx context.Context, id string, p Place, l Limits) error {
 	r.mu.Lock()
-	t, away := r.told, r.mode != Off && (r.met || r.how == notAsked)
+	t, away := r.updater, r.mode != Off && (r.wasConnected || r.description == notConnectedYet)
 	r.mu.Unlock()
 	if t == nil && away {
 		return ErrAway
@@ -222,10 +222,10 @@ func (r *Runtime) Tell(ctx context.Context, id string, p Place, l Limits) error 
 	if t == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	// The runtime reports this update to the plug-in before it answers, so mu must not be held here.
-	switch err := t.tell(ctx, id, p, l); {
+	switch err := t.update(ctx, id, p, l); {
 	case status.Code(err) == codes.Unavailable:
 		return fmt.Errorf("%w: %w", ErrAway, err)
 	case err != nil:
@@ -249,15 +249,15 @@ func (r *Runtime) Once(ctx context.Context, id string, p Place, l Limits) error 
 		return err
 	}
 	defer conn.Close()
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	return c.tell(ctx, id, p, l)
+	return c.update(ctx, id, p, l)
 }
 
 // Run stays connected until ctx ends. The CRI client and the NRI plug-in reconnect independently.
 func (r *Runtime) Run(ctx context.Context) error {
 	if r.mode == Off {
-		r.now(nil, "switched off by --runtime=off")
+		r.setConnection(nil, "switched off by --runtime=off")
 		<-ctx.Done()
 		return nil
 	}
@@ -265,7 +265,7 @@ func (r *Runtime) Run(ctx context.Context) error {
 	if r.mode != CRI {
 		plugin.Go(func() { r.answerEvents(ctx) })
 	}
-	reconnect(ctx, func() { r.now(nil, "cannot send updates to the container runtime: "+r.client(ctx).Error()) })
+	reconnect(ctx, func() { r.setConnection(nil, "cannot send updates to the container runtime: "+r.client(ctx).Error()) })
 	plugin.Wait()
 	return nil
 }
@@ -291,7 +291,7 @@ var errNoRuntime = errors.New("no CRI socket found")
 // ErrAway means that the runtime is disconnected, or that the first connection attempt has not finished.
 var ErrAway = errors.New("the container runtime is not connected")
 
-const notAsked = "not connected yet"
+const notConnectedYet = "not connected yet"
 
 // socket returns the first CRI socket that exists.
 func (r *Runtime) socket() (string, error) {
@@ -307,21 +307,21 @@ func (r *Runtime) socket() (string, error) {
 }
 
 func dial(socket string) (client, *grpc.ClientConn, error) {
-	conn, err := grpc.NewClient("unix:"+socket, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithUnaryInterceptor(askOlder))
+	conn, err := grpc.NewClient("unix:"+socket, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithUnaryInterceptor(retryV1alpha2))
 	if err != nil {
 		return client{}, nil, fmt.Errorf("connect to the container runtime: %w", err)
 	}
 	return client{runtime.NewRuntimeServiceClient(conn)}, conn, nil
 }
 
-// askOlder retries an unimplemented call with CRI v1alpha2, for containerd up to 1.5 and CRI-O up to
+// retryV1alpha2 retries an unimplemented call with CRI v1alpha2, for containerd up to 1.5 and CRI-O up to
 // 1.19. The messages used here are identical in both versions.
-func askOlder(ctx context.Context, method string, question, answer any, conn *grpc.ClientConn, ask grpc.UnaryInvoker, o ...grpc.CallOption) error {
-	err := ask(ctx, method, question, answer, conn, o...)
+func retryV1alpha2(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, o ...grpc.CallOption) error {
+	err := invoke(ctx, method, req, reply, conn, o...)
 	if status.Code(err) != codes.Unimplemented {
 		return err
 	}
-	older := ask(ctx, strings.Replace(method, "/runtime.v1.", "/runtime.v1alpha2.", 1), question, answer, conn, o...)
+	older := invoke(ctx, strings.Replace(method, "/runtime.v1.", "/runtime.v1alpha2.", 1), req, reply, conn, o...)
 	if status.Code(older) == codes.Unimplemented {
 		return err
 	}
@@ -340,14 +340,14 @@ func (r *Runtime) client(ctx context.Context) error {
 	}
 	defer conn.Close()
 	for t := time.NewTicker(time.Minute); ; {
-		asking, cancel := context.WithTimeout(ctx, answerWithin)
-		v, err := c.Version(asking, &runtime.VersionRequest{})
+		callCtx, cancel := context.WithTimeout(ctx, requestTimeout)
+		v, err := c.Version(callCtx, &runtime.VersionRequest{})
 		cancel()
 		if err != nil {
 			t.Stop()
 			return fmt.Errorf("query the runtime version: %w", err)
 		}
-		r.now(c, fmt.Sprintf("%s %s receives updates through CRI", v.GetRuntimeName(), v.GetRuntimeVersion()))
+		r.setConnection(c, fmt.Sprintf("%s %s receives updates through CRI", v.GetRuntimeName(), v.GetRuntimeVersion()))
 		select {
 		case <-ctx.Done():
 			t.Stop()
@@ -359,7 +359,7 @@ func (r *Runtime) client(ctx context.Context) error {
 
 type client struct{ runtime.RuntimeServiceClient }
 
-func (c client) tell(ctx context.Context, id string, p Place, l Limits) error {
+func (c client) update(ctx context.Context, id string, p Place, l Limits) error {
 	_, err := c.UpdateContainerResources(ctx, &runtime.UpdateContainerResourcesRequest{ContainerId: id, Linux: &runtime.LinuxContainerResources{
 		CpusetCpus: p.CPUs, CpusetMems: p.Mems, CpuQuota: l.CPUQuotaMicros, CpuPeriod: l.CPUPeriodMicros, CpuShares: l.CPUShares, MemoryLimitInBytes: l.MemoryBytes,
 		MemorySwapLimitInBytes: l.MemorySwapBytes,

@@ -177,9 +177,9 @@ func TestAContainerBeginsInItsPlace(t *testing.T) {
 		require.Equal(t, "0-3", (<-events).GetUpdate()[0].GetLinux().GetResources().GetCpu().GetCpus())
 	})
 	t.Run("until it is given back, or gone for long", func(t *testing.T) {
-		r.Keep(nil, now.Add(remembered))
+		r.Keep(nil, now.Add(cpusetRetention))
 		require.NotEmpty(t, n.create(t, orders, nil))
-		r.Keep(nil, now.Add(remembered+1))
+		r.Keep(nil, now.Add(cpusetRetention+1))
 		require.Empty(t, n.create(t, orders, nil))
 		r.Keep(map[Container]Place{orders: place}, now)
 		r.Keep(map[Container]Place{orders: {}}, now)
@@ -209,7 +209,7 @@ func (s slowLog) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func (s slowRuntime) tell(context.Context, string, Place, Limits) error {
+func (s slowRuntime) update(context.Context, string, Place, Limits) error {
 	s()
 	return nil
 }
@@ -231,7 +231,7 @@ func TestTheRuntimeIsAnsweredWhileOthersAreWaitedFor(t *testing.T) {
 	}
 	r = New(Off, "", t.TempDir(), slog.New(slog.NewTextHandler(slowLog(ask), nil)))
 	r.Keep(map[Container]Place{orders: place}, time.Now())
-	r.now(slowRuntime(ask), "by hand")
+	r.setConnection(slowRuntime(ask), "by hand")
 	require.Equal(t, 1, asked, "for the log")
 	require.NoError(t, r.Tell(t.Context(), "c1", place, Limits{}))
 	require.Equal(t, 2, asked, "for the runtime")
@@ -327,7 +327,7 @@ func TestWithoutARuntimeNothingIsTold(t *testing.T) {
 	root, _ := host(t, "none/none")
 	for mode, says := range map[string]string{Auto: "no CRI socket found at /run/k3s/containerd/containerd.sock, ", NRI: "no CRI socket found", Off: "switched off"} {
 		r := begin(t, mode, root)
-		require.Eventually(t, func() bool { how, _ := r.How(); return how != notAsked }, 10*time.Second, time.Millisecond)
+		require.Eventually(t, func() bool { how, _ := r.How(); return how != notConnectedYet }, 10*time.Second, time.Millisecond)
 		how, ok := r.How()
 		require.False(t, ok)
 		require.Equal(t, Off, r.Way())

@@ -13,9 +13,9 @@ import (
 	"github.com/containerd/nri/pkg/stub"
 )
 
-// registered is the timeout for plug-in registration, during which the runtime sends the list of all
+// registrationTimeout is the timeout for plug-in registration, during which the runtime sends the list of all
 // containers.
-const registered = time.Minute
+const registrationTimeout = time.Minute
 
 // errNoNRI means that the runtime does not offer the Node Resource Interface.
 var errNoNRI = errors.New("NRI is disabled or unsupported in the container runtime")
@@ -34,14 +34,14 @@ func (r *Runtime) answerEvents(ctx context.Context) {
 
 // plugIn registers the NRI plug-in and blocks until the runtime disconnects or ctx ends.
 func (r *Runtime) plugIn(ctx context.Context, socket string) error {
-	conn, err := (&net.Dialer{Timeout: answerWithin}).DialContext(ctx, "unix", socket)
+	conn, err := (&net.Dialer{Timeout: requestTimeout}).DialContext(ctx, "unix", socket)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errNoNRI, err)
 	}
 	lost := make(chan struct{})
 	// Index 99 makes this plug-in run last, so that it sees the other plug-ins' changes.
 	p, err := stub.New(&plugin{r}, stub.WithPluginName("mooring"), stub.WithPluginIdx("99"), stub.WithConnection(conn),
-		stub.WithOnClose(func() { close(lost) }), stub.WithLogger(quiet{r.log}))
+		stub.WithOnClose(func() { close(lost) }), stub.WithLogger(nriLogger{r.log}))
 	if err != nil {
 		return errors.Join(fmt.Errorf("create the NRI plug-in: %w", err), conn.Close())
 	}
@@ -50,7 +50,7 @@ func (r *Runtime) plugIn(ctx context.Context, socket string) error {
 	go func() { started <- p.Start(context.WithoutCancel(ctx)) }()
 	select {
 	case err = <-started:
-	case <-time.After(registered):
+	case <-time.After(registrationTimeout):
 		err = errors.New("timed out")
 	case <-ctx.Done():
 		err = ctx.Err()
@@ -82,8 +82,8 @@ type plugin struct{ *Runtime }
 
 // CreateContainer applies the recorded cpuset to a new container, unless it already has one.
 func (p *plugin) CreateContainer(_ context.Context, pod *api.PodSandbox, c *api.Container) (*api.ContainerAdjustment, []*api.ContainerUpdate, error) {
-	at := p.begins(Container{pod.GetUid(), c.GetName()})
-	if at.CPUs == "" || chosen(c.GetLinux().GetResources()) {
+	at := p.initialCpuset(Container{pod.GetUid(), c.GetName()})
+	if at.CPUs == "" || hasCpuset(c.GetLinux().GetResources()) {
 		return nil, nil, nil
 	}
 	a := &api.ContainerAdjustment{}
@@ -91,14 +91,14 @@ func (p *plugin) CreateContainer(_ context.Context, pod *api.PodSandbox, c *api.
 	a.SetLinuxCPUSetMems(at.Mems)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.born[Container{pod.GetUid(), c.GetName()}] = true
+	p.pinnedAtCreation[Container{pod.GetUid(), c.GetName()}] = true
 	return a, nil, nil
 }
 
 // UpdateContainer preserves a container's cpuset when another client changes its limits.
 func (p *plugin) UpdateContainer(_ context.Context, pod *api.PodSandbox, c *api.Container, wanted *api.LinuxResources) ([]*api.ContainerUpdate, error) {
 	at := p.Now(Container{pod.GetUid(), c.GetName()})
-	if at.CPUs == "" || chosen(wanted) {
+	if at.CPUs == "" || hasCpuset(wanted) {
 		return nil, nil
 	}
 	u := &api.ContainerUpdate{}
@@ -109,16 +109,18 @@ func (p *plugin) UpdateContainer(_ context.Context, pod *api.PodSandbox, c *api.
 	return []*api.ContainerUpdate{u}, nil
 }
 
-func chosen(r *api.LinuxResources) bool {
+func hasCpuset(r *api.LinuxResources) bool {
 	return r.GetCpu().GetCpus() != "" || r.GetCpu().GetMems() != ""
 }
 
-// quiet is an NRI logger that keeps only warnings and errors.
-type quiet struct{ log *slog.Logger }
+// nriLogger is an NRI logger that keeps only warnings and errors.
+type nriLogger struct{ log *slog.Logger }
 
-func (q quiet) Debugf(context.Context, string, ...any) {}
-func (q quiet) Infof(context.Context, string, ...any)  {}
-func (q quiet) Warnf(_ context.Context, format string, args ...any) {
+func (q nriLogger) Debugf(context.Context, string, ...any) {}
+func (q nriLogger) Infof(context.Context, string, ...any)  {}
+func (q nriLogger) Warnf(_ context.Context, format string, args ...any) {
 	q.log.Warn("NRI plug-in error", "err", fmt.Sprintf(format, args...))
 }
-func (q quiet) Errorf(ctx context.Context, format string, args ...any) { q.Warnf(ctx, format, args...) }
+func (q nriLogger) Errorf(ctx context.Context, format string, args ...any) {
+	q.Warnf(ctx, format, args...)
+}

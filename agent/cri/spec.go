@@ -42,12 +42,12 @@ var errNoSpec = errors.New("the container runtime does not report an OCI spec")
 // no runtime is connected.
 func (r *Runtime) Spec(ctx context.Context, id string) (*Spec, error) {
 	r.mu.Lock()
-	c, connected := r.told.(client)
+	c, connected := r.updater.(client)
 	r.mu.Unlock()
 	if !connected {
 		return nil, ErrAway
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	reply, err := c.ContainerStatus(ctx, &runtime.ContainerStatusRequest{ContainerId: id, Verbose: true})
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 // its own connections, and cannot block kubelet probes or the controller.
 type Listener struct {
 	net.Listener
-	most int
+	maxConns int
 
 	mu sync.Mutex
 	// all contains the connections, oldest first.
@@ -22,16 +22,16 @@ type Listener struct {
 
 // New wraps l with a connection limit. Authenticated and unauthenticated connections are counted
 // separately.
-func New(l net.Listener, most int) *Listener { return &Listener{Listener: l, most: most} }
+func New(l net.Listener, maxConns int) *Listener { return &Listener{Listener: l, maxConns: maxConns} }
 
 // Guest is a connection accepted by a Listener.
 type Guest struct {
 	net.Conn
-	crowd *Listener
-	from  string
-	// known is true if the client has presented a certificate. Unauthenticated connections never evict
+	listener *Listener
+	from     string
+	// authenticated is true if the client has presented a certificate. Unauthenticated connections never evict
 	// such a connection.
-	known bool
+	authenticated bool
 }
 
 // Accept implements net.Listener.
@@ -41,29 +41,29 @@ func (c *Listener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	from, _, _ := net.SplitHostPort(conn.RemoteAddr().String())
-	g := &Guest{Conn: conn, crowd: c, from: from}
-	c.enter(g, false)
+	g := &Guest{Conn: conn, listener: c, from: from}
+	c.admit(g, false)
 	return g, nil
 }
 
-// enter adds g to the authenticated or unauthenticated group, and evicts one connection if that group
+// admit adds g to the authenticated or unauthenticated group, and evicts one connection if that group
 // exceeds the limit.
-func (c *Listener) enter(g *Guest, known bool) {
+func (c *Listener) admit(g *Guest, authenticated bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	g.known = known
+	g.authenticated = authenticated
 	c.all = append(c.without(g), g)
-	var like []*Guest
+	var group []*Guest
 	has := map[string]int{}
 	for _, o := range c.all {
-		if o.known == known {
-			like = append(like, o)
+		if o.authenticated == authenticated {
+			group = append(group, o)
 			has[o.from]++
 		}
 	}
-	if len(like) > c.most {
+	if len(group) > c.maxConns {
 		// MaxFunc returns the first of equal elements, which is the oldest connection.
-		out := slices.MaxFunc(like, func(a, b *Guest) int { return cmp.Compare(has[a.from], has[b.from]) })
+		out := slices.MaxFunc(group, func(a, b *Guest) int { return cmp.Compare(has[a.from], has[b.from]) })
 		c.all = c.without(out)
 		_ = out.Conn.Close() // the connection's reader gets an error
 	}
@@ -75,12 +75,12 @@ func (c *Listener) without(g *Guest) []*Guest {
 }
 
 // Known marks the connection as authenticated by a client certificate.
-func (g *Guest) Known() { g.crowd.enter(g, true) }
+func (g *Guest) Known() { g.listener.admit(g, true) }
 
 // Close implements net.Conn.
 func (g *Guest) Close() error {
-	g.crowd.mu.Lock()
-	g.crowd.all = g.crowd.without(g)
-	g.crowd.mu.Unlock()
+	g.listener.mu.Lock()
+	g.listener.all = g.listener.without(g)
+	g.listener.mu.Unlock()
 	return g.Conn.Close()
 }

@@ -71,9 +71,9 @@ func holder(path string) string {
 	return "process " + pid
 }
 
-// setAside saves the damaged file under another name and returns the message for Damage. It uses a hard
+// saveDamaged saves the damaged file under another name and returns the message for Damage. It uses a hard
 // link, so that the file "journal" exists at all times.
-func (j *Journal) setAside(unreadable int, readErr error) string {
+func (j *Journal) saveDamaged(unreadable int, readErr error) string {
 	what := fmt.Sprintf("the journal was damaged (unreadable sections: %d", unreadable)
 	if readErr != nil {
 		what += ", " + readErr.Error()
@@ -110,7 +110,7 @@ func (j *Journal) rewrite() error {
 	if err == nil {
 		err = j.disk.rename(temp, j.path())
 		// On some file systems, a rename can take effect although it returns an error.
-		j.suspect = j.suspect || err != nil
+		j.needsRewrite = j.needsRewrite || err != nil
 	}
 	if err != nil {
 		return errors.Join(fmt.Errorf("write new journal: %w", err), f.Close(), os.Remove(temp))
@@ -121,16 +121,16 @@ func (j *Journal) rewrite() error {
 	}
 	j.file, j.size = f, int64(len(b))
 	j.retryAt = max(compactAt, 4*j.size)
-	j.suspect, j.unnamed = false, true
-	return j.nameDurably()
+	j.needsRewrite, j.needsDirSync = false, true
+	return j.syncRename()
 }
 
-// nameDurably syncs the directory that holds the file.
-func (j *Journal) nameDurably() error {
+// syncRename syncs the directory that holds the file.
+func (j *Journal) syncRename() error {
 	if err := syncDir(j.dir, j.disk); err != nil {
 		return err
 	}
-	j.unnamed = false
+	j.needsDirSync = false
 	return nil
 }
 

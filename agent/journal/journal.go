@@ -27,13 +27,13 @@ type Journal struct {
 	size int64
 	// retryAt is the size at which the next compaction is tried.
 	retryAt int64
-	// suspect is true if the file may differ from the state in memory. The file must then be rewritten
+	// needsRewrite is true if the file may differ from the state in memory. The file must then be rewritten
 	// before the next append.
-	suspect bool
-	// unnamed is true if the directory has not been synced since the file was renamed.
-	unnamed bool
-	damage  string
-	closed  bool
+	needsRewrite bool
+	// needsDirSync is true if the directory has not been synced since the file was renamed.
+	needsDirSync bool
+	damage       string
+	closed       bool
 }
 
 // Open opens and replays the journal in dir, creating dir with mode 0700 if needed. A damaged file is
@@ -66,16 +66,16 @@ func (j *Journal) load() error {
 	j.open = replay(entries)
 	damaged := unreadable > 0 || (rerr != nil && !missing)
 	if damaged {
-		j.damage = j.setAside(unreadable, rerr)
+		j.damage = j.saveDamaged(unreadable, rerr)
 	}
 	werr := j.rewrite()
-	if werr == nil || j.unnamed {
+	if werr == nil || j.needsDirSync {
 		return nil
 	}
 	if damaged || missing {
 		// There is no usable file. Each write retries the rewrite and reports its error. The loaded
 		// records can still be rolled back.
-		j.suspect = true
+		j.needsRewrite = true
 		return nil
 	}
 	// The disk may be full. Continue with the old file, which is intact.
@@ -160,26 +160,26 @@ func (j *Journal) write(e entry) error {
 	}
 	line := appendLine(nil, e)
 	if err := j.disk.write(j.file, line); err != nil {
-		return errors.Join(err, j.takeBack())
+		return errors.Join(err, j.truncatePartial())
 	}
 	if err := j.disk.sync(j.file); err != nil {
 		// After a failed fsync, the kernel may mark unwritten pages as clean, so the file cannot be
 		// trusted.
-		j.suspect = true
-		return errors.Join(err, j.takeBack())
+		j.needsRewrite = true
+		return errors.Join(err, j.truncatePartial())
 	}
 	j.size += int64(len(line))
 	return nil
 }
 
-// takeBack truncates the file to remove an incomplete line.
-func (j *Journal) takeBack() error {
+// truncatePartial truncates the file to remove an incomplete line.
+func (j *Journal) truncatePartial() error {
 	if err := j.disk.truncate(j.file, j.size); err != nil {
-		j.suspect = true
+		j.needsRewrite = true
 		return err
 	}
 	if err := j.disk.sync(j.file); err != nil {
-		j.suspect = true
+		j.needsRewrite = true
 		return err
 	}
 	return nil
@@ -197,13 +197,13 @@ func (j *Journal) ready() error {
 			j.retryAt = 2 * j.size
 		}
 	}
-	if j.suspect {
+	if j.needsRewrite {
 		if err := j.rewrite(); err != nil {
 			return err
 		}
 	}
-	if j.unnamed {
-		return j.nameDurably()
+	if j.needsDirSync {
+		return j.syncRename()
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ func TestCompatMarkerAndTally(t *testing.T) {
 	compat.Fixture(t, "keepers", func(t *testing.T, dir string) {
 		dir = filepath.Join(dir, "keepers")
 		require.NoError(t, os.Mkdir(dir, 0o755))
-		require.NoError(t, mark(dir, "fault-1", *compat.Filled[Duty]()))
+		require.NoError(t, writeMarker(dir, "fault-1", *compat.Filled[Duty]()))
 		compat.Write(t, dir, ".TALLY", []byte("...")) // stallOnce appends a dot per stall, but needs a real cgroup
 	}, func(t *testing.T, dir string) {
 		dir = filepath.Join(dir, "keepers")

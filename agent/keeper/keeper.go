@@ -35,8 +35,8 @@ const (
 	// Vigil is the minimum time for which a watchdog repeats the rollback after the deadline, in case
 	// the fault was applied late.
 	Vigil = time.Minute
-	// longest is the maximum backoff between failed attempts.
-	longest = 5 * time.Second
+	// maxBackoff is the maximum backoff between failed attempts.
+	maxBackoff = 5 * time.Second
 )
 
 // errBlank means that a marker is empty or contains only zeros. Markers are renamed into place, so only
@@ -62,7 +62,7 @@ func Arm(dir, cgroupRoot, uid string, d Duty) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("make keeper directory: %w", err)
 	}
-	if err := mark(dir, uid, d); err != nil {
+	if err := writeMarker(dir, uid, d); err != nil {
 		return err
 	}
 	marker := filepath.Join(dir, uid)
@@ -72,9 +72,9 @@ func Arm(dir, cgroupRoot, uid string, d Duty) error {
 	return nil
 }
 
-// mark replaces the marker atomically, because the watchdog may read it at any time. It skips fsync: the
+// writeMarker replaces the marker atomically, because the watchdog may read it at any time. It skips fsync: the
 // disk may be slow, and no watchdog survives a reboot.
-func mark(dir, uid string, d Duty) error {
+func writeMarker(dir, uid string, d Duty) error {
 	b, err := json.Marshal(d)
 	if err != nil {
 		return fmt.Errorf("encode keeper duty: %w", err)
@@ -98,7 +98,7 @@ func Extend(dir, uid string, deadline time.Duration) error {
 		return err
 	}
 	d.Deadline = deadline
-	return mark(dir, uid, d)
+	return writeMarker(dir, uid, d)
 }
 
 // Disarm removes the marker of uid, which makes its watchdog exit. It is idempotent.
@@ -258,7 +258,7 @@ func Main(marker string) error {
 	ready.Close()
 	end := sync.OnceFunc(stall(d))
 	defer end()
-	latest := looker(marker)
+	latest := markerReader(marker)
 	for pause := poll; ; {
 		// Read the marker first. If it is gone, the control file may belong to another fault. The
 		// deadline may also have been extended.
@@ -282,7 +282,7 @@ func Main(marker string) error {
 		switch err := restore(d); {
 		case err != nil:
 			time.Sleep(pause)
-			pause = min(2*pause, longest)
+			pause = min(2*pause, maxBackoff)
 		case now > d.Deadline+Vigil:
 			return os.Remove(marker)
 		default:
@@ -303,12 +303,12 @@ func awaitDisarm(latest func() (Duty, error)) {
 	}
 }
 
-// errSlow means that reading the marker timed out.
-var errSlow = errors.New("read watchdog marker: no response yet")
+// errReadTimeout means that reading the marker timed out.
+var errReadTimeout = errors.New("read watchdog marker: no response yet")
 
-// looker returns a function that reads the marker with a timeout of one poll interval. A hung disk must
+// markerReader returns a function that reads the marker with a timeout of one poll interval. A hung disk must
 // not block the rollback, because the fault itself may be the cause.
-func looker(marker string) func() (Duty, error) {
+func markerReader(marker string) func() (Duty, error) {
 	type answer struct {
 		duty Duty
 		err  error
@@ -327,7 +327,7 @@ func looker(marker string) func() (Duty, error) {
 			asked = false
 			return a.duty, a.err
 		case <-time.After(poll):
-			return Duty{}, errSlow
+			return Duty{}, errReadTimeout
 		}
 	}
 }

@@ -157,7 +157,7 @@ func TestAKeeperWhoseDiskHangsActsAtTheDeadlineItKnows(t *testing.T) {
 
 func TestALookAtAMarkerIsNotWrittenToItsDisk(t *testing.T) {
 	dir := t.TempDir()
-	require.NoError(t, mark(dir, "f1", frozen(t)))
+	require.NoError(t, writeMarker(dir, "f1", frozen(t)))
 	marker, old := filepath.Join(dir, "f1"), time.Now().Add(-48*time.Hour).Truncate(time.Second)
 	require.NoError(t, os.Chtimes(marker, old, time.Now()))
 	_, err := read(marker)
@@ -254,7 +254,7 @@ func TestAnExtendedKeeperWaitsLonger(t *testing.T) {
 
 func TestSweepDropsAMarkerThatWasNotFinished(t *testing.T) {
 	dir, d := t.TempDir(), frozen(t)
-	require.NoError(t, mark(dir, "known", d))
+	require.NoError(t, writeMarker(dir, "known", d))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, ".known"), []byte(`{"file":`), 0o600))
 	require.NoError(t, Sweep(dir, func(uid string) bool { return uid == "known" }))
 	require.True(t, missing(filepath.Join(dir, ".known")))
@@ -322,6 +322,6 @@ func TestPastItsDeadlineAKeeperLooksOftenWhetherItIsDisarmed(t *testing.T) {
 	})
 	require.Equal(t, 1, looks, "it waits no longer once the marker is gone")
 	begun := time.Now()
-	awaitDisarm(func() (Duty, error) { return Duty{}, errSlow })
+	awaitDisarm(func() (Duty, error) { return Duty{}, errReadTimeout })
 	require.GreaterOrEqual(t, time.Since(begun), poll, "while it is there, nothing is restored more often for that")
 }

@@ -17,12 +17,12 @@ import (
 )
 
 const (
-	// look is the interval at which the watchdog checks whether to start freezing.
-	look = 10 * time.Millisecond
-	// seen is how long Apply waits for the first confirmed freeze.
-	seen = 5 * time.Second
-	// release is how long Revert waits for the watchdog to finish the current freeze.
-	release = 2 * time.Second
+	// stallPoll is the interval at which the watchdog checks whether to start freezing.
+	stallPoll = 10 * time.Millisecond
+	// freezeTimeout is how long Apply waits for the first confirmed freeze.
+	freezeTimeout = 5 * time.Second
+	// thawTimeout is how long Revert waits for the watchdog to finish the current freeze.
+	thawTimeout = 2 * time.Second
 )
 
 // Stalls is the handler for changes of class Stall. The watchdog, which must already be armed, performs
@@ -53,12 +53,12 @@ func (h Stalls) Apply(c change.Change) error {
 	if err := tally.Close(); err != nil {
 		return fmt.Errorf("make tally: %w", err)
 	}
-	for end := time.Now().Add(seen); time.Now().Before(end); time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(freezeTimeout); time.Now().Before(end); time.Sleep(time.Millisecond) {
 		if n, err := Stalled(c.Stall); err != nil || n > 0 {
 			return err
 		}
 	}
-	return fmt.Errorf("the instance's processes did not all stop within %v: one may be blocked on a disk or a network file system", seen)
+	return fmt.Errorf("the instance's processes did not all stop within %v: one may be blocked on a disk or a network file system", freezeTimeout)
 }
 
 // Stalled returns the number of confirmed freezes, or 0 after the fault has ended.
@@ -81,7 +81,7 @@ func (h Stalls) Revert(c change.Change) error {
 		err = os.Remove(c.Stall.Tally)
 		// Continue after the timeout: a watchdog that still holds the lock is stuck, and its next step
 		// is to thaw the cgroup.
-		for end := time.Now().Add(release); !lock(tally) && time.Now().Before(end); {
+		for end := time.Now().Add(thawTimeout); !lock(tally) && time.Now().Before(end); {
 			time.Sleep(time.Millisecond)
 		}
 	}
@@ -98,27 +98,27 @@ func lock(tally *os.File) bool {
 
 // stall runs the repeated freezes of d until end is called. When end returns, the cgroups are thawed.
 func stall(d Duty) (end func()) {
-	over := make(chan struct{})
+	stop := make(chan struct{})
 	var work sync.WaitGroup
 	for _, c := range d.Changes {
 		if c.Class == change.Stall {
-			work.Go(func() { stallAgain(c.Stall, over) })
+			work.Go(func() { stallLoop(c.Stall, stop) })
 		}
 	}
 	return func() {
-		close(over)
+		close(stop)
 		work.Wait()
 	}
 }
 
-func stallAgain(r *change.StallRule, over <-chan struct{}) {
+func stallLoop(r *change.StallRule, stop <-chan struct{}) {
 	for due := time.Now(); ; {
 		select {
-		case <-over:
+		case <-stop:
 			return
 		case <-time.After(time.Until(due)):
 		}
-		next := stallOnce(r, over)
+		next := stallOnce(r, stop)
 		due = due.Add(next)
 		// Skip missed freezes, and always let the instance run between two freezes.
 		if soonest := time.Now().Add(min(next, r.For)); due.Before(soonest) {
@@ -129,30 +129,30 @@ func stallAgain(r *change.StallRule, over <-chan struct{}) {
 
 // stallOnce freezes the cgroup once if the fault is active. It returns the interval from the start of
 // this attempt to the next.
-func stallOnce(r *change.StallRule, over <-chan struct{}) time.Duration {
+func stallOnce(r *change.StallRule, stop <-chan struct{}) time.Duration {
 	tally, err := os.OpenFile(r.Tally, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
-		return look
+		return stallPoll
 	}
 	defer tally.Close()
 	var st unix.Stat_t
 	unwanted := func() bool {
 		select {
-		case <-over:
+		case <-stop:
 			return true
 		default:
 			return unix.Fstat(int(tally.Fd()), &st) != nil || st.Nlink == 0
 		}
 	}
 	if !lock(tally) || unwanted() {
-		return look
+		return stallPoll
 	}
-	stood, _ := cgroup.Stall(r.File, r.For, unwanted) // errors cannot be reported; the next freeze retries
+	frozen, _ := cgroup.Stall(r.File, r.For, unwanted) // errors cannot be reported; the next freeze retries
 	// Unlock before writing, so that Revert does not wait for the disk.
-	if unix.Flock(int(tally.Fd()), unix.LOCK_UN) == nil && stood {
+	if unix.Flock(int(tally.Fd()), unix.LOCK_UN) == nil && frozen {
 		_, _ = tally.Write([]byte{'.'}) // a failure only affects the count
 	}
-	if !stood && st.Size == 0 {
+	if !frozen && st.Size == 0 {
 		return 2 * r.For // retry soon: Apply is waiting for the first freeze
 	}
 	return r.Every

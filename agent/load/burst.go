@@ -14,9 +14,9 @@ import (
 // catchUp limits how much lost time a session makes up for, so that it does not exceed the rate.
 const catchUp = 10 * time.Millisecond
 
-// canned returns the fixed statement for a load. All of them are read-only, have a bounded cost and use
+// loadStatement returns the fixed statement for a load. All of them are read-only, have a bounded cost and use
 // no application tables.
-func canned(e state.Engine, heavy bool) statement {
+func loadStatement(e state.Engine, heavy bool) statement {
 	switch e.Wire() {
 	case state.WirePostgreSQL:
 		if heavy {
@@ -41,8 +41,8 @@ func canned(e state.Engine, heavy bool) statement {
 	return statement{"PING"}
 }
 
-// burst sends one statement to a server repeatedly, at a limited rate.
-type burst struct {
+// statementLoad sends one statement to a server repeatedly, at a limited rate.
+type statementLoad struct {
 	loan *active.Loan
 	// rate is the total number of statements per second across all sessions.
 	sessions     int
@@ -51,28 +51,28 @@ type burst struct {
 	done, failed atomic.Int64
 }
 
-func newBurst(r change.LoadRule) (*burst, error) {
+func newStatementLoad(r change.LoadRule) (*statementLoad, error) {
 	loan, err := receive()
 	if err != nil {
 		return nil, err
 	}
-	return &burst{loan: loan, sessions: int(r.Count), rate: r.Rate, heavy: r.Heavy}, nil
+	return &statementLoad{loan: loan, sessions: int(r.Count), rate: r.Rate, heavy: r.Heavy}, nil
 }
 
-func (b *burst) work() error {
+func (b *statementLoad) work() error {
 	sessions, err := open(b.loan, b.sessions)
 	if err != nil {
 		return err
 	}
-	ask := canned(b.loan.Target.Engine, b.heavy)
+	stmt := loadStatement(b.loan.Target.Engine, b.heavy)
 	// Fail early if the account cannot run the statement.
-	if _, err := sessions[0].Ask(ask...); err != nil {
-		return fmt.Errorf("the probe's account cannot run %q: %w", ask[0], err)
+	if _, err := sessions[0].Ask(stmt...); err != nil {
+		return fmt.Errorf("the probe's account cannot run %q: %w", stmt[0], err)
 	}
 	b.done.Add(1)
 	ended := make(chan error, len(sessions))
 	for i, s := range sessions {
-		go func() { ended <- b.keepAsking(s, ask, i) }()
+		go func() { ended <- b.runSession(s, stmt, i) }()
 	}
 	for left := len(sessions); ; {
 		if err := errors.Join(count(fileFD, b.done.Load()), count(failedFD, b.failed.Load())); err != nil {
@@ -83,14 +83,14 @@ func (b *burst) work() error {
 			if left--; left == 0 {
 				return fmt.Errorf("the server closed all sessions: %w", err)
 			}
-		case <-time.After(look):
+		case <-time.After(pollInterval):
 		}
 	}
 }
 
-// keepAsking sends the statements of session i, evenly interleaved with the other sessions, until the
+// runSession sends the statements of session i, evenly interleaved with the other sessions, until the
 // session ends. Error responses are counted and do not stop it.
-func (b *burst) keepAsking(s server, ask statement, i int) error {
+func (b *statementLoad) runSession(s server, stmt statement, i int) error {
 	every := time.Duration(b.sessions) * time.Second / time.Duration(b.rate)
 	next := time.Now().Add(every * time.Duration(i) / time.Duration(b.sessions))
 	for ; ; next = next.Add(every) {
@@ -98,7 +98,7 @@ func (b *burst) keepAsking(s server, ask statement, i int) error {
 		if late := time.Now().Add(-catchUp); next.Before(late) {
 			next = late
 		}
-		_, err := s.Ask(ask...)
+		_, err := s.Ask(stmt...)
 		var f *active.Failure
 		switch {
 		case err == nil:

@@ -13,9 +13,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// crowd keeps idle connections open to a server. It connects from the instance's own network namespace,
+// connectionLoad keeps idle connections open to a server. It connects from the instance's own network namespace,
 // because servers do not block local clients.
-type crowd struct {
+type connectionLoad struct {
 	namespace, counter int
 	to                 netip.AddrPort
 	want               int
@@ -23,9 +23,9 @@ type crowd struct {
 	open, pending map[int]bool
 }
 
-// prepareCrowd rejects the load if the node cannot spare the memory that the server may use for the
+// prepareConnections rejects the load if the node cannot spare the memory that the server may use for the
 // connections.
-func prepareCrowd(r *change.LoadRule, procRoot string) error {
+func prepareConnections(r *change.LoadRule, procRoot string) error {
 	if r.NodeBytes == 0 {
 		return nil
 	}
@@ -43,11 +43,11 @@ func prepareCrowd(r *change.LoadRule, procRoot string) error {
 // spareDescriptors is how many descriptors a process needs for itself.
 const spareDescriptors = 64
 
-func newCrowd(r change.LoadRule) (*crowd, error) {
+func newConnectionLoad(r change.LoadRule) (*connectionLoad, error) {
 	if err := allowDescriptors(uint64(r.Count)); err != nil {
 		return nil, err
 	}
-	return &crowd{namespace: fileFD + 1, counter: fileFD, to: r.Address, want: int(r.Count), open: map[int]bool{}, pending: map[int]bool{}}, nil
+	return &connectionLoad{namespace: fileFD + 1, counter: fileFD, to: r.Address, want: int(r.Count), open: map[int]bool{}, pending: map[int]bool{}}, nil
 }
 
 // allowDescriptors raises RLIMIT_NOFILE to at least n + spareDescriptors.
@@ -67,7 +67,7 @@ func allowDescriptors(n uint64) error {
 }
 
 // work maintains the requested number of connections, replacing those that the server closes.
-func (c *crowd) work() error {
+func (c *connectionLoad) work() error {
 	runtime.LockOSThread()
 	if err := unix.Setns(c.namespace, unix.CLONE_NEWNET); err != nil {
 		return fmt.Errorf("enter the instance's network namespace: %w", err)
@@ -83,26 +83,26 @@ func (c *crowd) work() error {
 				return err
 			}
 		}
-		n, err := unix.EpollWait(epoll, events, int(look.Milliseconds()))
+		n, err := unix.EpollWait(epoll, events, int(pollInterval.Milliseconds()))
 		if err != nil && !errors.Is(err, unix.EINTR) {
 			return fmt.Errorf("watch connections: %w", err)
 		}
 		refused := false
 		for _, e := range events[:max(n, 0)] {
-			refused = c.turn(epoll, int(e.Fd), e.Events) || refused
+			refused = c.handleEvents(epoll, int(e.Fd), e.Events) || refused
 		}
 		if err := unix.Ftruncate(c.counter, int64(len(c.open))); err != nil {
 			return fmt.Errorf("count connections: %w", err)
 		}
 		if refused {
 			// Avoid a busy loop if the server is full or down.
-			time.Sleep(look)
+			time.Sleep(pollInterval)
 		}
 	}
 }
 
 // connect starts a non-blocking connection attempt.
-func (c *crowd) connect(epoll int) error {
+func (c *connectionLoad) connect(epoll int) error {
 	family, address := unix.AF_INET, unix.Sockaddr(&unix.SockaddrInet4{Port: int(c.to.Port()), Addr: c.to.Addr().Unmap().As4()})
 	if !c.to.Addr().Unmap().Is4() {
 		family, address = unix.AF_INET6, &unix.SockaddrInet6{Port: int(c.to.Port()), Addr: c.to.Addr().As16()}
@@ -126,8 +126,8 @@ func (c *crowd) connect(epoll int) error {
 	return nil
 }
 
-// turn handles a connection's epoll events and reports whether the connection has ended.
-func (c *crowd) turn(epoll, fd int, events uint32) (over bool) {
+// handleEvents handles a connection's epoll events and reports whether the connection has ended.
+func (c *connectionLoad) handleEvents(epoll, fd int, events uint32) (over bool) {
 	if events&(unix.EPOLLRDHUP|unix.EPOLLHUP|unix.EPOLLERR) == 0 {
 		delete(c.pending, fd)
 		c.open[fd] = true
@@ -140,8 +140,8 @@ func (c *crowd) turn(epoll, fd int, events uint32) (over bool) {
 	return true
 }
 
-// openCrowd creates the counter and opens the network namespace for the load process.
-func (h *Handler) openCrowd(r change.LoadRule) ([]*os.File, error) {
+// openNetworkFiles creates the counter and opens the network namespace for the load process.
+func (h *Handler) openNetworkFiles(r change.LoadRule) ([]*os.File, error) {
 	namespace, err := os.Open(fmt.Sprintf("%s/%d/ns/net", h.procRoot, r.PID))
 	if err != nil {
 		return nil, fmt.Errorf("open the instance's network namespace: %w", err)

@@ -31,7 +31,7 @@ func TestMongoDBTakesABurst(t *testing.T) {
 		in, err := loan.Open(t.Context())
 		require.NoError(t, err)
 		for _, heavy := range []bool{false, true} {
-			_, err := in.Ask(canned(state.MongoDB, heavy)...)
+			_, err := in.Ask(loadStatement(state.MongoDB, heavy)...)
 			require.NoError(t, err, "%s, heavy %v", release, heavy)
 		}
 		require.NoError(t, in.Close())

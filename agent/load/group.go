@@ -45,7 +45,7 @@ func prepareMemory(r *change.LoadRule, procRoot string) error {
 		return err
 	}
 	r.Before = max(0, free)
-	if room < grain {
+	if room < minAdjustment {
 		return fmt.Errorf("the pod has only %dMi of its %dMi free, so the load would allocate nothing: choose a higher percent or a lower free", r.Before>>20, limit>>20)
 	}
 	spare, err := nodeSpare(procRoot)
@@ -101,10 +101,10 @@ func groupUsage(pod string) (uint64, error) {
 // removeGroup removes the load's cgroup if it exists. It retries on EBUSY, because a process that has
 // just exited may still be counted.
 func removeGroup(pod change.Group) error {
-	if same(pod) != nil {
+	if checkCgroupID(pod) != nil {
 		return nil // the pod's cgroup was removed with its children
 	}
-	for deadline := time.Now().Add(effect); ; time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(effectTimeout); ; time.Sleep(time.Millisecond) {
 		err := syscall.Rmdir(filepath.Join(pod.Path, groupName))
 		if err == nil || errors.Is(err, fs.ErrNotExist) {
 			return nil

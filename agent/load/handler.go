@@ -18,8 +18,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/peek"
 )
 
-// effect is how long to wait for a load to take effect.
-const effect = 2 * time.Second
+// effectTimeout is how long to wait for a load to take effect.
+const effectTimeout = 2 * time.Second
 
 // Handler applies and reverts changes of class Load. Create it with New. Its methods are safe for
 // concurrent use, and block while a process starts or exits.
@@ -36,11 +36,11 @@ type Handler struct {
 
 	mu sync.Mutex
 	// running contains the loads that this agent started, by encoded rule.
-	running map[string]*held
+	running map[string]*runningLoad
 }
 
-// held is a running load process and its peak usage.
-type held struct {
+// runningLoad is a running load process and its peak usage.
+type runningLoad struct {
 	*process
 	read func() (uint64, error)
 	used uint64
@@ -48,20 +48,20 @@ type held struct {
 	failed uint64
 	// loan identifies the load's credentials, with the secret erased. The sync.Once ensures that a
 	// rejected login is reported only once.
-	loan *active.Loan
-	told sync.Once
+	loan       *active.Loan
+	reportOnce sync.Once
 }
 
 var _ change.Handler = (*Handler)(nil)
 
 // New returns a Handler. procRoot is the mount point of the host's proc file system.
 func New(procRoot string) *Handler {
-	return &Handler{procRoot: procRoot, running: map[string]*held{}}
+	return &Handler{procRoot: procRoot, running: map[string]*runningLoad{}}
 }
 
-// text encodes a rule for the load's command line, which also identifies the process. It omits Before,
+// encodeRule encodes a rule for the load's command line, which also identifies the process. It omits Before,
 // which varies between calls to Prepare.
-func text(r change.LoadRule) string {
+func encodeRule(r change.LoadRule) string {
 	r.Before = 0
 	b, err := json.Marshal(r)
 	if err != nil {
@@ -74,7 +74,7 @@ func text(r change.LoadRule) string {
 func (h *Handler) Prepare(c *change.Change) error {
 	r := c.Load
 	for _, g := range r.Groups {
-		if err := same(g); err != nil {
+		if err := checkCgroupID(g); err != nil {
 			return err
 		}
 	}
@@ -94,9 +94,9 @@ func (h *Handler) Prepare(c *change.Change) error {
 		}
 		return volume.Close()
 	case change.Connections:
-		return prepareCrowd(r, h.procRoot)
+		return prepareConnections(r, h.procRoot)
 	case change.Lock, change.Statements:
-		loan, err := h.lend(*r)
+		loan, err := h.credentials(*r)
 		if err != nil {
 			return err
 		}
@@ -105,25 +105,25 @@ func (h *Handler) Prepare(c *change.Change) error {
 	return nil
 }
 
-// provide opens the files that the load process inherits. Only that process keeps them open, so their
+// openFiles opens the files that the load process inherits. Only that process keeps them open, so their
 // effect ends when it exits. loan is nil unless the load logs in.
-func (h *Handler) provide(r *change.LoadRule, loan *active.Loan) ([]*os.File, error) {
+func (h *Handler) openFiles(r *change.LoadRule, loan *active.Loan) ([]*os.File, error) {
 	switch r.Resource {
 	case change.Space:
 		file, err := h.openSpace(r)
 		return []*os.File{file}, err
 	case change.Reads:
-		return h.openPorter(*r)
+		return h.openReadBlockerFiles(*r)
 	case change.Connections, change.Port:
-		return h.openCrowd(*r)
+		return h.openNetworkFiles(*r)
 	case change.Lock, change.Statements:
 		return openSession(loan)
 	}
 	return nil, nil
 }
 
-// same checks that a cgroup has not been removed or recreated since planning.
-func same(g change.Group) error {
+// checkCgroupID checks that a cgroup has not been removed or recreated since planning.
+func checkCgroupID(g change.Group) error {
 	fi, err := os.Stat(g.Path)
 	if err != nil {
 		return fmt.Errorf("look at cgroup: %w", err)
@@ -144,16 +144,16 @@ func (h *Handler) Apply(c change.Change) error {
 	var loan *active.Loan
 	if needsLogin(r) {
 		var err error
-		if loan, err = h.lend(r); err != nil {
+		if loan, err = h.credentials(r); err != nil {
 			return err
 		}
 		defer loan.Wipe()
 	}
-	files, err := h.provide(&r, loan)
+	files, err := h.openFiles(&r, loan)
 	if err != nil {
 		return err
 	}
-	p, err := start(text(r), r.Life, files...)
+	p, err := start(encodeRule(r), r.Life, files...)
 	for _, f := range files {
 		_ = f.Close() // nothing was written through this descriptor
 	}
@@ -161,10 +161,10 @@ func (h *Handler) Apply(c change.Change) error {
 		return err
 	}
 	h.mu.Lock()
-	h.running[text(r)] = &held{process: p, read: usage(r, p), loan: loan}
+	h.running[encodeRule(r)] = &runningLoad{process: p, read: usage(r, p), loan: loan}
 	h.mu.Unlock()
 	// After a failure below, Revert stops the process.
-	if err := h.settle(r, p.os.Pid); err != nil {
+	if err := h.joinCgroups(r, p.os.Pid); err != nil {
 		return err
 	}
 	if err := p.renew(); err != nil {
@@ -172,7 +172,7 @@ func (h *Handler) Apply(c change.Change) error {
 	}
 	switch r.Resource {
 	case change.Reads:
-		return h.awaitHold(c, p)
+		return h.awaitReadsBlocked(c, p)
 	case change.Port:
 		return nil // the server still has the port
 	case change.Lock, change.Statements:
@@ -181,27 +181,27 @@ func (h *Handler) Apply(c change.Change) error {
 	return h.awaitEffect(c)
 }
 
-// awaitHold waits until the fanotify mark is in place. It does not wait for the database to read.
-func (h *Handler) awaitHold(c change.Change, p *process) error {
+// awaitReadsBlocked waits until the fanotify mark is in place. It does not wait for the database to read.
+func (h *Handler) awaitReadsBlocked(c change.Change, p *process) error {
 	volume, err := h.openVolume(*c.Load)
 	if err != nil {
 		return err
 	}
 	defer volume.Close()
-	for deadline := time.Now().Add(effect); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(effectTimeout); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
 		if why := h.Ended(c); why != "" {
 			return fmt.Errorf("the load exited immediately: %s", why)
 		}
-		if held, err := heldUp(p.os.Pid, volume); err != nil || held {
+		if held, err := mountMarked(p.os.Pid, volume); err != nil || held {
 			return err
 		}
 	}
-	return fmt.Errorf("reads are still not blocked after %v: the node may be overloaded", effect)
+	return fmt.Errorf("reads are still not blocked after %v: the node may be overloaded", effectTimeout)
 }
 
 // awaitEffect waits until the load's usage is above zero.
 func (h *Handler) awaitEffect(c change.Change) error {
-	for deadline := time.Now().Add(effect); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(effectTimeout); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
 		if why := h.Ended(c); why != "" {
 			return fmt.Errorf("the load exited immediately: %s", why)
 		}
@@ -209,7 +209,7 @@ func (h *Handler) awaitEffect(c change.Change) error {
 			return err
 		}
 	}
-	return fmt.Errorf("the load got no CPU time for %v: the node is overloaded, or the instance is at its CPU limit", effect)
+	return fmt.Errorf("the load got no CPU time for %v: the node is overloaded, or the instance is at its CPU limit", effectTimeout)
 }
 
 // write writes a control file, which must exist.
@@ -229,9 +229,9 @@ func write(path, value string) error {
 func usage(r change.LoadRule, p *process) func() (uint64, error) {
 	switch r.Resource {
 	case change.Processor:
-		ready, _ := p.spent() // the next call reports any error
+		ready, _ := p.cpuTime() // the next call reports any error
 		return func() (uint64, error) {
-			t, err := p.spent()
+			t, err := p.cpuTime()
 			return uint64(max(0, t-ready).Milliseconds()), err
 		}
 	case change.Memory:
@@ -255,7 +255,7 @@ func usage(r change.LoadRule, p *process) func() (uint64, error) {
 func (h *Handler) Revert(c change.Change) error {
 	r := *c.Load
 	h.mu.Lock()
-	p := h.running[text(r)]
+	p := h.running[encodeRule(r)]
 	h.mu.Unlock()
 	if p != nil {
 		if err := h.release(r, p); err != nil {
@@ -263,9 +263,9 @@ func (h *Handler) Revert(c change.Change) error {
 		}
 		h.report(p)
 		h.mu.Lock()
-		delete(h.running, text(r))
+		delete(h.running, encodeRule(r))
 		h.mu.Unlock()
-	} else if err := h.await(text(r)); err != nil {
+	} else if err := h.await(encodeRule(r)); err != nil {
 		return err
 	}
 	if r.Resource == change.Memory {
@@ -276,7 +276,7 @@ func (h *Handler) Revert(c change.Change) error {
 
 // release stops a process. For a disk space load, it verifies that at least half of the space is free
 // again. The database may already have used the rest.
-func (h *Handler) release(r change.LoadRule, p *held) error {
+func (h *Handler) release(r change.LoadRule, p *runningLoad) error {
 	if r.Resource != change.Space || p.ended() {
 		return p.stop()
 	}
@@ -290,7 +290,7 @@ func (h *Handler) release(r change.LoadRule, p *held) error {
 	if err := errors.Join(herr, berr, p.stop()); err != nil {
 		return err
 	}
-	for deadline := time.Now().Add(effect); ; time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(effectTimeout); ; time.Sleep(time.Millisecond) {
 		now, _, err := spaceRoom(dir, 0)
 		if err != nil || now-before >= int64(holds)<<20/2 {
 			return err
@@ -303,8 +303,8 @@ func (h *Handler) release(r change.LoadRule, p *held) error {
 
 // await waits for a load that a previous agent started to exit.
 func (h *Handler) await(rule string) error {
-	for deadline := time.Now().Add(Lease + grace); ; time.Sleep(look / 2) {
-		left, err := strays(h.procRoot, rule)
+	for deadline := time.Now().Add(Lease + grace); ; time.Sleep(pollInterval / 2) {
+		left, err := findProcesses(h.procRoot, rule)
 		if err != nil {
 			return err
 		}
@@ -321,7 +321,7 @@ func (h *Handler) await(rule string) error {
 func (h *Handler) Hits(c change.Change) (uint64, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	p := h.running[text(*c.Load)]
+	p := h.running[encodeRule(*c.Load)]
 	if p == nil {
 		return 0, nil
 	}
@@ -342,7 +342,7 @@ func (h *Handler) Hits(c change.Change) (uint64, error) {
 func (h *Handler) Failed(c change.Change) uint64 {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if p := h.running[text(*c.Load)]; p != nil {
+	if p := h.running[encodeRule(*c.Load)]; p != nil {
 		return p.failed
 	}
 	return 0
@@ -352,7 +352,7 @@ func (h *Handler) Failed(c change.Change) uint64 {
 func (h *Handler) Ended(c change.Change) string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if p := h.running[text(*c.Load)]; p != nil && p.ended() {
+	if p := h.running[encodeRule(*c.Load)]; p != nil && p.ended() {
 		return p.why
 	}
 	return ""
@@ -361,7 +361,7 @@ func (h *Handler) Ended(c change.Change) string {
 // Remains lists the load's existing processes and cgroup, one per line. The list should be empty before
 // Apply and after Revert.
 func (h *Handler) Remains(c change.Change) ([]string, error) {
-	left, err := strays(h.procRoot, text(*c.Load))
+	left, err := findProcesses(h.procRoot, encodeRule(*c.Load))
 	if err != nil {
 		return nil, err
 	}

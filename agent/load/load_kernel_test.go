@@ -264,7 +264,7 @@ func TestALoadThatTheKernelHoldsUpEndsWhenTold(t *testing.T) {
 	require.NoError(t, unix.SchedSetaffinity(0, &one))
 	h, fault := begin(t, &r)
 	require.NoError(t, unix.SchedSetaffinity(0, &all))
-	p := h.running[text(r)]
+	p := h.running[encodeRule(r)]
 	time.Sleep(500 * time.Millisecond)
 	require.NoError(t, h.Revert(fault))
 	// Linux 6.12 holds it up for so long that it is killed.

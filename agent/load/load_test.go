@@ -178,7 +178,7 @@ func encode(t *testing.T, r change.LoadRule) string {
 func requireGone(t *testing.T, r change.LoadRule, within time.Duration) {
 	t.Helper()
 	require.LessOrEqual(t, timing.Overrun(time.Now(), func() bool {
-		left, err := strays("/proc", text(r))
+		left, err := findProcesses("/proc", encodeRule(r))
 		require.NoError(t, err)
 		return len(left) > 0
 	}), within)
@@ -231,7 +231,7 @@ func TestALoadEndsByItself(t *testing.T) {
 		db.kill()
 		require.Eventually(t, func() bool { return h.Ended(c) != "" }, 5*time.Second, time.Millisecond)
 		require.Contains(t, h.Ended(c), "target process has exited")
-		require.False(t, h.Owns(h.running[text(*c.Load)].os.Pid), "the next process of that number is another's")
+		require.False(t, h.Owns(h.running[encodeRule(*c.Load)].os.Pid), "the next process of that number is another's")
 		n, err := h.Hits(c)
 		require.NoError(t, err)
 		require.Positive(t, n, "what it used is known afterwards")
@@ -247,7 +247,7 @@ func TestALoadEndsByItself(t *testing.T) {
 		r := busy(os.Getpid(), time.Minute)
 		a := run(t, "agent", encode(t, r), "")
 		time.Sleep(Lease + time.Second)
-		left, err := strays("/proc", text(r))
+		left, err := findProcesses("/proc", encodeRule(r))
 		require.NoError(t, err)
 		require.Len(t, left, 1, "it goes on while its lease is renewed")
 		_, err = a.in.Write([]byte("x"))
@@ -264,7 +264,7 @@ func TestOtherProcessesAreReadNoFurtherThanTheyCouldBeLoads(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(proc, pid, "cmdline"), []byte(line), 0o600))
 		require.NoError(t, os.Truncate(filepath.Join(proc, pid, "cmdline"), length))
 	}
-	found, err := strays(proc, "rule")
+	found, err := findProcesses(proc, "rule")
 	require.NoError(t, err)
 	require.Equal(t, []int{7}, found)
 }
@@ -276,7 +276,7 @@ func TestALoadThatCannotBeginIsTold(t *testing.T) {
 	require.ErrorContains(t, err, "read rule")
 	db := run(t, "database", "", "")
 	db.kill()
-	_, err = start(text(busy(1, time.Minute)), db.Process.Pid, nil)
+	_, err = start(encodeRule(busy(1, time.Minute)), db.Process.Pid, nil)
 	require.ErrorContains(t, err, "has exited")
 	r := busy(os.Getpid(), -time.Second)
 	err = New("/proc").Apply(change.Change{Class: change.Load, Load: &r})
@@ -292,7 +292,7 @@ func TestALoadBeginsOnlyOnceItHasLeftTheAgentsCgroups(t *testing.T) {
 		return errors.New("no room")
 	}
 	require.ErrorContains(t, h.Apply(c), "out of the agent's cgroup: no room")
-	require.Equal(t, h.running[text(r)].os.Pid, left)
+	require.Equal(t, h.running[encodeRule(r)].os.Pid, left)
 	require.NoError(t, h.Revert(c))
 }
 
@@ -306,7 +306,7 @@ func TestALoadRunsWhereTheAgentMay(t *testing.T) {
 	}
 	child := run(t, "database", "", "")
 	require.NoError(t, unix.SchedSetaffinity(child.Process.Pid, &one)) // as its new cgroup has it
-	require.NoError(t, runWhereWeDo(child.Process.Pid))
+	require.NoError(t, restrictToAgentCPUs(child.Process.Pid))
 	require.NoError(t, unix.SchedGetaffinity(child.Process.Pid, &now))
 	require.Equal(t, own, now)
 }

@@ -11,11 +11,11 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// lookAtLock is the interval between queries for blocked sessions. The idle timeout is a second
+// lockPollInterval is the interval between queries for blocked sessions. The idle timeout is a second
 // safeguard: the server closes the session even if the load process does not exit.
 const (
-	lookAtLock = 500 * time.Millisecond
-	silence    = 10 * time.Second
+	lockPollInterval = 500 * time.Millisecond
+	idleTimeout      = 10 * time.Second
 )
 
 // server is a database session that runs statements.
@@ -45,9 +45,9 @@ type locking struct {
 
 // obstacle is a condition under which a lock would affect more than the table.
 type obstacle struct {
-	// ask returns a row if the condition is true.
-	ask  statement
-	says string
+	// query returns a row if the condition is true.
+	query   statement
+	message string
 }
 
 // lockingOf returns the statements for a rule. They set the client encoding first, so that the server
@@ -70,7 +70,7 @@ func lockingOf(e state.Engine, r change.LoadRule) locking {
 		return locking{
 			obstacles: obstacles,
 			// A server thread that waits for a lock does not notice a client disconnect.
-			before:  []statement{{"SET NAMES utf8mb4"}, {fmt.Sprintf("SET SESSION lock_wait_timeout=1, wait_timeout=%d", int(silence.Seconds()))}},
+			before:  []statement{{"SET NAMES utf8mb4"}, {fmt.Sprintf("SET SESSION lock_wait_timeout=1, wait_timeout=%d", int(idleTimeout.Seconds()))}},
 			lock:    []statement{{"/* mooring */ LOCK TABLES " + table + " " + mode}},
 			held:    statement{"SHOW /* mooring */ OPEN TABLES WHERE `Database` = ? AND `Table` = ? AND In_use > 0", r.Schema, r.Table},
 			waiting: statement{"/* mooring */ SELECT ID FROM information_schema.PROCESSLIST WHERE STATE LIKE 'Waiting for table %lock'"},
@@ -86,7 +86,7 @@ func lockingOf(e state.Engine, r change.LoadRule) locking {
 			"not an application table, and locking it could block the server itself: specify an application table",
 		}},
 		before: []statement{{"SET client_encoding = 'UTF8'"}, {`/* mooring */ SELECT set_config(name, CASE name WHEN 'transaction_timeout' THEN '0' ELSE $1 END, false)
-FROM pg_settings WHERE name IN ('idle_in_transaction_session_timeout', 'transaction_timeout')`, fmt.Sprint(silence.Milliseconds())}},
+FROM pg_settings WHERE name IN ('idle_in_transaction_session_timeout', 'transaction_timeout')`, fmt.Sprint(idleTimeout.Milliseconds())}},
 	}
 	if r.Exclusive {
 		// Only this lock mode is replicated through the WAL (LockAcquireExtended in
@@ -150,25 +150,25 @@ func (l *locker) work() error {
 
 // lock acquires the lock and verifies that the session holds it.
 func (l *locker) lock(s server, with locking) error {
-	for _, ask := range with.before {
-		if _, err := s.Ask(ask...); err != nil {
+	for _, stmt := range with.before {
+		if _, err := s.Ask(stmt...); err != nil {
 			return fmt.Errorf("prepare the session: %w", err)
 		}
 	}
 	for _, o := range with.obstacles {
-		rows, err := s.Ask(o.ask...)
+		rows, err := s.Ask(o.query...)
 		if err != nil {
 			return l.denied(err)
 		}
 		if len(rows) > 0 {
-			return fmt.Errorf("%q.%q is %s", l.rule.Schema, l.rule.Table, o.says)
+			return fmt.Errorf("%q.%q is %s", l.rule.Schema, l.rule.Table, o.message)
 		}
 	}
-	if err := alone(s, with); err != nil {
+	if err := checkNoReplicas(s, with); err != nil {
 		return err
 	}
-	for _, ask := range with.lock {
-		if _, err := s.Ask(ask...); err != nil {
+	for _, stmt := range with.lock {
+		if _, err := s.Ask(stmt...); err != nil {
 			return l.denied(err)
 		}
 	}
@@ -182,8 +182,8 @@ func (l *locker) lock(s server, with locking) error {
 	return nil
 }
 
-// alone returns an error if replicas would also take the lock.
-func alone(s server, with locking) error {
+// checkNoReplicas returns an error if replicas would also take the lock.
+func checkNoReplicas(s server, with locking) error {
 	if with.replicas == nil {
 		return nil
 	}
@@ -224,12 +224,12 @@ func (l *locker) denied(err error) error {
 // watch counts blocked statements until the session ends or a replica appears.
 func (l *locker) watch(s server, with locking) error {
 	waiting := map[string]bool{}
-	for n := int64(1); ; time.Sleep(lookAtLock) {
+	for n := int64(1); ; time.Sleep(lockPollInterval) {
 		rows, err := s.Ask(with.waiting...)
 		if err != nil {
 			return fmt.Errorf("the session that held the lock has ended: %w", err)
 		}
-		if err := alone(s, with); err != nil {
+		if err := checkNoReplicas(s, with); err != nil {
 			return err
 		}
 		// A session that is blocked in consecutive polls counts as one statement.

@@ -21,8 +21,8 @@ const Command = "load"
 const (
 	// Lease is how long a load continues without a renewal from the agent.
 	Lease = 3 * time.Second
-	// look is the interval at which a load adjusts its usage and checks whether to exit.
-	look = 100 * time.Millisecond
+	// pollInterval is the interval at which a load adjusts its usage and checks whether to exit.
+	pollInterval = 100 * time.Millisecond
 )
 
 // Descriptors of the process, in the order in which start passes them.
@@ -41,7 +41,7 @@ func Main(text string) error {
 	// instance's service also stops the load.
 	signal.Reset(os.Interrupt, syscall.SIGTERM)
 	report := os.NewFile(reportFD, "report")
-	why, err := carryOut(text, report)
+	why, err := runLoad(text, report)
 	if err != nil {
 		why = err.Error()
 	}
@@ -50,8 +50,8 @@ func Main(text string) error {
 	return err
 }
 
-// carryOut runs the load and returns the reason why it ended.
-func carryOut(text string, report *os.File) (why string, err error) {
+// runLoad runs the load and returns the reason why it ended.
+func runLoad(text string, report *os.File) (why string, err error) {
 	var r change.LoadRule
 	if err := json.Unmarshal([]byte(text), &r); err != nil {
 		return "", fmt.Errorf("read rule: %w", err)
@@ -65,14 +65,14 @@ func carryOut(text string, report *os.File) (why string, err error) {
 	if err != nil {
 		return "", err
 	}
-	g := &guard{deadline: r.Deadline, lease: bootTime() + patience}
+	g := &guard{deadline: r.Deadline, lease: bootTime() + readyTimeout}
 	if _, err := report.WriteString(ready); err != nil {
 		return "", fmt.Errorf("report readiness: %w", err)
 	}
 	// The work can block in the kernel on memory or disk I/O, which must not delay the exit.
 	failed := make(chan error, 1)
 	for working := false; ; {
-		if why, err := g.over(); why != "" || err != nil {
+		if why, err := g.exitReason(); why != "" || err != nil {
 			return why, err
 		}
 		if g.begun && !working {
@@ -98,15 +98,15 @@ func worker(r change.LoadRule) (func() error, error) {
 	case change.Space:
 		return (&filler{fd: fileFD, free: r.FreeBytes, stride: maxStride}).work, nil
 	case change.Reads:
-		p, err := newPorter(r)
+		p, err := newReadBlocker(r)
 		if err != nil {
 			return nil, err
 		}
 		return p.work, nil
 	case change.Port:
-		return newOccupier(r).work, nil
+		return newPortLoad(r).work, nil
 	case change.Connections:
-		c, err := newCrowd(r)
+		c, err := newConnectionLoad(r)
 		if err != nil {
 			return nil, err
 		}
@@ -118,7 +118,7 @@ func worker(r change.LoadRule) (func() error, error) {
 		}
 		return l.work, nil
 	case change.Statements:
-		b, err := newBurst(r)
+		b, err := newStatementLoad(r)
 		if err != nil {
 			return nil, err
 		}
@@ -132,13 +132,13 @@ type guard struct {
 	deadline, lease time.Duration
 	// begun is true once the agent has moved this process to its cgroups and started the load.
 	begun bool
-	heard [64]byte
+	buf   [64]byte
 }
 
-// over waits up to one poll interval and returns the reason to exit, or "" to continue.
-func (g *guard) over() (string, error) {
+// exitReason waits up to one poll interval and returns the reason to exit, or "" to continue.
+func (g *guard) exitReason() (string, error) {
 	fds := []unix.PollFd{{Fd: controlFD, Events: unix.POLLIN}, {Fd: lifeFD, Events: unix.POLLIN}}
-	wait := max(0, min(look, g.deadline-bootTime()+time.Millisecond))
+	wait := max(0, min(pollInterval, g.deadline-bootTime()+time.Millisecond))
 	if _, err := unix.Poll(fds, int(wait.Milliseconds())); err != nil && !errors.Is(err, unix.EINTR) {
 		return "", fmt.Errorf("wait for the agent: %w", err)
 	}
@@ -146,7 +146,7 @@ func (g *guard) over() (string, error) {
 		return "the target process has exited", nil
 	}
 	if fds[0].Revents != 0 {
-		if n, _ := unix.Read(controlFD, g.heard[:]); n <= 0 {
+		if n, _ := unix.Read(controlFD, g.buf[:]); n <= 0 {
 			return "stopped on request", nil
 		}
 		g.begun, g.lease = true, bootTime()+Lease

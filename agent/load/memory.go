@@ -18,15 +18,15 @@ import (
 )
 
 const (
-	// grain is the smallest amount to allocate or release. Smaller differences are noise.
-	grain = 1 << 20
-	// mouthful is the maximum allocation per poll.
-	mouthful = 256 << 20
-	// bite is the size of the chunks that are filled and then marked MADV_FREE.
-	bite = 4 << 20
-	// tidy is the number of polls between garbage collections. Automatic collection is off, because it
+	// minAdjustment is the smallest amount to allocate or release. Smaller differences are noise.
+	minAdjustment = 1 << 20
+	// maxAllocation is the maximum allocation per poll.
+	maxAllocation = 256 << 20
+	// cushionChunk is the size of the chunks that are filled and then marked MADV_FREE.
+	cushionChunk = 4 << 20
+	// pollsPerGC is the number of polls between garbage collections. Automatic collection is off, because it
 	// would make all threads wait for one that is blocked in the kernel.
-	tidy = 100
+	pollsPerGC = 100
 	// groupName is the cgroup of a memory load, below that of the pod.
 	groupName = "mooring.load"
 )
@@ -48,14 +48,14 @@ type ballast struct {
 
 func (b *ballast) work() error {
 	debug.SetGCPercent(-1)
-	for looks := 0; ; looks++ {
-		if looks%tidy == 0 {
+	for polls := 0; ; polls++ {
+		if polls%pollsPerGC == 0 {
 			runtime.GC()
 		}
 		if err := b.adjust(); err != nil {
 			return err
 		}
-		time.Sleep(look)
+		time.Sleep(pollInterval)
 	}
 }
 
@@ -70,7 +70,7 @@ func (b *ballast) adjust() error {
 			return err
 		}
 		// A database allocates less than a quarter of its limit between two polls.
-		b.cushion = min(max(limit/4, 256<<20), 1<<30, limit) &^ (bite - 1)
+		b.cushion = min(max(limit/4, 256<<20), 1<<30, limit) &^ (cushionChunk - 1)
 		b.end = b.cushion
 	}
 	spare, err := nodeSpare("/proc")
@@ -78,10 +78,10 @@ func (b *ballast) adjust() error {
 		return err
 	}
 	switch room = min(room, spare); {
-	case room >= grain:
-		return b.take(min(room, mouthful))
-	case room <= -grain:
-		return b.give(-room)
+	case room >= minAdjustment:
+		return b.allocate(min(room, maxAllocation))
+	case room <= -minAdjustment:
+		return b.release(-room)
 	}
 	return nil
 }
@@ -115,14 +115,14 @@ func reserve(size int64) ([]byte, error) {
 	return area, nil
 }
 
-// take allocates n bytes, refilling the MADV_FREE part first.
-func (b *ballast) take(n int64) error {
+// allocate allocates n bytes, refilling the MADV_FREE part first.
+func (b *ballast) allocate(n int64) error {
 	page := int64(os.Getpagesize())
-	for at := int64(0); at < b.cushion && n > 0; at += bite {
-		part := b.area[at : at+bite]
+	for at := int64(0); at < b.cushion && n > 0; at += cushionChunk {
+		part := b.area[at : at+cushionChunk]
 		missing := false
 		// A reclaimed page reads as zero.
-		for i := int64(0); i < bite && n > 0; i += page {
+		for i := int64(0); i < cushionChunk && n > 0; i += page {
 			if part[i] == 0 {
 				part[i], missing = 1, true
 				n -= page
@@ -140,8 +140,8 @@ func (b *ballast) take(n int64) error {
 	return nil
 }
 
-// give releases n bytes, taking them from the MADV_FREE part last.
-func (b *ballast) give(n int64) error {
+// release releases n bytes, taking them from the MADV_FREE part last.
+func (b *ballast) release(n int64) error {
 	page := int64(os.Getpagesize())
 	from, to := max(b.cushion, b.end-n)/page*page, min(b.end, int64(len(b.area)))
 	n -= to - from
@@ -170,7 +170,7 @@ func nodeSpare(procRoot string) (int64, error) {
 		return 0, fmt.Errorf("read the node's memory: %w", err)
 	}
 	const evicts = 100 << 20
-	figures := map[string]int64{}
+	meminfo := map[string]int64{}
 	for line := range strings.Lines(string(text)) {
 		name, value, _ := strings.Cut(line, ":")
 		if name != "MemTotal" && name != "MemFree" && name != "Inactive(file)" {
@@ -180,10 +180,10 @@ func nodeSpare(procRoot string) (int64, error) {
 		if err != nil {
 			return 0, fmt.Errorf("read the node's memory: %w", err)
 		}
-		figures[name] = kib << 10
+		meminfo[name] = kib << 10
 	}
-	if len(figures) != 3 {
+	if len(meminfo) != 3 {
 		return 0, errors.New("the node does not report its free memory")
 	}
-	return figures["MemFree"] + figures["Inactive(file)"] - figures["MemTotal"]/10 - evicts, nil
+	return meminfo["MemFree"] + meminfo["Inactive(file)"] - meminfo["MemTotal"]/10 - evicts, nil
 }

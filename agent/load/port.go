@@ -12,22 +12,22 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// occupier binds a server's port as soon as the server exits, so that a restarted server cannot. It
+// portLoad binds a server's port as soon as the server exits, so that a restarted server cannot. It
 // resets incoming connections.
-type occupier struct {
+type portLoad struct {
 	namespace, counter, port int
-	six                      bool // whether clients reach the server by IPv6
+	ipv6                     bool // whether clients reach the server by IPv6
 	held                     []int
 }
 
-// retake is the interval between bind attempts. It is shorter than a server restart.
-const retake = 2 * time.Millisecond
+// bindInterval is the interval between bind attempts. It is shorter than a server restart.
+const bindInterval = 2 * time.Millisecond
 
-func newOccupier(r change.LoadRule) *occupier {
-	return &occupier{namespace: fileFD + 1, counter: fileFD, port: int(r.Address.Port()), six: !r.Address.Addr().Unmap().Is4()}
+func newPortLoad(r change.LoadRule) *portLoad {
+	return &portLoad{namespace: fileFD + 1, counter: fileFD, port: int(r.Address.Port()), ipv6: !r.Address.Addr().Unmap().Is4()}
 }
 
-func (o *occupier) work() error {
+func (o *portLoad) work() error {
 	runtime.LockOSThread()
 	if err := unix.Setns(o.namespace, unix.CLONE_NEWNET); err != nil {
 		return fmt.Errorf("enter the instance's network namespace: %w", err)
@@ -35,7 +35,7 @@ func (o *occupier) work() error {
 	// Bind the server's address family first. The other family may be free while the server runs, and
 	// clients rely on connections to it being refused.
 	missing := []unix.Sockaddr{&unix.SockaddrInet4{Port: o.port}, &unix.SockaddrInet6{Port: o.port}}
-	if o.six {
+	if o.ipv6 {
 		slices.Reverse(missing)
 	}
 	for {
@@ -56,8 +56,8 @@ func (o *occupier) work() error {
 		if err := unix.Ftruncate(o.counter, int64(len(o.held))); err != nil {
 			return fmt.Errorf("count what is held: %w", err)
 		}
-		o.turnAway()
-		time.Sleep(retake)
+		o.resetPending()
+		time.Sleep(bindInterval)
 	}
 }
 
@@ -89,8 +89,8 @@ func listen(address unix.Sockaddr) (int, error) {
 	return fd, nil
 }
 
-// turnAway resets all pending connections.
-func (o *occupier) turnAway() {
+// resetPending resets all pending connections.
+func (o *portLoad) resetPending() {
 	for _, fd := range o.held {
 		for {
 			c, _, err := unix.Accept4(fd, unix.SOCK_CLOEXEC)

@@ -47,7 +47,7 @@ const probedWait = 20 * time.Millisecond
 // Probe starts a small CPU load outside any instance, stops it and verifies that it has exited.
 func (h *Handler) Probe() (detail string, err error) {
 	c := change.Change{Class: change.Load, Load: &change.LoadRule{
-		Resource: change.Processor, PID: os.Getpid(), Life: os.Getpid(), Millicores: 100, Deadline: bootTime() + patience,
+		Resource: change.Processor, PID: os.Getpid(), Life: os.Getpid(), Millicores: 100, Deadline: bootTime() + readyTimeout,
 	}}
 	begun := time.Now()
 	if err := h.Apply(c); err != nil {

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// patience is how long a load process may take to become ready on a busy node.
-	patience = 20 * time.Second
+	// readyTimeout is how long a load process may take to become ready on a busy node.
+	readyTimeout = 20 * time.Second
 	// grace is the time between a stop request and SIGKILL.
 	grace = time.Second
 )
@@ -34,8 +34,8 @@ type process struct {
 	why   string
 	total time.Duration
 	end   sync.Once
-	// impatient is true if the agent killed the process because it ignored a stop request.
-	impatient atomic.Bool
+	// forceKilled is true if the agent killed the process because it ignored a stop request.
+	forceKilled atomic.Bool
 }
 
 // start runs "mooring-agent load RULE" and waits until it is ready to be moved to its cgroups. The load
@@ -87,8 +87,8 @@ func start(rule string, life int, more ...*os.File) (*process, error) {
 		default:
 		}
 		return nil, errors.Join(fmt.Errorf("a load exited before it was ready: %s", p.why), p.stop())
-	case <-time.After(patience):
-		return nil, errors.Join(fmt.Errorf("a load was not ready after %v: the node may be overloaded", patience), p.stop())
+	case <-time.After(readyTimeout):
+		return nil, errors.Join(fmt.Errorf("a load was not ready after %v: the node may be overloaded", readyTimeout), p.stop())
 	}
 }
 
@@ -114,7 +114,7 @@ func (p *process) follow(report *os.File, begun chan<- struct{}) {
 	switch {
 	case err != nil:
 		p.why = fmt.Sprintf("waiting for its exit failed: %v", err)
-	case p.why == "" && killed(status) && p.impatient.Load():
+	case p.why == "" && killed(status) && p.forceKilled.Load():
 		p.why = "killed because it did not stop on request"
 	case p.why == "" && killed(status):
 		p.why = "its process was killed, probably by the OOM killer"
@@ -158,7 +158,7 @@ func (p *process) stop() error {
 			return nil
 		case <-time.After(wait):
 		}
-		p.impatient.Store(true)
+		p.forceKilled.Store(true)
 		if err := p.os.Kill(); err != nil && !errors.Is(err, os.ErrProcessDone) {
 			return fmt.Errorf("end load %d: %w", p.os.Pid, err)
 		}
@@ -166,8 +166,8 @@ func (p *process) stop() error {
 	return fmt.Errorf("load process %d was killed but has not exited: it is blocked in the kernel; see its stack in /proc", p.os.Pid)
 }
 
-// spent returns the CPU time that the process has used.
-func (p *process) spent() (time.Duration, error) {
+// cpuTime returns the CPU time that the process has used.
+func (p *process) cpuTime() (time.Duration, error) {
 	if p.ended() {
 		return p.total, nil
 	}
@@ -191,9 +191,9 @@ func (p *process) file(fd int) (st unix.Stat_t, err error) {
 	return st, nil
 }
 
-// strays returns the PIDs of the load processes for a rule, including those that a previous agent
+// findProcesses returns the PIDs of the load processes for a rule, including those that a previous agent
 // started.
-func strays(procRoot, rule string) ([]int, error) {
+func findProcesses(procRoot, rule string) ([]int, error) {
 	entries, err := os.ReadDir(procRoot)
 	if err != nil {
 		return nil, fmt.Errorf("list processes: %w", err)

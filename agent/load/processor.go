@@ -13,9 +13,9 @@ const (
 	// pause is how long a thread sleeps when it is ahead of its CPU target. It is well below the CFS
 	// period of 100 ms, so that usage is even.
 	pause = 5 * time.Millisecond
-	// arrears limits how much missed CPU time a throttled thread makes up for. Without it, the load
+	// maxCPUBacklog limits how much missed CPU time a throttled thread makes up for. Without it, the load
 	// would exceed its target once the instance is idle.
-	arrears = 20 * time.Millisecond
+	maxCPUBacklog = 20 * time.Millisecond
 )
 
 // burner consumes CPU time.
@@ -30,16 +30,16 @@ func newBurner(millicores int64) *burner {
 	var waiting sync.WaitGroup
 	// The first thread regulates the CPU time of the whole process, including the Go runtime's overhead.
 	// The others regulate only their own share.
-	cpus, processor := float64(millicores)/1000, int32(unix.CLOCK_PROCESS_CPUTIME_ID)
+	cpus, cpuClock := float64(millicores)/1000, int32(unix.CLOCK_PROCESS_CPUTIME_ID)
 	for range threads {
 		waiting.Add(1)
-		go func(cpus float64, processor int32) {
+		go func(cpus float64, cpuClock int32) {
 			runtime.LockOSThread()
 			waiting.Done()
 			<-b.gate
-			burn(cpus, processor)
-		}(cpus, processor)
-		cpus, processor = float64(millicores)/1000/float64(threads), unix.CLOCK_THREAD_CPUTIME_ID
+			burn(cpus, cpuClock)
+		}(cpus, cpuClock)
+		cpus, cpuClock = float64(millicores)/1000/float64(threads), unix.CLOCK_THREAD_CPUTIME_ID
 	}
 	waiting.Wait()
 	debug.SetGCPercent(-1)
@@ -54,14 +54,14 @@ func (b *burner) work() error {
 
 // burn loops forever, spinning and sleeping so that the given CPU clock advances by cpus seconds per
 // second. It compensates for scheduling delays.
-func burn(cpus float64, processor int32) {
-	began, used := clock(unix.CLOCK_MONOTONIC), clock(processor)
+func burn(cpus float64, cpuClock int32) {
+	began, used := clock(unix.CLOCK_MONOTONIC), clock(cpuClock)
 	rest := unix.NsecToTimespec(int64(pause))
 	x := uint64(88172645463325252)
 	for {
-		now, spent := clock(unix.CLOCK_MONOTONIC), clock(processor)
+		now, spent := clock(unix.CLOCK_MONOTONIC), clock(cpuClock)
 		owed := time.Duration(cpus*float64(now-began)) - (spent - used)
-		if late := owed - arrears; late > 0 {
+		if late := owed - maxCPUBacklog; late > 0 {
 			began += time.Duration(float64(late) / cpus)
 		}
 		if owed > 0 {

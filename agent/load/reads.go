@@ -15,33 +15,33 @@ import (
 	"github.com/mooring-dev/mooring/agent/peek"
 )
 
-// heldAccesses are the fanotify permission events. The kernel blocks each access until it gets a
+// permissionEvents are the fanotify permission events. The kernel blocks each access until it gets a
 // response or the fanotify group is closed.
-const heldAccesses = unix.FAN_OPEN_PERM | unix.FAN_ACCESS_PERM
+const permissionEvents = unix.FAN_OPEN_PERM | unix.FAN_ACCESS_PERM
 
-// porter handles the fanotify permission events of a volume. It never responds to the instance's
+// readBlocker handles the fanotify permission events of a volume. It never responds to the instance's
 // processes, and allows all others immediately. When this process exits, the kernel closes the group and
 // resumes the blocked processes (fanotify_release in fs/notify/fanotify/fanotify_user.c).
-type porter struct {
+type readBlocker struct {
 	counter, group, volume int
 	// cgroup is the cgroup path of the instance's main process.
 	cgroup string
 	held   int64
 }
 
-// maxHeld is the maximum number of blocked accesses, beyond which the kernel would deny them. It exceeds
+// maxBlocked is the maximum number of blocked accesses, beyond which the kernel would deny them. It exceeds
 // the number of threads in any server.
-const maxHeld = 65_536
+const maxBlocked = 65_536
 
-func newPorter(r change.LoadRule) (*porter, error) {
-	if err := allowDescriptors(maxHeld); err != nil {
+func newReadBlocker(r change.LoadRule) (*readBlocker, error) {
+	if err := allowDescriptors(maxBlocked); err != nil {
 		return nil, err
 	}
 	own, err := cgroupOf(r.PID)
 	if err != nil {
 		return nil, fmt.Errorf("find the instance's cgroup: %w", err)
 	}
-	return &porter{counter: fileFD, group: fileFD + 1, volume: fileFD + 2, cgroup: own}, nil
+	return &readBlocker{counter: fileFD, group: fileFD + 1, volume: fileFD + 2, cgroup: own}, nil
 }
 
 func cgroupOf(pid int) (string, error) {
@@ -73,8 +73,8 @@ func memoryCgroup(membership string) (string, error) {
 
 // work adds the fanotify mark and handles events forever. The load adds the mark itself, so that no
 // other process still has the group open by then.
-func (p *porter) work() error {
-	if err := holdUp(p.group, p.volume); err != nil {
+func (p *readBlocker) work() error {
+	if err := markMount(p.group, p.volume); err != nil {
 		return err
 	}
 	if err := unix.Close(p.volume); err != nil {
@@ -102,7 +102,7 @@ func (p *porter) work() error {
 // answer allows an access unless it comes from the instance. The kernel identifies a pending access by
 // its descriptor number. For a blocked access, Dup3 therefore keeps the number reserved while closing
 // the file.
-func (p *porter) answer(event *unix.FanotifyEventMetadata) error {
+func (p *readBlocker) answer(event *unix.FanotifyEventMetadata) error {
 	if event.Fd < 0 {
 		return nil
 	}
@@ -123,8 +123,8 @@ func (p *porter) answer(event *unix.FanotifyEventMetadata) error {
 	return err
 }
 
-// openPorter opens the counter, fanotify group and volume for the load process.
-func (h *Handler) openPorter(r change.LoadRule) ([]*os.File, error) {
+// openReadBlockerFiles opens the counter, fanotify group and volume for the load process.
+func (h *Handler) openReadBlockerFiles(r change.LoadRule) ([]*os.File, error) {
 	volume, err := h.openVolume(r)
 	if err != nil {
 		return nil, err
@@ -161,7 +161,7 @@ func openCounter() (*os.File, error) {
 // openVolume calls findVolume with a timeout. Otherwise, a hung file system would prevent all faults on
 // the node from starting or stopping.
 func (h *Handler) openVolume(r change.LoadRule) (*os.File, error) {
-	return peek.Await(&h.files, effect, "open data directory "+h.dataDir(r), func() (*os.File, error) { return h.findVolume(r) })
+	return peek.Await(&h.files, effectTimeout, "open data directory "+h.dataDir(r), func() (*os.File, error) { return h.findVolume(r) })
 }
 
 // findVolume opens the data directory in the instance's mount namespace. It rejects a directory on the
@@ -216,17 +216,17 @@ func mountOf(f *os.File) (string, error) {
 	return "", fmt.Errorf("the kernel does not report the mount of %s", f.Name())
 }
 
-// holdUp enables permission events for the volume's mount. Other mounts of the same file system are not
+// markMount enables permission events for the volume's mount. Other mounts of the same file system are not
 // affected.
-func holdUp(group, volume int) error {
-	if err := unix.FanotifyMark(group, unix.FAN_MARK_ADD|unix.FAN_MARK_MOUNT, heldAccesses, volume, "."); err != nil {
+func markMount(group, volume int) error {
+	if err := unix.FanotifyMark(group, unix.FAN_MARK_ADD|unix.FAN_MARK_MOUNT, permissionEvents, volume, "."); err != nil {
 		return fmt.Errorf("block reads of the volume: %w", err)
 	}
 	return nil
 }
 
-// heldUp reports whether the load process has a fanotify mark on the volume's mount.
-func heldUp(pid int, volume *os.File) (bool, error) {
+// mountMarked reports whether the load process has a fanotify mark on the volume's mount.
+func mountMarked(pid int, volume *os.File) (bool, error) {
 	mount, err := mountOf(volume)
 	if err != nil {
 		return false, err
@@ -239,7 +239,7 @@ func heldUp(pid int, volume *os.File) (bool, error) {
 	for line := range strings.Lines(string(info)) {
 		var number, flags, mask uint64
 		n, _ := fmt.Sscanf(line, "fanotify mnt_id:%x mflags:%x mask:%x", &number, &flags, &mask)
-		if n == 3 && strconv.FormatUint(number, 10) == mount && mask&heldAccesses == heldAccesses {
+		if n == 3 && strconv.FormatUint(number, 10) == mount && mask&permissionEvents == permissionEvents {
 			return true, nil
 		}
 	}

@@ -22,11 +22,11 @@ type Logins interface {
 }
 
 const (
-	// sessionEffect is how long a load may take to open all its sessions and get a response.
-	sessionEffect = 10 * time.Second
-	// lending is the timeout for reading credentials. It is short because starting a fault reads them
+	// sessionTimeout is how long a load may take to open all its sessions and get a response.
+	sessionTimeout = 10 * time.Second
+	// credentialsTimeout is the timeout for reading credentials. It is short because starting a fault reads them
 	// three times and blocks the node's other faults.
-	lending = 700 * time.Millisecond
+	credentialsTimeout = 700 * time.Millisecond
 	// These prefixes of a load's exit reason indicate a rejected login and a locked account.
 	refused   = "the login of the active probe was refused: "
 	lockedOut = "the account of the active probe is locked: "
@@ -37,12 +37,12 @@ func needsLogin(r change.LoadRule) bool {
 	return r.Resource == change.Lock || r.Resource == change.Statements
 }
 
-// lend returns the credentials for the rule's server. The caller wipes them.
-func (h *Handler) lend(r change.LoadRule) (*active.Loan, error) {
+// credentials returns the credentials for the rule's server. The caller wipes them.
+func (h *Handler) credentials(r change.LoadRule) (*active.Loan, error) {
 	if h.Logins == nil {
 		return nil, errors.New("this agent has no database logins")
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), lending)
+	ctx, cancel := context.WithTimeout(context.Background(), credentialsTimeout)
 	defer cancel()
 	l, err := h.Logins.Lend(ctx, r.PID)
 	if err != nil {
@@ -125,12 +125,12 @@ func (h *Handler) AwaitLogin(c change.Change) error {
 		return nil
 	}
 	h.mu.Lock()
-	p := h.running[text(*c.Load)]
+	p := h.running[encodeRule(*c.Load)]
 	h.mu.Unlock()
 	if p == nil {
 		return errors.New("the load has already finished")
 	}
-	for deadline := time.Now().Add(sessionEffect); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(sessionTimeout); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
 		if n, err := h.Hits(c); err != nil || n > 0 {
 			return err
 		}
@@ -139,12 +139,12 @@ func (h *Handler) AwaitLogin(c change.Change) error {
 			return fmt.Errorf("the load exited immediately: %s", p.why)
 		}
 	}
-	return fmt.Errorf("the server did not accept and answer the load's session within %v", sessionEffect)
+	return fmt.Errorf("the server did not accept and answer the load's session within %v", sessionTimeout)
 }
 
 // report notifies the prober, once, if the load exited because its login was rejected.
-func (h *Handler) report(p *held) {
-	p.told.Do(func() {
+func (h *Handler) report(p *runningLoad) {
+	p.reportOnce.Do(func() {
 		if locked := strings.HasPrefix(p.why, lockedOut); locked || strings.HasPrefix(p.why, refused) {
 			h.Logins.Refused(p.loan, locked)
 		}

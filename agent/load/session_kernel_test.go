@@ -259,7 +259,7 @@ func (s tables) locks(t *testing.T) {
 // requireNoSecret looks where others could read what a load was started with.
 func requireNoSecret(t *testing.T, r change.LoadRule) {
 	t.Helper()
-	pids, err := strays("/proc", text(r))
+	pids, err := findProcesses("/proc", encodeRule(r))
 	require.NoError(t, err)
 	require.Len(t, pids, 1)
 	for _, file := range []string{"cmdline", "environ"} {

@@ -112,7 +112,7 @@ func TestALockEndsWhenAReplicaAppears(t *testing.T) {
 		s.mu.Lock()
 		s.answers = map[string][][]string{"SELECT 'one is connected'": {{"one is connected"}}}
 		s.mu.Unlock()
-		time.Sleep(lookAtLock)
+		time.Sleep(lockPollInterval)
 		require.ErrorContains(t, <-ended, "the replicas of this server (one is connected)")
 	})
 }
@@ -156,11 +156,11 @@ func TestStatementsThatWaitAreCountedOnce(t *testing.T) {
 		l := &locker{count: func(n int64) error { counted = append(counted, n); return nil }}
 		ended := make(chan error, 1)
 		go func() { ended <- l.watch(s, lockingOf(state.PostgreSQL, l.rule)) }()
-		time.Sleep(2*lookAtLock + time.Millisecond)
+		time.Sleep(2*lockPollInterval + time.Millisecond)
 		s.mu.Lock()
 		s.answers = map[string][][]string{"SELECT pid": {{"8"}, {"9"}}}
 		s.mu.Unlock()
-		time.Sleep(lookAtLock)
+		time.Sleep(lockPollInterval)
 		s.mu.Lock()
 		s.fails = map[string]error{"SELECT pid": &active.Failure{Reason: active.ReasonGone}}
 		s.mu.Unlock()
@@ -179,11 +179,11 @@ func TestABurstKeepsToItsRate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				b := &burst{sessions: 4, rate: 100}
+				b := &statementLoad{sessions: 4, rate: 100}
 				s := &scripted{takes: c.takes}
 				ended := make(chan error, b.sessions)
 				for i := range b.sessions {
-					go func() { ended <- b.keepAsking(s, canned(state.PostgreSQL, false), i) }()
+					go func() { ended <- b.runSession(s, loadStatement(state.PostgreSQL, false), i) }()
 				}
 				time.Sleep(10 * time.Second)
 				done := b.done.Load()

@@ -12,8 +12,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// settle moves a load process to its target cgroups before the load starts.
-func (h *Handler) settle(r change.LoadRule, pid int) error {
+// joinCgroups moves a load process to its target cgroups before the load starts.
+func (h *Handler) joinCgroups(r change.LoadRule, pid int) error {
 	if h.Leave != nil {
 		if err := h.Leave(pid); err != nil {
 			return fmt.Errorf("move a load out of the agent's cgroup: %w", err)
@@ -35,12 +35,12 @@ func (h *Handler) settle(r change.LoadRule, pid int) error {
 	if r.Resource == change.Processor {
 		return nil // a CPU load must run on the instance's CPUs
 	}
-	return runWhereWeDo(pid)
+	return restrictToAgentCPUs(pid)
 }
 
-// runWhereWeDo restricts a process's threads to the agent's CPUs. Outside the agent's cgroup, it could
+// restrictToAgentCPUs restricts a process's threads to the agent's CPUs. Outside the agent's cgroup, it could
 // otherwise use CPUs that the kubelet assigned exclusively to other pods.
-func runWhereWeDo(pid int) error {
+func restrictToAgentCPUs(pid int) error {
 	var own unix.CPUSet
 	if err := unix.SchedGetaffinity(0, &own); err != nil {
 		return fmt.Errorf("read the agent's CPUs: %w", err)

@@ -19,50 +19,50 @@ import (
 const (
 	// grace is how long after Apply the machine goes down.
 	grace = 2 * time.Second
-	// writing is the timeout for syncing file systems, so that a hung disk cannot prevent the fault.
-	writing = 10 * time.Second
-	// leastLeft is the minimum time that must remain until the wake alarm after the sync, because
+	// syncTimeout is the timeout for syncing file systems, so that a hung disk cannot prevent the fault.
+	syncTimeout = 10 * time.Second
+	// minTimeToAlarm is the minimum time that must remain until the wake alarm after the sync, because
 	// powering off also takes time.
-	leastLeft = 30 * time.Second
-	// leastOff is the minimum duration of a power-off fault. An alarm that fires before the node is off
+	minTimeToAlarm = 30 * time.Second
+	// minPowerOff is the minimum duration of a power-off fault. An alarm that fires before the node is off
 	// would not power it on.
-	leastOff = time.Minute
-	// initProcesses identifies the host's PID namespace (PROC_PID_INIT_INO in include/linux/proc_ns.h).
+	minPowerOff = time.Minute
+	// hostPIDNamespace identifies the host's PID namespace (PROC_PID_INIT_INO in include/linux/proc_ns.h).
 	// In any other PID namespace, reboot(2) only kills that namespace's processes.
-	initProcesses = "pid:[4026531836]"
+	hostPIDNamespace = "pid:[4026531836]"
 )
 
 // Handler applies and reverts changes of class Machine. Create it with New.
 type Handler struct {
 	clocks, vendor, cpuinfo string
 	// boot is CLOCK_BOOTTIME.
-	boot  func() time.Duration
-	write func()
-	down  func(off bool) error
-	grace time.Duration
+	boot      func() time.Duration
+	syncDisks func()
+	down      func(off bool) error
+	grace     time.Duration
 
-	mu  sync.Mutex
-	now *attempt
+	mu      sync.Mutex
+	pending *attempt
 	// failed is why the machine did not go down.
 	failed string
 }
 
 // attempt is one scheduled restart or power-off. It can be canceled until reboot(2) is called.
 type attempt struct {
-	timer            *time.Timer
-	calledOff, going bool
+	timer           *time.Timer
+	canceled, going bool
 }
 
 // New returns a handler for this machine, whose sysfs is at sysRoot.
 func New(sysRoot string, boot func() time.Duration) *Handler {
 	return &Handler{
 		clocks: filepath.Join(sysRoot, "class/rtc"), vendor: filepath.Join(sysRoot, "class/dmi/id/sys_vendor"), cpuinfo: "/proc/cpuinfo",
-		boot: boot, write: write, down: down, grace: grace,
+		boot: boot, syncDisks: syncFileSystems, down: down, grace: grace,
 	}
 }
 
-// write syncs all file systems, with a timeout.
-func write() {
+// syncFileSystems syncs all file systems, with a timeout.
+func syncFileSystems() {
 	written := make(chan struct{})
 	go func() {
 		unix.Sync()
@@ -70,7 +70,7 @@ func write() {
 	}()
 	select {
 	case <-written:
-	case <-time.After(writing):
+	case <-time.After(syncTimeout):
 	}
 }
 
@@ -87,7 +87,7 @@ func Probe() (string, error) {
 	switch ns, err := os.Readlink("/proc/self/ns/pid"); {
 	case err != nil:
 		return "", fmt.Errorf("read the PID namespace: %w", err)
-	case ns != initProcesses:
+	case ns != hostPIDNamespace:
 		return "", errors.New("the agent is not in the host's PID namespace: set hostPID in its pod")
 	}
 	// Send an invalid command. The kernel checks the permission first (kernel/reboot.c), so EINVAL means
@@ -104,7 +104,7 @@ func Probe() (string, error) {
 
 // ProbeClock checks whether the node has an RTC wake alarm that can power it on.
 func (h *Handler) ProbeClock() (string, error) {
-	said, err := Probe()
+	detail, err := Probe()
 	if err != nil {
 		return "", err
 	}
@@ -119,7 +119,7 @@ func (h *Handler) ProbeClock() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("set the wake alarm: %w", err)
 	}
-	return said + ", and the node has a wake alarm; test the firmware with `rtcwake -m off -s 120`", f.Close()
+	return detail + ", and the node has a wake alarm; test the firmware with `rtcwake -m off -s 120`", f.Close()
 }
 
 // virtual reports whether the node is a virtual machine, whose wake alarm does not work while it is off.
@@ -154,8 +154,8 @@ func (h *Handler) Prepare(c *change.Change) error {
 		return nil
 	}
 	left := m.Deadline - h.boot()
-	if left < leastOff {
-		return fmt.Errorf("the node would be off for %v, but the minimum is %v: the wake alarm could fire before the node is off", left.Round(time.Second), leastOff)
+	if left < minPowerOff {
+		return fmt.Errorf("the node would be off for %v, but the minimum is %v: the wake alarm could fire before the node is off", left.Round(time.Second), minPowerOff)
 	}
 	var err error
 	if m.Clock, err = h.alarm(); err != nil {
@@ -204,22 +204,22 @@ func (h *Handler) Apply(c change.Change) error {
 	defer h.mu.Unlock()
 	h.failed = ""
 	a := &attempt{}
-	h.now = a
-	a.timer = time.AfterFunc(h.grace, func() { h.leave(a, m) })
+	h.pending = a
+	a.timer = time.AfterFunc(h.grace, func() { h.takeDown(a, m) })
 	return nil
 }
 
-// leave syncs the file systems and takes the node down, unless the fault is canceled first.
-func (h *Handler) leave(a *attempt, m *change.MachineStop) {
+// takeDown syncs the file systems and takes the node down, unless the fault is canceled first.
+func (h *Handler) takeDown(a *attempt, m *change.MachineStop) {
 	if !m.NoSync {
-		h.write()
+		h.syncDisks()
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if a.calledOff {
+	if a.canceled {
 		return
 	}
-	if left := m.Deadline - h.boot(); left <= 0 || m.Off && left < leastLeft {
+	if left := m.Deadline - h.boot(); left <= 0 || m.Off && left < minTimeToAlarm {
 		h.failed = fmt.Sprintf("the node did not go down: only %v of the fault remained", left.Round(time.Second))
 		return
 	}
@@ -237,12 +237,12 @@ func (h *Handler) leave(a *attempt, m *change.MachineStop) {
 func (h *Handler) Revert(c change.Change) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.now != nil {
-		if h.now.going {
+	if h.pending != nil {
+		if h.pending.going {
 			return errors.New("the node is already going down, which cannot be canceled")
 		}
-		h.now.calledOff = true
-		h.now.timer.Stop()
+		h.pending.canceled = true
+		h.pending.timer.Stop()
 	}
 	m := c.Machine
 	if m.Clock == "" {

@@ -27,7 +27,7 @@ func newWorld(t *testing.T) *world {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "since_epoch"), []byte("1000\n"), 0o644))
 	w := &world{Handler: New(sys, func() time.Duration { return time.Hour }), alarm: filepath.Join(dir, "wakealarm"), went: make(chan bool, 1)}
 	w.set(t, "")
-	w.grace, w.write = 0, func() {}
+	w.grace, w.syncDisks = 0, func() {}
 	w.cpuinfo, w.vendor = filepath.Join(sys, "cpuinfo"), filepath.Join(sys, "vendor")
 	w.down = func(off bool) error {
 		w.went <- off
@@ -86,7 +86,7 @@ func TestAMachineRestartsUnlessSomebodyThinksBetterOfIt(t *testing.T) {
 	w.grace = time.Hour
 	require.NoError(t, w.Apply(c))
 	require.NoError(t, w.Revert(c))
-	require.False(t, w.now.timer.Stop(), "it is stopped already")
+	require.False(t, w.pending.timer.Stop(), "it is stopped already")
 	require.Empty(t, w.went)
 	require.Empty(t, w.Failed())
 }
@@ -96,7 +96,7 @@ func TestARestartSyncsUnlessNoSyncIsSet(t *testing.T) {
 		w, c := newWorld(t), stop(false)
 		c.Machine.NoSync = noSync
 		synced := false
-		w.write = func() { synced = true }
+		w.syncDisks = func() { synced = true }
 		require.NoError(t, w.Apply(c))
 		require.False(t, <-w.went)
 		require.Equal(t, !noSync, synced)
@@ -107,7 +107,7 @@ func TestNobodyIsSwitchedOffWithoutAnAlarm(t *testing.T) {
 	w, c := newWorld(t), stop(true)
 	require.NoError(t, w.Prepare(&c))
 	writes, goOn := make(chan bool), make(chan bool)
-	w.write = func() { writes <- true; <-goOn }
+	w.syncDisks = func() { writes <- true; <-goOn }
 	require.NoError(t, w.Apply(c))
 	<-writes
 	require.NoError(t, w.Revert(c), "while disks are written to")
@@ -116,7 +116,7 @@ func TestNobodyIsSwitchedOffWithoutAnAlarm(t *testing.T) {
 	require.Never(t, func() bool { return len(w.went) > 0 }, 50*time.Millisecond, time.Millisecond)
 
 	w.set(t, "")
-	w.write = func() {}
+	w.syncDisks = func() {}
 	goes := make(chan bool)
 	w.down = func(bool) error {
 		goes <- true
@@ -132,7 +132,7 @@ func TestNobodyIsSwitchedOffWithoutAnAlarm(t *testing.T) {
 	require.Equal(t, "0", w.reads(t))
 
 	w.set(t, "")
-	w.boot = func() time.Duration { return time.Hour + 5*time.Minute - leastLeft + time.Second }
+	w.boot = func() time.Duration { return time.Hour + 5*time.Minute - minTimeToAlarm + time.Second }
 	require.NoError(t, w.Apply(c))
 	require.Eventually(t, func() bool { return w.Failed() != "" }, time.Minute, time.Millisecond)
 	require.Contains(t, w.Failed(), "only 29s of the fault remained")
@@ -185,6 +185,6 @@ func TestAMachineThatWouldStayOffIsNotSwitchedOff(t *testing.T) {
 		require.NoError(t, os.Remove(w.alarm))
 		require.NoError(t, os.Mkdir(w.alarm, 0o755))
 		require.ErrorContains(t, w.Apply(c), "set the wake alarm")
-		require.Nil(t, w.now)
+		require.Nil(t, w.pending)
 	})
 }

@@ -33,8 +33,8 @@ type header struct {
 	_           [7]byte
 }
 
-// piece is struct dm_target_spec, one segment of a table. Its parameter string follows it.
-type piece struct {
+// targetSpec is struct dm_target_spec, one segment of a table. Its parameter string follows it.
+type targetSpec struct {
 	Start, Length uint64 // sectors of 512 bytes
 	Status        int32
 	Next          uint32
@@ -42,10 +42,10 @@ type piece struct {
 }
 
 const (
-	headerSize = int(unsafe.Sizeof(header{}))
-	pieceSize  = int(unsafe.Sizeof(piece{}))
-	// room is the size of the ioctl data buffer. Larger tables are rejected.
-	room = 64 << 10
+	headerSize     = int(unsafe.Sizeof(header{}))
+	targetSpecSize = int(unsafe.Sizeof(targetSpec{}))
+	// bufferSize is the size of the ioctl data buffer. Larger tables are rejected.
+	bufferSize = 64 << 10
 )
 
 // Device-mapper ioctl commands.
@@ -95,7 +95,7 @@ func (c control) close() { _ = c.file.Close() } // nothing is written to it
 
 // call runs one ioctl and returns the response's header and data.
 func (c control) call(number uintptr, h header, data []byte) (header, []byte, error) {
-	buffer := make([]byte, headerSize+max(len(data), room))
+	buffer := make([]byte, headerSize+max(len(data), bufferSize))
 	h.Version, h.DataSize, h.DataStart = [3]uint32{4}, uint32(len(buffer)), uint32(headerSize)
 	if _, err := binary.Encode(buffer, binary.NativeEndian, h); err != nil {
 		return h, nil, fmt.Errorf("encode call: %w", err)
@@ -104,7 +104,7 @@ func (c control) call(number uintptr, h header, data []byte) (header, []byte, er
 	// _IOWR(DM_IOCTL, number, struct dm_ioctl)
 	request := 3<<30 | uintptr(headerSize)<<16 | 0xfd<<8 | number
 	version := (*uint32)(unsafe.Pointer(&buffer[0]))
-	errno := patiently(patience, func() { atomic.StoreUint32(version, 0) }, func() syscall.Errno {
+	errno := interruptAfter(ioctlTimeout, func() { atomic.StoreUint32(version, 0) }, func() syscall.Errno {
 		_, _, errno := unix.Syscall(unix.SYS_IOCTL, c.file.Fd(), request, uintptr(unsafe.Pointer(version)))
 		return errno
 	})
@@ -120,23 +120,23 @@ func (c control) call(number uintptr, h header, data []byte) (header, []byte, er
 	return h, buffer[h.DataStart:], nil
 }
 
-// patiently runs a system call and interrupts it with SIGURG, the Go runtime's harmless preemption
+// interruptAfter runs a system call and interrupts it with SIGURG, the Go runtime's harmless preemption
 // signal, each time the timeout expires. The kernel may restart the call and read its arguments again.
 // The first callback therefore invalidates them, so that a restarted call fails immediately.
-func patiently(patience time.Duration, spoil func(), do func() syscall.Errno) syscall.Errno {
+func interruptAfter(timeout time.Duration, invalidate func(), do func() syscall.Errno) syscall.Errno {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	thread, done := unix.Gettid(), make(chan struct{})
 	var watch sync.WaitGroup
 	watch.Go(func() {
-		late := time.NewTicker(patience)
+		late := time.NewTicker(timeout)
 		defer late.Stop()
 		for {
 			select {
 			case <-done:
 				return
 			case <-late.C:
-				spoil()
+				invalidate()
 				_ = unix.Tgkill(unix.Getpid(), thread, unix.SIGURG) // the thread stays locked until this goroutine ends
 			}
 		}
@@ -192,14 +192,14 @@ func (c control) table(number uint64, which uint32) (header, []string, error) {
 	var table []string
 	next := 0 // offset from the first segment
 	for range h.TargetCount {
-		var p piece
+		var p targetSpec
 		if next < 0 || next > len(data) {
 			return h, nil, errors.New("read table: truncated response")
 		}
 		if _, err := binary.Decode(data[next:], binary.NativeEndian, &p); err != nil {
 			return h, nil, fmt.Errorf("read table: %w", err)
 		}
-		table = append(table, strings.TrimSpace(fmt.Sprintf("%d %d %s %s", p.Start, p.Length, text(p.Kind[:]), text(data[next+pieceSize:]))))
+		table = append(table, strings.TrimSpace(fmt.Sprintf("%d %d %s %s", p.Start, p.Length, text(p.Kind[:]), text(data[next+targetSpecSize:]))))
 		next = int(p.Next)
 	}
 	return h, table, nil
@@ -249,7 +249,7 @@ func (c control) clear(number uint64) error {
 func encode(table []string) ([]byte, error) {
 	var data []byte
 	for _, line := range table {
-		var p piece
+		var p targetSpec
 		var kind string
 		if _, err := fmt.Sscan(line, &p.Start, &p.Length, &kind); err != nil {
 			return nil, fmt.Errorf("read line %q of a table: %w", line, err)
@@ -260,7 +260,7 @@ func encode(table []string) ([]byte, error) {
 			params = f[3]
 		}
 		// Segments are aligned to 8 bytes, and their parameters are NUL-terminated.
-		size := (pieceSize + len(params) + 8) &^ 7
+		size := (targetSpecSize + len(params) + 8) &^ 7
 		p.Next = uint32(size)
 		begin := len(data)
 		data, _ = binary.Append(data, binary.NativeEndian, p) // cannot fail for a fixed-size struct

@@ -27,12 +27,14 @@ var errBusy = errors.New("retry when that has finished")
 type Delays struct {
 	sysRoot string
 	mu      sync.Mutex
-	// begun contains each device's count of completed requests at the start of the delay.
-	begun map[string]uint64
+	// requestsAtStart contains each device's count of completed requests at the start of the delay.
+	requestsAtStart map[string]uint64
 }
 
 // New returns a handler that finds the host's sysfs at sysRoot.
-func New(sysRoot string) *Delays { return &Delays{sysRoot: sysRoot, begun: map[string]uint64{}} }
+func New(sysRoot string) *Delays {
+	return &Delays{sysRoot: sysRoot, requestsAtStart: map[string]uint64{}}
+}
 
 // Probe checks that dm-delay is available, which loads its module. It creates no test device, because
 // udev would scan that at every agent start.
@@ -52,7 +54,7 @@ func Probe() (string, error) {
 // Prepare checks that the device is linear and has only one user, and saves its table.
 func (*Delays) Prepare(c *change.Change) error {
 	t := c.Table
-	return with(*t, func(ctl control, d device, err error) error {
+	return withDevice(*t, func(ctl control, d device, err error) error {
 		// udev opens a device briefly after each table swap, such as the end of the previous delay.
 		for end := time.Now().Add(udevProbe); err == nil && d.users > 1 && time.Now().Before(end); {
 			time.Sleep(udevProbe / 20)
@@ -79,16 +81,16 @@ func busy(t change.TableSwap, d device) error {
 	return fmt.Errorf("another program is changing device %s (%s): %w", t.Device(), d.name, errBusy)
 }
 
-// left reports whether the device's inactive table belongs to t. That happens if a process was killed
+// hasLeftoverTable reports whether the device's inactive table belongs to t. That happens if a process was killed
 // between loading and activating it.
-func left(t change.TableSwap, d device, delaying []string) bool {
+func hasLeftoverTable(t change.TableSwap, d device, delaying []string) bool {
 	return d.loading && (slices.Equal(d.next, delaying) || slices.Equal(d.next, t.Old))
 }
 
-// taken reports whether another program is changing the device, as LVM does for a snapshot or resize.
+// changedByOther reports whether another program is changing the device, as LVM does for a snapshot or resize.
 // Loading a table would discard that program's table, and resuming the device would be premature.
-func taken(t change.TableSwap, d device, delaying []string) bool {
-	return d.suspended || d.loading && !left(t, d, delaying)
+func changedByOther(t change.TableSwap, d device, delaying []string) bool {
+	return d.suspended || d.loading && !hasLeftoverTable(t, d, delaying)
 }
 
 // delayed returns the dm-delay equivalent of t.Old.
@@ -112,7 +114,7 @@ func delayed(t change.TableSwap) ([]string, error) {
 // Apply swaps the delaying table in and reads it back.
 func (h *Delays) Apply(c change.Change) error {
 	t := *c.Table
-	return with(t, func(ctl control, d device, err error) error {
+	return withDevice(t, func(ctl control, d device, err error) error {
 		if err != nil {
 			return err
 		}
@@ -123,7 +125,7 @@ func (h *Delays) Apply(c change.Change) error {
 		if err != nil {
 			return err
 		}
-		if taken(t, d, table) {
+		if changedByOther(t, d, table) {
 			return busy(t, d)
 		}
 		served, err := h.served(t)
@@ -131,7 +133,7 @@ func (h *Delays) Apply(c change.Change) error {
 			return err
 		}
 		h.mu.Lock()
-		h.begun[t.Device()] = served
+		h.requestsAtStart[t.Device()] = served
 		h.mu.Unlock()
 		return swap(ctl, t, table, d.readOnly)
 	})
@@ -150,7 +152,7 @@ func (h *Delays) Revert(c change.Change) error {
 }
 
 func revert(t change.TableSwap) error {
-	return with(t, func(ctl control, d device, err error) error {
+	return withDevice(t, func(ctl control, d device, err error) error {
 		if errors.Is(err, errGone) {
 			return nil
 		}
@@ -164,12 +166,12 @@ func revert(t change.TableSwap) error {
 		switch delays := slices.Equal(d.table, table); {
 		case !same(t, d):
 			return nil
-		case !delays && left(t, d, table):
+		case !delays && hasLeftoverTable(t, d, table):
 			// Clear the leftover table, or the device's next resume would activate it.
 			return ctl.clear(unix.Mkdev(t.Major, t.Minor))
 		case !delays:
 			return nil
-		case taken(t, d, table):
+		case changedByOther(t, d, table):
 			return busy(t, d)
 		}
 		return swap(ctl, t, t.Old, d.readOnly)
@@ -180,8 +182,8 @@ const (
 	// tries is the number of attempts to swap a table, because a signal aborts the kernel's wait for
 	// in-flight I/O. It also limits the attempts to revert a busy device.
 	tries = 3
-	// patience is the timeout of a table swap, so that a hung disk cannot block the agent.
-	patience = 5 * time.Second
+	// ioctlTimeout is the timeout of a table swap, so that a hung disk cannot block the agent.
+	ioctlTimeout = 5 * time.Second
 	// udevProbe is how long to wait for a second user, which may be udev, to close the device.
 	udevProbe = 500 * time.Millisecond
 )
@@ -194,8 +196,8 @@ func swap(ctl control, t change.TableSwap, table []string, readOnly bool) error 
 		if err = ctl.swap(number, table, readOnly); err == nil {
 			break
 		}
-		if time.Since(begun) >= patience {
-			err = fmt.Errorf("in-flight requests did not finish within %v, so nothing was changed: %w", patience, err)
+		if time.Since(begun) >= ioctlTimeout {
+			err = fmt.Errorf("in-flight requests did not finish within %v, so nothing was changed: %w", ioctlTimeout, err)
 			break
 		}
 	}
@@ -216,7 +218,7 @@ func swap(ctl control, t change.TableSwap, table []string, readOnly bool) error 
 // device no longer exists.
 func (*Delays) Read(c change.Change) (lines []string, err error) {
 	t := *c.Table
-	err = with(t, func(_ control, d device, err error) error {
+	err = withDevice(t, func(_ control, d device, err error) error {
 		if errors.Is(err, errGone) || err == nil && !same(t, d) {
 			return fmt.Errorf("%s: %w", t.Device(), ErrGone)
 		}
@@ -237,7 +239,7 @@ func Theirs(c change.Change, table []string) bool {
 // it.
 func (h *Delays) Hits(c change.Change) (uint64, error) {
 	h.mu.Lock()
-	begun, known := h.begun[c.Table.Device()]
+	begun, known := h.requestsAtStart[c.Table.Device()]
 	h.mu.Unlock()
 	if !known {
 		return 0, nil
@@ -271,8 +273,8 @@ func same(t change.TableSwap, d device) bool {
 	return d.uuid == t.UUID && (t.UUID != "" || d.name == t.Name)
 }
 
-// with reads the device of t and passes the result, including any error, to do.
-func with(t change.TableSwap, do func(control, device, error) error) error {
+// withDevice reads the device of t and passes the result, including any error, to do.
+func withDevice(t change.TableSwap, do func(control, device, error) error) error {
 	ctl, err := openControl()
 	if err != nil {
 		return err

@@ -48,8 +48,8 @@ func TestATableThatWaitsIsOursOrSomebodyElses(t *testing.T) {
 		{"gone since", device{loading: true}, false, true},
 		{"while LVM holds the volume", device{loading: true, next: delaying, suspended: true}, true, true},
 	} {
-		require.Equal(t, c.left, left(swap, c.d, delaying), c.name)
-		require.Equal(t, c.taken, taken(swap, c.d, delaying), c.name)
+		require.Equal(t, c.left, hasLeftoverTable(swap, c.d, delaying), c.name)
+		require.Equal(t, c.taken, changedByOther(swap, c.d, delaying), c.name)
 	}
 }
 
@@ -59,27 +59,27 @@ func TestAWaitInTheKernelHasAnEnd(t *testing.T) {
 		_, _, errno := unix.Syscall(unix.SYS_PPOLL, 0, 0, 0)
 		return errno
 	}
-	require.Equal(t, unix.EINTR, patiently(50*time.Millisecond, func() { spoilt <- struct{}{} }, wait))
+	require.Equal(t, unix.EINTR, interruptAfter(50*time.Millisecond, func() { spoilt <- struct{}{} }, wait))
 	require.Len(t, spoilt, 1)
-	require.Zero(t, patiently(time.Minute, nil, func() syscall.Errno { return 0 }))
+	require.Zero(t, interruptAfter(time.Minute, nil, func() syscall.Errno { return 0 }))
 }
 
 func TestTheCallsHaveTheKernelsForm(t *testing.T) {
 	require.Equal(t, uintptr(312), unsafe.Sizeof(header{}))
 	require.Equal(t, headerSize, binary.Size(header{}), "nothing is between its members")
-	require.Equal(t, 40, binary.Size(piece{}))
+	require.Equal(t, 40, binary.Size(targetSpec{}))
 
 	data, err := encode([]string{"0 65536 linear 8:16 2048", "65536 8 zero"})
 	require.NoError(t, err)
-	var first, second piece
+	var first, second targetSpec
 	_, err = binary.Decode(data, binary.NativeEndian, &first)
 	require.NoError(t, err)
 	require.Equal(t, "linear", text(first.Kind[:]))
-	require.Equal(t, "8:16 2048", text(data[pieceSize:]))
+	require.Equal(t, "8:16 2048", text(data[targetSpecSize:]))
 	require.Zero(t, first.Next%8)
 	_, err = binary.Decode(data[first.Next:], binary.NativeEndian, &second)
 	require.NoError(t, err)
-	require.Equal(t, piece{Start: 65536, Length: 8, Next: uint32(len(data)) - first.Next, Kind: second.Kind}, second)
+	require.Equal(t, targetSpec{Start: 65536, Length: 8, Next: uint32(len(data)) - first.Next, Kind: second.Kind}, second)
 	require.Equal(t, "zero", text(second.Kind[:]))
 	_, err = encode([]string{"0 many linear 8:16 2048"})
 	require.ErrorContains(t, err, "read line")

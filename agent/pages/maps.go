@@ -32,8 +32,8 @@ func (a area) writable() bool { return a.access[1] == 'w' }
 // mm/mincore.c).
 func (a area) segment() bool { return a.shared() && sharedMemory(a.path) && !a.inHugePages }
 
-// piece returns a key that identifies the mapped file range.
-func (a area) piece() string {
+// fileRange returns a key that identifies the mapped file range.
+func (a area) fileRange() string {
 	return fmt.Sprint(a.device, " ", a.inode, " ", a.offset, " ", a.end-a.start)
 }
 
@@ -61,16 +61,16 @@ func (a area) file(dir string) string {
 
 // These limits bound the agent's memory use. A process could have a million mappings with very long
 // paths, far more than any database needs.
-const mostAreas, mostOfLine = 1 << 17, 128
+const maxAreas, maxLineLength = 1 << 17, 128
 
 func parseMaps(r io.Reader) ([]area, error) {
 	var out []area
 	lines := bufio.NewScanner(r)
 	for lines.Scan() {
-		if len(out) == mostAreas {
-			return nil, fmt.Errorf("the process has more than %d mappings", mostAreas)
+		if len(out) == maxAreas {
+			return nil, fmt.Errorf("the process has more than %d mappings", maxAreas)
 		}
-		f := strings.Fields(string(lines.Bytes()[:min(len(lines.Bytes()), mostOfLine)]))
+		f := strings.Fields(string(lines.Bytes()[:min(len(lines.Bytes()), maxLineLength)]))
 		if len(f) < 5 || len(f[1]) != 4 {
 			continue
 		}

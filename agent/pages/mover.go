@@ -15,8 +15,8 @@ import (
 const (
 	// The batch size adapts so that each batch takes about the target CPU time. That is short enough not
 	// to stall the database, and long enough to amortize the system call.
-	leastPages, mostPages = 64, 1280
-	aim                   = 20 * time.Millisecond
+	minBatchPages, maxBatchPages = 64, 1280
+	targetBatchTime              = 20 * time.Millisecond
 	// moveAll is MPOL_MF_MOVE_ALL (include/uapi/linux/mempolicy.h), which includes pages that other
 	// processes also map.
 	moveAll = 4
@@ -25,12 +25,12 @@ const (
 // ErrFull means that the target NUMA node has no free memory.
 var ErrFull = errors.New("the NUMA node is full")
 
-// ending wraps an error that aborts the whole migration. It matches errEnd.
-type ending struct{ error }
+// abortError wraps an error that aborts the whole migration. It matches errAborted.
+type abortError struct{ error }
 
-var errEnd = errors.New("end")
+var errAborted = errors.New("end")
 
-func (e ending) Unwrap() []error { return []error{errEnd, e.error} }
+func (e abortError) Unwrap() []error { return []error{errAborted, e.error} }
 
 // Mover migrates the memory of running processes to a NUMA node in small batches. After each batch, it
 // sleeps for as long as the batch took. It is not safe for concurrent use.
@@ -50,8 +50,8 @@ type Mover struct {
 	batch int
 	// seen is the address space, in bytes, that the current call has scanned.
 	seen int64
-	// owed is the sleep time accumulated by scanning for pages.
-	owed time.Duration
+	// pendingSleep is the sleep time accumulated by scanning for pages.
+	pendingSleep time.Duration
 }
 
 // Move migrates the processes' mapped memory and all their shared memory. It returns the number of bytes
@@ -60,7 +60,7 @@ type Mover struct {
 // the cause of ctx.
 func (m *Mover) Move(ctx context.Context, pids []int) (left int64, err error) {
 	left, err = m.Shared(ctx, pids)
-	if errors.Is(err, errEnd) {
+	if errors.Is(err, errAborted) {
 		return left, err
 	}
 	more, perr := m.Private(ctx, pids)
@@ -70,33 +70,33 @@ func (m *Mover) Move(ctx context.Context, pids []int) (left int64, err error) {
 // finder makes pages visible to move_pages(2), and returns each page's node or a negative errno.
 type finder func(addresses []uintptr) (nodes []int32, err error)
 
-// shift migrates the pages at the given addresses of a process (0 for this one). It returns how many
+// migrate migrates the pages at the given addresses of a process (0 for this one). It returns how many
 // could not be migrated.
-func (m *Mover) shift(ctx context.Context, pid int, addresses []uintptr, find finder) (left int, err error) {
+func (m *Mover) migrate(ctx context.Context, pid int, addresses []uintptr, find finder) (left int, err error) {
 	// Lock the thread, because batches are timed with its CPU clock.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	for len(addresses) > 0 {
-		n := min(max(m.batch, leastPages), len(addresses))
+		n := min(max(m.batch, minBatchPages), len(addresses))
 		some := addresses[:n]
 		addresses = addresses[n:]
 		if err := m.before(ctx); err != nil {
 			return left, err
 		}
-		began := worked()
-		stray, err := m.strays(some, find)
+		began := threadCPUTime()
+		stray, err := m.misplaced(some, find)
 		if err != nil {
 			return left, err
 		}
 		if len(stray) > 0 {
-			stuck, err := m.carry(pid, stray, find)
+			stuck, err := m.migrateBatch(pid, stray, find)
 			left += len(stuck)
 			if err != nil {
 				return left, err
 			}
 		}
-		took := worked() - began
-		m.adapt(n, took, unladen)
+		took := threadCPUTime() - began
+		m.adapt(n, took, callOverhead)
 		select {
 		case <-ctx.Done():
 		case <-time.After(took):
@@ -108,44 +108,44 @@ func (m *Mover) shift(ctx context.Context, pid int, addresses []uintptr, find fi
 func (m *Mover) before(ctx context.Context) error {
 	if m.Before != nil {
 		if err := m.Before(ctx); err != nil {
-			return ending{err}
+			return abortError{err}
 		}
 	}
 	if ctx.Err() != nil {
-		return ending{context.Cause(ctx)}
+		return abortError{context.Cause(ctx)}
 	}
 	return nil
 }
 
-// farthest limits the address space, in bytes, that one call scans. A process can create sparse mappings
+// maxScanBytes limits the address space, in bytes, that one call scans. A process can create sparse mappings
 // and files far larger than physical memory.
-const farthest = 64 << 40
+const maxScanBytes = 64 << 40
 
 // step accounts for the next bytes to scan. It aborts if ctx has ended or the scan limit is exceeded.
 func (m *Mover) step(ctx context.Context, bytes int64) error {
 	if ctx.Err() != nil {
-		return ending{context.Cause(ctx)}
+		return abortError{context.Cause(ctx)}
 	}
-	if m.seen += bytes; m.seen > farthest {
-		return ending{errors.New("the process has more than 64Ti mapped, mostly without resident memory")}
+	if m.seen += bytes; m.seen > maxScanBytes {
+		return abortError{errors.New("the process has more than 64Ti mapped, mostly without resident memory")}
 	}
 	return nil
 }
 
-// rest sleeps for as long as scanning took, once that adds up to a millisecond.
-func (m *Mover) rest(ctx context.Context, took time.Duration) {
-	if m.owed += took; m.owed < time.Millisecond {
+// throttleScan sleeps for as long as scanning took, once that adds up to a millisecond.
+func (m *Mover) throttleScan(ctx context.Context, took time.Duration) {
+	if m.pendingSleep += took; m.pendingSleep < time.Millisecond {
 		return
 	}
 	select {
 	case <-ctx.Done():
-	case <-time.After(m.owed):
+	case <-time.After(m.pendingSleep):
 	}
-	m.owed = 0
+	m.pendingSleep = 0
 }
 
-// worked returns this thread's CPU time.
-func worked() time.Duration {
+// threadCPUTime returns this thread's CPU time.
+func threadCPUTime() time.Duration {
 	var t unix.Timespec
 	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t) // every kernel has that clock
 	return time.Duration(t.Nano())
@@ -154,40 +154,40 @@ func worked() time.Duration {
 // adapt chooses the next batch size from the duration of the last batch. Each call has a fixed cost for
 // draining the per-CPU page lists (lru_cache_disable in mm/swap.c), which can dominate on busy or
 // virtual CPUs. That cost is measured and subtracted before the batch size is reduced.
-func (m *Mover) adapt(pages int, took time.Duration, unladen func() time.Duration) {
+func (m *Mover) adapt(pages int, took time.Duration, overhead func() time.Duration) {
 	switch {
-	case took > aim:
-		if took -= unladen(); took > aim {
-			m.batch = max(leastPages, int(int64(pages)*int64(aim)/int64(took)))
+	case took > targetBatchTime:
+		if took -= overhead(); took > targetBatchTime {
+			m.batch = max(minBatchPages, int(int64(pages)*int64(targetBatchTime)/int64(took)))
 			return
 		}
-	case took > aim/2:
+	case took > targetBatchTime/2:
 		return
 	}
 	if pages >= m.batch {
-		m.batch = min(mostPages, max(2*m.batch, leastPages))
+		m.batch = min(maxBatchPages, max(2*m.batch, minBatchPages))
 	}
 }
 
-// unladen measures the fixed CPU cost of move_pages(2), by moving one of this process's pages to its
+// callOverhead measures the fixed CPU cost of move_pages(2), by moving one of this process's pages to its
 // current node.
-func unladen() time.Duration {
+func callOverhead() time.Duration {
 	own := make([]byte, 1)
 	page := []uintptr{addressOf(own)}
 	nodes, err := nodesOf(0, page)
 	if err != nil || nodes[0] < 0 {
 		return 0
 	}
-	began := worked()
-	_, err = (&Mover{To: int(nodes[0])}).carry(0, page, func(some []uintptr) ([]int32, error) { return nodesOf(0, some) })
+	began := threadCPUTime()
+	_, err = (&Mover{To: int(nodes[0])}).migrateBatch(0, page, func(some []uintptr) ([]int32, error) { return nodesOf(0, some) })
 	if err != nil {
 		return 0
 	}
-	return worked() - began
+	return threadCPUTime() - began
 }
 
-// strays returns the pages that still need to migrate.
-func (m *Mover) strays(addresses []uintptr, find finder) ([]uintptr, error) {
+// misplaced returns the pages that still need to migrate.
+func (m *Mover) misplaced(addresses []uintptr, find finder) ([]uintptr, error) {
 	nodes, err := find(addresses)
 	if err != nil {
 		return nil, err
@@ -201,11 +201,11 @@ func (m *Mover) strays(addresses []uintptr, find finder) ([]uintptr, error) {
 	return stray, nil
 }
 
-// carry migrates one batch with move_pages(2) and returns the pages that did not migrate. It checks
+// migrateBatch migrates one batch with move_pages(2) and returns the pages that did not migrate. It checks
 // again every page whose status is not the target node, because such statuses are unreliable. The kernel
 // leaves them unset after a failure, and reports EBUSY for the second address of a huge page that it
 // does migrate (do_pages_move in mm/migrate.c).
-func (m *Mover) carry(pid int, addresses []uintptr, find finder) (left []uintptr, err error) {
+func (m *Mover) migrateBatch(pid int, addresses []uintptr, find finder) (left []uintptr, err error) {
 	nodes := make([]int32, len(addresses))
 	status := make([]int32, len(addresses))
 	for i := range nodes {
@@ -221,13 +221,13 @@ func (m *Mover) carry(pid int, addresses []uintptr, find finder) (left []uintptr
 	}
 	switch {
 	case errno == unix.ENOMEM:
-		return doubtful, ending{fmt.Errorf("move pages to node %d: %w", m.To, ErrFull)}
+		return doubtful, abortError{fmt.Errorf("move pages to node %d: %w", m.To, ErrFull)}
 	case errno != 0:
 		return doubtful, fmt.Errorf("move pages to node %d: %w", m.To, errno)
 	case len(doubtful) == 0:
 		return nil, nil
 	}
-	return m.strays(doubtful, find)
+	return m.misplaced(doubtful, find)
 }
 
 // nodesOf returns each page's NUMA node or a negative errno: ENOENT for an absent page, and EFAULT for

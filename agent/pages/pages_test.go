@@ -72,17 +72,17 @@ func TestOnlyPagesInMemoryAreLookedAt(t *testing.T) {
 func TestOnlyPagesOfTheNodeThatIsNamedAreMoved(t *testing.T) {
 	find := func([]uintptr) ([]int32, error) { return []int32{0, 1, 2, -int32(unix.ENOENT), 2}, nil }
 	addresses := []uintptr{10, 11, 12, 13, 14}
-	all, err := (&Mover{To: 0}).strays(addresses, find)
+	all, err := (&Mover{To: 0}).misplaced(addresses, find)
 	require.NoError(t, err)
 	require.Equal(t, []uintptr{11, 12, 14}, all)
-	some, err := (&Mover{To: 0, From: new(2)}).strays(addresses, find)
+	some, err := (&Mover{To: 0, From: new(2)}).misplaced(addresses, find)
 	require.NoError(t, err)
 	require.Equal(t, []uintptr{12, 14}, some)
 }
 
 func TestPagesThatAreOnOneOfSeveralNodesStay(t *testing.T) {
 	find := func([]uintptr) ([]int32, error) { return []int32{0, 1, 2, 3}, nil }
-	stray, err := (&Mover{To: 1, Home: []int{1, 2}}).strays([]uintptr{10, 11, 12, 13}, find)
+	stray, err := (&Mover{To: 1, Home: []int{1, 2}}).misplaced([]uintptr{10, 11, 12, 13}, find)
 	require.NoError(t, err)
 	require.Equal(t, []uintptr{10, 13}, stray)
 }
@@ -158,13 +158,13 @@ func TestSharedMemoryThatNobodyHasMappedIsFoundInAPodsOwnFileSystem(t *testing.T
 
 func TestNoMoreFilesAreListedThanAServerHas(t *testing.T) {
 	pod := process(t, "")
-	for i := range mostFiles + 1 {
+	for i := range maxShmFiles + 1 {
 		require.NoError(t, os.WriteFile(filepath.Join(pod, "root/dev/shm", strconv.Itoa(i)), nil, 0o600))
 	}
 	found, release, err := posix(pod, process(t, "/"))
 	defer release()
 	require.ErrorContains(t, err, "only 4096 of the files")
-	require.Len(t, found, mostFiles)
+	require.Len(t, found, maxShmFiles)
 }
 
 func TestLittleIsKeptOfManyMappings(t *testing.T) {
@@ -173,8 +173,8 @@ func TestLittleIsKeptOfManyMappings(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, areas, 1)
 	require.Equal(t, "77", areas[0].inode)
-	require.Less(t, len(areas[0].path), mostOfLine)
-	_, err = parseMaps(strings.NewReader(strings.Repeat("1000-2000 r--p 0 00:00 0\n", mostAreas+1)))
+	require.Less(t, len(areas[0].path), maxLineLength)
+	_, err = parseMaps(strings.NewReader(strings.Repeat("1000-2000 r--p 0 00:00 0\n", maxAreas+1)))
 	require.ErrorContains(t, err, "more than 131072 mappings")
 }
 
@@ -242,9 +242,9 @@ func TestHolesAreSkipped(t *testing.T) {
 }
 
 func TestNobodyIsFollowedFurtherThanMemoryGoes(t *testing.T) {
-	m := &Mover{seen: farthest - window}
+	m := &Mover{seen: maxScanBytes - window}
 	_, err := m.area(t.Context(), 1<<30, bytes.NewReader(nil), area{start: 0, end: 2 * window, access: "rw-p"})
-	require.ErrorIs(t, err, errEnd)
+	require.ErrorIs(t, err, errAborted)
 	require.ErrorContains(t, err, "more than 64Ti mapped")
 }
 

@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// mostFiles limits the number of files examined in /dev/shm. PostgreSQL has a few dozen.
-const mostFiles = 4096
+// maxShmFiles limits the number of files examined in /dev/shm. PostgreSQL has a few dozen.
+const maxShmFiles = 4096
 
 // posix lists the POSIX shared memory of the process at dir, including unmapped files. PostgreSQL, for
 // example, maps its shared statistics only while it uses them. Files of other users are skipped. The
@@ -39,7 +39,7 @@ func posix(dir, hostDir string) (found []segment, release func(), err error) {
 	if err := unix.Stat(dir, &process); err != nil {
 		return nil, release, unlessAbsent(err)
 	}
-	names, err := shm.Readdirnames(mostFiles)
+	names, err := shm.Readdirnames(maxShmFiles)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, release, unlessAbsent(fmt.Errorf("list shared memory: %w", err))
 	}
@@ -58,8 +58,8 @@ func posix(dir, hostDir string) (found []segment, release func(), err error) {
 	if len(found) > 0 {
 		release = func() { _ = shm.Close() } // opened read-only
 	}
-	if len(names) == mostFiles {
-		return found, release, fmt.Errorf("only %d of the files in the instance's /dev/shm were inspected", mostFiles)
+	if len(names) == maxShmFiles {
+		return found, release, fmt.Errorf("only %d of the files in the instance's /dev/shm were inspected", maxShmFiles)
 	}
 	return found, release, nil
 }

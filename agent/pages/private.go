@@ -18,9 +18,9 @@ import (
 
 // Bits of an entry of /proc/PID/pagemap (Documentation/admin-guide/mm/pagemap.rst).
 const (
-	pagePresent = 1 << 63
-	pageOfFile  = 1 << 61 // file-backed or shared memory
-	pageAlone   = 1 << 56 // mapped once
+	pagePresent   = 1 << 63
+	pageOfFile    = 1 << 61 // file-backed or shared memory
+	pageExclusive = 1 << 56 // mapped once
 )
 
 // hugeStride is the smallest hugetlbfs page size that the package handles.
@@ -34,7 +34,7 @@ func (m *Mover) Private(ctx context.Context, pids []int) (left int64, err error)
 	for _, pid := range pids {
 		n, err := m.process(ctx, pid, seen)
 		left += n
-		if err != nil && (errors.Is(err, errEnd) || !ended(m.ProcRoot, pid)) {
+		if err != nil && (errors.Is(err, errAborted) || !ended(m.ProcRoot, pid)) {
 			return left, fmt.Errorf("move memory of process %d: %w", pid, err)
 		}
 	}
@@ -55,10 +55,10 @@ func (m *Mover) process(ctx context.Context, pid int, seen map[string]bool) (lef
 	}
 	defer pagemap.Close()
 	for _, a := range areas {
-		if !a.private() || a.inode != "0" && !a.writable() && seen[a.piece()] {
+		if !a.private() || a.inode != "0" && !a.writable() && seen[a.fileRange()] {
 			continue
 		}
-		seen[a.piece()] = true
+		seen[a.fileRange()] = true
 		n, err := m.area(ctx, pid, pagemap, a)
 		left += n
 		if err != nil {
@@ -79,15 +79,15 @@ func (m *Mover) area(ctx context.Context, pid int, pagemap io.ReaderAt, a area) 
 			size = hugeStride
 			find = func(some []uintptr) ([]int32, error) { return nodesOf(pid, some) }
 		} else {
-			var several map[uintptr]bool
+			var copyOnWrite map[uintptr]bool
 			began := time.Now()
-			if addresses, several, err = resident(pagemap, at, min(at+window, a.end)); err != nil {
+			if addresses, copyOnWrite, err = resident(pagemap, at, min(at+window, a.end)); err != nil {
 				return left, err
 			}
-			m.rest(ctx, time.Since(began))
-			find = func(some []uintptr) ([]int32, error) { return visible(pid, some, several) }
+			m.throttleScan(ctx, time.Since(began))
+			find = func(some []uintptr) ([]int32, error) { return visible(pid, some, copyOnWrite) }
 		}
-		n, err := m.shift(ctx, pid, addresses, find)
+		n, err := m.migrate(ctx, pid, addresses, find)
 		left += int64(n * size)
 		if err != nil {
 			return left, err
@@ -120,14 +120,14 @@ func Huge(procRoot string, pid int) (map[int]int64, error) {
 
 // resident returns the resident pages between two addresses, and the subset that is shared copy-on-write
 // after a fork.
-func resident(pagemap io.ReaderAt, start, end uintptr) (pages []uintptr, several map[uintptr]bool, err error) {
+func resident(pagemap io.ReaderAt, start, end uintptr) (pages []uintptr, copyOnWrite map[uintptr]bool, err error) {
 	size := uintptr(os.Getpagesize())
 	entries := make([]byte, (end-start)/size*8)
 	n, err := pagemap.ReadAt(entries, int64(start/size*8))
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, nil, fmt.Errorf("read pagemap: %w", err)
 	}
-	several = map[uintptr]bool{}
+	copyOnWrite = map[uintptr]bool{}
 	for i := 0; i+8 <= n; i += 8 {
 		e := binary.NativeEndian.Uint64(entries[i:])
 		if e&pagePresent == 0 {
@@ -135,11 +135,11 @@ func resident(pagemap io.ReaderAt, start, end uintptr) (pages []uintptr, several
 		}
 		at := start + uintptr(i/8)*size
 		pages = append(pages, at)
-		if e&(pageOfFile|pageAlone) == 0 {
-			several[at] = true
+		if e&(pageOfFile|pageExclusive) == 0 {
+			copyOnWrite[at] = true
 		}
 	}
-	return pages, several, nil
+	return pages, copyOnWrite, nil
 }
 
 // visible is like nodesOf, but first reveals resident pages that automatic NUMA balancing has made
@@ -149,14 +149,14 @@ func resident(pagemap io.ReaderAt, start, end uintptr) (pages []uintptr, several
 // change migrates them.
 //
 // Revealing a page often makes NUMA balancing migrate it to the caller's node.
-func visible(pid int, addresses []uintptr, several map[uintptr]bool) ([]int32, error) {
+func visible(pid int, addresses []uintptr, copyOnWrite map[uintptr]bool) ([]int32, error) {
 	nodes, err := nodesOf(pid, addresses)
 	if err != nil {
 		return nil, err
 	}
 	var hidden []uintptr
 	for i, n := range nodes {
-		if (n == -int32(unix.ENOENT) || n == -int32(unix.EFAULT)) && !several[addresses[i]] {
+		if (n == -int32(unix.ENOENT) || n == -int32(unix.EFAULT)) && !copyOnWrite[addresses[i]] {
 			hidden = append(hidden, addresses[i])
 		}
 	}

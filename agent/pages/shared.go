@@ -64,7 +64,7 @@ func (m *Mover) Shared(ctx context.Context, pids []int) (left int64, err error) 
 			if err != nil {
 				errs = append(errs, fmt.Errorf("move shared memory of process %d: %w", pid, err))
 			}
-			if errors.Is(err, errEnd) {
+			if errors.Is(err, errAborted) {
 				release()
 				return left, errors.Join(errs...)
 			}
@@ -193,8 +193,8 @@ func (m *Mover) part(ctx context.Context, fd int, at, length int64, whole bool) 
 			addresses = append(addresses, begin+uintptr(i*size))
 		}
 	}
-	m.rest(ctx, time.Since(began))
-	return m.shift(ctx, 0, addresses, func(some []uintptr) ([]int32, error) {
+	m.throttleScan(ctx, time.Since(began))
+	return m.migrate(ctx, 0, addresses, func(some []uintptr) ([]int32, error) {
 		offsets := make([]int, len(some))
 		for i, at := range some {
 			offsets[i] = int(at - begin)

@@ -14,16 +14,16 @@ import (
 )
 
 const (
-	// piece is the address range covered by one read of pagemap. It equals the range for which the
+	// chunkSize is the address range covered by one read of pagemap. It equals the range for which the
 	// kernel locks the process's memory map (PAGEMAP_WALK_SIZE in fs/proc/task_mmu.c).
-	piece = 2 << 20
-	// mostPieces limits the sample to 32 GiB of address space.
-	mostPieces = 16 << 10
-	// mostStretches limits the total number of mappings, which the pod controls. Tracking this many
+	chunkSize = 2 << 20
+	// maxChunks limits the sample to 32 GiB of address space.
+	maxChunks = 16 << 10
+	// maxSampleRanges limits the total number of mappings, which the pod controls. Tracking this many
 	// takes 32 MiB.
-	mostStretches = 1 << 20
-	// frameOf masks the page frame number in a pagemap entry.
-	frameOf = 1<<55 - 1
+	maxSampleRanges = 1 << 20
+	// frameMask masks the page frame number in a pagemap entry.
+	frameMask = 1<<55 - 1
 )
 
 // Where returns the fraction (0 to 1) of the processes' mapped memory on each NUMA node. Shared pages
@@ -37,8 +37,8 @@ func Where(ctx context.Context, procRoot string, pids []int) (map[int]float64, e
 	if err != nil {
 		return nil, err
 	}
-	var all, stretches int
-	of := map[int][]stretch{}
+	var all, ranges int
+	of := map[int][]sampleRange{}
 	for _, pid := range pids {
 		areas, err := mapped(filepath.Join(procRoot, strconv.Itoa(pid)))
 		if err != nil && !ended(procRoot, pid) {
@@ -46,15 +46,15 @@ func Where(ctx context.Context, procRoot string, pids []int) (map[int]float64, e
 		}
 		for _, a := range areas {
 			if memory := a.hugetlb() || a.segment(); memory || a.private() {
-				s := stretch{start: int64(a.start), pieces: int((a.end - a.start + piece - 1) / piece), end: int64(a.end), memory: memory}
-				of[pid], all = append(of[pid], s), all+s.pieces
+				s := sampleRange{start: int64(a.start), chunks: int((a.end - a.start + chunkSize - 1) / chunkSize), end: int64(a.end), memory: memory}
+				of[pid], all = append(of[pid], s), all+s.chunks
 			}
 		}
-		if stretches += len(of[pid]); stretches > mostStretches {
-			return nil, fmt.Errorf("the instance's processes have more than %d mappings", mostStretches)
+		if ranges += len(of[pid]); ranges > maxSampleRanges {
+			return nil, fmt.Errorf("the instance's processes have more than %d mappings", maxSampleRanges)
 		}
 	}
-	c := counter{spans: spans, on: map[int]int{}, every: (all + mostPieces - 1) / mostPieces}
+	c := counter{spans: spans, on: map[int]int{}, every: (all + maxChunks - 1) / maxChunks}
 	for _, pid := range pids {
 		if err := c.process(ctx, filepath.Join(procRoot, strconv.Itoa(pid)), of[pid]); err != nil && (ctx.Err() != nil || !ended(procRoot, pid)) {
 			return nil, fmt.Errorf("locate the memory of process %d: %w", pid, err)
@@ -63,11 +63,11 @@ func Where(ctx context.Context, procRoot string, pids []int) (map[int]float64, e
 	return c.shares(), nil
 }
 
-// stretch is a mapping to sample. For shared memory and hugetlbfs, all pages count. In other mappings
+// sampleRange is a mapping to sample. For shared memory and hugetlbfs, all pages count. In other mappings
 // only anonymous pages count, because the rest is page cache.
-type stretch struct {
+type sampleRange struct {
 	start, end int64
-	pieces     int
+	chunks     int
 	memory     bool
 }
 
@@ -83,7 +83,7 @@ type counter struct {
 	last uint64
 }
 
-func (c *counter) process(ctx context.Context, dir string, all []stretch) error {
+func (c *counter) process(ctx context.Context, dir string, all []sampleRange) error {
 	if len(all) == 0 {
 		return nil
 	}
@@ -95,17 +95,17 @@ func (c *counter) process(ctx context.Context, dir string, all []stretch) error 
 	return c.sample(ctx, pagemap, all)
 }
 
-func (c *counter) sample(ctx context.Context, pagemap io.ReaderAt, all []stretch) error {
+func (c *counter) sample(ctx context.Context, pagemap io.ReaderAt, all []sampleRange) error {
 	for _, s := range all {
-		for first := 0; first < s.pieces; first += c.every {
+		for first := 0; first < s.chunks; first += c.every {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
-			at := s.start + int64(first+rand.IntN(c.every))*piece
+			at := s.start + int64(first+rand.IntN(c.every))*chunkSize
 			if at >= s.end {
 				continue
 			}
-			if err := c.look(pagemap, at, min(at+piece, s.end), s.memory); err != nil {
+			if err := c.countRange(pagemap, at, min(at+chunkSize, s.end), s.memory); err != nil {
 				return err
 			}
 		}
@@ -113,8 +113,8 @@ func (c *counter) sample(ctx context.Context, pagemap io.ReaderAt, all []stretch
 	return nil
 }
 
-// look counts the pages between two addresses.
-func (c *counter) look(pagemap io.ReaderAt, start, end int64, memory bool) error {
+// countRange counts the pages between two addresses.
+func (c *counter) countRange(pagemap io.ReaderAt, start, end int64, memory bool) error {
 	size := int64(os.Getpagesize())
 	entries := make([]byte, (end-start)/size*8)
 	n, err := pagemap.ReadAt(entries, start/size*8)
@@ -126,7 +126,7 @@ func (c *counter) look(pagemap io.ReaderAt, start, end int64, memory bool) error
 		if e&pagePresent == 0 || e&pageOfFile != 0 && !memory {
 			continue
 		}
-		frame := e & frameOf
+		frame := e & frameMask
 		if frame == 0 {
 			return errors.New("the kernel reports page frames only with CAP_SYS_ADMIN")
 		}

@@ -69,7 +69,7 @@ type dealtOut struct{ reads int }
 
 func (d *dealtOut) ReadAt(entries []byte, at int64) (int, error) {
 	d.reads++
-	first := at / 8 * int64(os.Getpagesize()) / piece % 2 * 100
+	first := at / 8 * int64(os.Getpagesize()) / chunkSize % 2 * 100
 	for i := 0; i < len(entries); i += 8 {
 		binary.NativeEndian.PutUint64(entries[i:], pagePresent|uint64(first+1+int64(i/8%90)))
 	}
@@ -79,7 +79,7 @@ func (d *dealtOut) ReadAt(entries []byte, at int64) (int, error) {
 func TestOfMuchMemoryASampleIsLookedAt(t *testing.T) {
 	const pieces, every = 60_000, 6
 	c, p := counter{spans: []span{{1, 100, 0}, {100, 200, 1}}, on: map[int]int{}, every: every}, &dealtOut{}
-	require.NoError(t, c.sample(t.Context(), p, []stretch{{end: pieces * piece, pieces: pieces}}))
+	require.NoError(t, c.sample(t.Context(), p, []sampleRange{{end: pieces * chunkSize, chunks: pieces}}))
 	require.Equal(t, pieces/every, p.reads)
 	require.InDelta(t, 0.5, c.shares()[0], 0.05)
 }

@@ -14,33 +14,33 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// patience is the timeout of a file operation.
-const patience = 2 * time.Second
+// fileTimeout is the timeout of a file operation.
+const fileTimeout = 2 * time.Second
 
 // Head reads a limited number of bytes from a /proc file whose size the process controls. For example, a
 // process can make its command line 100 GB long (PR_SET_MM_MAP in prctl(2)).
-func Head(name string, most int) ([]byte, error) { return head(name, 0, most) }
+func Head(name string, maxBytes int) ([]byte, error) { return head(name, 0, maxBytes) }
 
-func head(name string, flags, most int) ([]byte, error) {
+func head(name string, flags, maxBytes int) ([]byte, error) {
 	f, err := os.OpenFile(name, os.O_RDONLY|flags, 0)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	return io.ReadAll(io.LimitReader(f, int64(most)))
+	return io.ReadAll(io.LimitReader(f, int64(maxBytes)))
 }
 
 // Files reads files inside instances, with a timeout of two seconds. Its zero value is ready, and it is
 // safe for concurrent use.
 type Files struct {
-	// looks merges concurrent operations on the same file, so that a hung volume blocks only one thread
+	// inFlight merges concurrent operations on the same file, so that a hung volume blocks only one thread
 	// per file.
-	looks singleflight.Group
+	inFlight singleflight.Group
 }
 
 // Read reads a limited number of bytes from a regular file. name is resolved in the process's root.
-func (f *Files) Read(procRoot string, pid int, name string, most int) ([]byte, error) {
-	return await(f, fmt.Sprint("read ", pid, " ", name), func() ([]byte, error) { return read(procRoot, pid, name, most) })
+func (f *Files) Read(procRoot string, pid int, name string, maxBytes int) ([]byte, error) {
+	return await(f, fmt.Sprint("read ", pid, " ", name), func() ([]byte, error) { return read(procRoot, pid, name, maxBytes) })
 }
 
 // Stat returns the status of a file of any type. name is resolved in the process's root.
@@ -54,16 +54,16 @@ func (f *Files) Stat(procRoot string, pid int, name string) (unix.Stat_t, error)
 	})
 }
 
-func await[T any](f *Files, what string, look func() (T, error)) (T, error) {
-	return Await(f, patience, what, look)
+func await[T any](f *Files, what string, fn func() (T, error)) (T, error) {
+	return Await(f, fileTimeout, what, fn)
 }
 
 // Await calls a function with a timeout. After a timeout the function keeps running, and later calls
 // with the same description wait for it instead of starting another. An abandoned result is left to the
 // garbage collector, which closes files and connections.
-func Await[T any](f *Files, patience time.Duration, what string, look func() (T, error)) (T, error) {
-	answer := f.looks.DoChan(what, func() (any, error) { return look() })
-	t := time.NewTimer(patience)
+func Await[T any](f *Files, timeout time.Duration, what string, fn func() (T, error)) (T, error) {
+	answer := f.inFlight.DoChan(what, func() (any, error) { return fn() })
+	t := time.NewTimer(timeout)
 	defer t.Stop()
 	select {
 	case a := <-answer:
@@ -71,11 +71,11 @@ func Await[T any](f *Files, patience time.Duration, what string, look func() (T,
 		return found, a.Err
 	case <-t.C:
 		var none T
-		return none, fmt.Errorf("%s: no response within %v: check that the volume and its server are available", what, patience)
+		return none, fmt.Errorf("%s: no response within %v: check that the volume and its server are available", what, timeout)
 	}
 }
 
-func read(procRoot string, pid int, name string, most int) ([]byte, error) {
+func read(procRoot string, pid int, name string, maxBytes int) ([]byte, error) {
 	fd, st, err := find(procRoot, pid, name)
 	if err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func read(procRoot string, pid int, name string, most int) ([]byte, error) {
 	}
 	// Reopen through the descriptor, in case the file was replaced. Without O_NONBLOCK, a lease on the
 	// file could block the open (F_SETLEASE in fcntl(2)).
-	b, err := head(fmt.Sprintf("/proc/self/fd/%d", fd), unix.O_NONBLOCK, most)
+	b, err := head(fmt.Sprintf("/proc/self/fd/%d", fd), unix.O_NONBLOCK, maxBytes)
 	if err != nil {
 		return nil, fmt.Errorf("read %q in the instance: %w", name, err)
 	}

@@ -39,7 +39,7 @@ func TestOnlyTheBeginningOfARegularFileIsRead(t *testing.T) {
 		began := time.Now()
 		_, err := f.Read(proc, 42, "/data/"+name, 8)
 		require.ErrorContains(t, err, says, name)
-		require.Less(t, time.Since(began), patience, name)
+		require.Less(t, time.Since(began), fileTimeout, name)
 	}
 }
 
@@ -62,7 +62,7 @@ func TestAVolumeThatHangsHoldsOneThread(t *testing.T) {
 			began := time.Now()
 			_, err := await(&f, "file", read)
 			require.ErrorContains(t, err, "file: no response within 2s")
-			require.Equal(t, patience, time.Since(began))
+			require.Equal(t, fileTimeout, time.Since(began))
 		}
 		require.EqualValues(t, 1, asked.Load())
 		b, err := await(&f, "another", func() ([]byte, error) { return []byte("here"), nil })

@@ -22,10 +22,10 @@ import (
 const (
 	// socket is relative to the kubelet's root directory.
 	socket = "pod-resources/kubelet.sock"
-	// within is the timeout for querying the kubelet.
-	within = 2 * time.Second
-	// mostReply is the maximum response size, which is enough for any node.
-	mostReply = 16 << 20
+	// requestTimeout is the timeout for querying the kubelet.
+	requestTimeout = 2 * time.Second
+	// maxReplyBytes is the maximum response size, which is enough for any node.
+	maxReplyBytes = 16 << 20
 )
 
 // ErrNone means that the node has no usable pod resources API.
@@ -48,12 +48,12 @@ func Ask(ctx context.Context, dir string, shared func(cpus []int64) bool) (*Give
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil, ErrNone
 	}
-	conn, err := grpc.NewClient("unix:"+path, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(mostReply)))
+	conn, err := grpc.NewClient("unix:"+path, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxReplyBytes)))
 	if err != nil {
 		return nil, fmt.Errorf("reach the kubelet: %w", err)
 	}
 	defer conn.Close()
-	ctx, cancel := context.WithTimeout(ctx, within)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	c := api.NewPodResourcesListerClient(conn)
 	pods, err := c.List(ctx, &api.ListPodResourcesRequest{})

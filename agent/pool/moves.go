@@ -17,8 +17,8 @@ import (
 // Repeated moves always terminate: each relieves a node above yellow, and none takes a node above blue.
 func (p *Pool) moves() []state.PoolMove {
 	var out []state.PoolMove
-	for i := 1; i < len(p.places); i++ {
-		from := &p.places[i]
+	for i := 1; i < len(p.domains); i++ {
+		from := &p.domains[i]
 		if p.below(from, amounts{}, state.PoolBlue) {
 			continue
 		}
@@ -31,32 +31,32 @@ func (p *Pool) moves() []state.PoolMove {
 			c := candidate{Member: m}
 			relieves := false
 			for r, has := range p.on(m, i) {
-				c.leaves[r] = -has
+				c.delta[r] = -has
 				relieves = relieves || has > 0 && p.above(from, resource(r), state.PoolBlue)
 			}
-			if c.to = p.roomiest(m, from.node); c.to < 0 || !relieves {
+			if c.to = p.bestDestination(m, from.node); c.to < 0 || !relieves {
 				continue
 			}
-			c.enough = p.below(from, c.leaves, state.PoolBlue)
+			c.enough = p.below(from, c.delta, state.PoolBlue)
 			if best == nil || c.compare(best) < 0 {
 				best = &c
 			}
 		}
 		if best != nil {
-			out = append(out, state.PoolMove{Instance: best.ID, From: from.node, To: best.to, Gain: p.gain(from, best.leaves)})
+			out = append(out, state.PoolMove{Instance: best.ID, From: from.node, To: best.to, Gain: p.gain(from, best.delta)})
 		}
 	}
 	return out
 }
 
 // gain describes how much a move reduces the committed resources that exceed their yellow threshold.
-func (p *Pool) gain(from *place, leaves amounts) string {
+func (p *Pool) gain(from *domain, delta amounts) string {
 	var gains []string
 	for r := range resourceCount {
-		if leaves[r] < 0 && p.above(from, r, state.PoolBlue) {
+		if delta[r] < 0 && p.above(from, r, state.PoolBlue) {
 			share := func(of float64) float64 { return 100 * of / from.capacity[r] }
 			gains = append(gains, fmt.Sprintf("%s committed on node %d falls from %.0f%% to %.0f%% (yellow threshold %.0f%%)",
-				words[r], from.node, share(from.committed[r]), share(from.committed[r]+leaves[r]), 100*p.lines[r][1]))
+				displayNames[r], from.node, share(from.committed[r]), share(from.committed[r]+delta[r]), 100*p.thresholds[r][1]))
 		}
 	}
 	return strings.Join(gains, "; ")
@@ -65,8 +65,8 @@ func (p *Pool) gain(from *place, leaves amounts) string {
 // candidate is a member that could move.
 type candidate struct {
 	*Member
-	to     int
-	leaves amounts
+	to    int
+	delta amounts
 	// enough is true if the move brings the source node below the yellow thresholds.
 	enough bool
 }
@@ -100,25 +100,25 @@ func confined(m *Member, node int) bool {
 	return m.MemoryNodes == numa.NewCPUSet(node).String()
 }
 
-// hasRelative reports whether another member of m's database cluster is pinned to this NUMA node.
-func (p *Pool) hasRelative(m *Member, node int) bool {
+// hasClusterPeer reports whether another member of m's database cluster is pinned to this NUMA node.
+func (p *Pool) hasClusterPeer(m *Member, node int) bool {
 	return m.Cluster != "" && slices.ContainsFunc(p.members, func(o Member) bool {
 		return o.Cluster == m.Cluster && o.ID != m.ID && confined(&o, node)
 	})
 }
 
 // above reports whether resource r of q exceeds the given level.
-func (p *Pool) above(q *place, r resource, most state.PoolLevel) bool {
+func (p *Pool) above(q *domain, r resource, maxLevel state.PoolLevel) bool {
 	order := []state.PoolLevel{state.PoolFree, state.PoolBlue, state.PoolYellow, state.PoolRed}
-	return q.capacity[r] > 0 && slices.Index(order, p.level(q, r)) > slices.Index(order, most)
+	return q.capacity[r] > 0 && slices.Index(order, p.level(q, r)) > slices.Index(order, maxLevel)
 }
 
 // below reports whether both resources of q stay at or below the given level after adding more.
-func (p *Pool) below(q *place, more amounts, most state.PoolLevel) bool {
+func (p *Pool) below(q *domain, more amounts, maxLevel state.PoolLevel) bool {
 	with := *q
 	for r := range more {
 		with.committed[r] += more[r]
-		if with.capacity[r] <= 0 && more[r] > 0 || p.above(&with, resource(r), most) {
+		if with.capacity[r] <= 0 && more[r] > 0 || p.above(&with, resource(r), maxLevel) {
 			return false
 		}
 	}
@@ -140,8 +140,8 @@ func (p *Pool) Elsewhere(m Member) (node int, ok bool) {
 			}
 		}
 	}
-	node = p.roomiest(&m, on.First())
-	return node, node >= 0 && p.below(&p.places[0], grows, state.PoolYellow)
+	node = p.bestDestination(&m, on.First())
+	return node, node >= 0 && p.below(&p.domains[0], grows, state.PoolYellow)
 }
 
 // AboveBlue returns the NUMA nodes on which m would exceed a blue threshold. Each value is the smallest
@@ -153,7 +153,7 @@ func (p *Pool) AboveBlue(m Member) (map[int]int64, error) {
 		return nil, err
 	}
 	above := map[int]int64{}
-	nodes := others.places[1:]
+	nodes := others.domains[1:]
 	for i := range nodes {
 		parts := 1
 		for parts <= len(nodes) && !p.below(&nodes[i], m.part(parts), state.PoolFree) {
@@ -175,14 +175,14 @@ func (m *Member) part(parts int) amounts {
 	return has
 }
 
-// roomiest returns the NUMA node with the lowest share of committed memory that can take m and stay
+// bestDestination returns the NUMA node with the lowest share of committed memory that can take m and stay
 // below the blue thresholds, or -1. It skips nodes without CPUs, and nodes with another member of m's
 // cluster, so that one node's failure cannot affect both.
-func (p *Pool) roomiest(m *Member, but int) int {
+func (p *Pool) bestDestination(m *Member, exclude int) int {
 	node, least := -1, 0.0
-	for i := 1; i < len(p.places); i++ {
-		q := &p.places[i]
-		if q.node == but || q.capacity[cpu] <= 0 || q.capacity[memory] <= 0 || !p.below(q, m.amounts(), state.PoolFree) || p.hasRelative(m, q.node) {
+	for i := 1; i < len(p.domains); i++ {
+		q := &p.domains[i]
+		if q.node == exclude || q.capacity[cpu] <= 0 || q.capacity[memory] <= 0 || !p.below(q, m.amounts(), state.PoolFree) || p.hasClusterPeer(m, q.node) {
 			continue
 		}
 		if share := q.committed[memory] / q.capacity[memory]; node < 0 || share < least {

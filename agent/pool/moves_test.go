@@ -14,10 +14,10 @@ import (
 // excess is by how much shares of places are above their yellow lines, all together, and of
 // how many places that is so.
 func excess(p *Pool) (sum float64, places int) {
-	for i := range p.places {
+	for i := range p.domains {
 		for r := range resourceCount {
-			if q := &p.places[i]; p.above(q, r, state.PoolBlue) {
-				sum += q.committed[r]/q.capacity[r] - p.lines[r][1]
+			if q := &p.domains[i]; p.above(q, r, state.PoolBlue) {
+				sum += q.committed[r]/q.capacity[r] - p.thresholds[r][1]
 				places++
 			}
 		}
@@ -135,7 +135,7 @@ func TestWhoCannotGrowIsToldWhereThereIsRoom(t *testing.T) {
 	require.NoError(t, err)
 	_, ok := p.Elsewhere(on(0, "a", 100, 5))
 	require.True(t, ok, "23 of 32 GiB")
-	p.lines[memory] = []float64{0.7, 0.705, 0.71}
+	p.thresholds[memory] = []float64{0.7, 0.705, 0.71}
 	_, ok = p.Elsewhere(on(0, "a", 100, 5))
 	require.False(t, ok)
 }

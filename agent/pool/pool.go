@@ -19,8 +19,8 @@ const (
 )
 
 var (
-	names = [resourceCount]string{state.PoolCPU, state.PoolMemory}
-	words = [resourceCount]string{"CPU", "memory"}
+	names        = [resourceCount]string{state.PoolCPU, state.PoolMemory}
+	displayNames = [resourceCount]string{"CPU", "memory"}
 )
 
 // amounts are millicores and bytes.
@@ -47,11 +47,11 @@ func (m *Member) reserved() amounts {
 	return amounts{float64(m.ReservedCPU), float64(m.ReservedMemory)}
 }
 
-// place is the machine or one of its NUMA nodes.
-type place struct {
+// domain is the machine or one of its NUMA nodes.
+type domain struct {
 	node      int
 	cpus      numa.CPUSet
-	there     amounts // installed CPU and memory
+	installed amounts // installed CPU and memory
 	capacity  amounts // includes CPU overcommit
 	committed amounts
 	reserved  amounts // included in committed
@@ -59,11 +59,11 @@ type place struct {
 
 // Pool is the capacity accounting of one machine. It is not safe for concurrent use.
 type Pool struct {
-	class string
-	from  string
-	lines [resourceCount][]float64
-	// places contains the whole machine first, then each NUMA node.
-	places  []place
+	class      string
+	from       string
+	thresholds [resourceCount][]float64
+	// domains contains the whole machine first, then each NUMA node.
+	domains []domain
 	members []Member
 	// parts caches the results of shares by cpuset. There are few distinct cpusets.
 	parts map[[2]string][]amounts
@@ -79,27 +79,27 @@ func New(r Rules, nodes []state.Node, members []Member) (*Pool, error) {
 		return nil, err
 	}
 	p := &Pool{
-		class: class.Name, from: r.From, lines: [resourceCount][]float64{r.CPU, r.Memory},
-		places: []place{{node: state.AllNodes}}, parts: map[[2]string][]amounts{},
+		class: class.Name, from: r.From, thresholds: [resourceCount][]float64{r.CPU, r.Memory},
+		domains: []domain{{node: state.AllNodes}}, parts: map[[2]string][]amounts{},
 	}
 	for _, n := range nodes {
 		cpus, err := numa.ParseCPUSet(n.CPUs)
 		if err != nil {
 			return nil, fmt.Errorf("read CPUs of node %d: %w", n.ID, err)
 		}
-		p.places = append(p.places, place{node: n.ID, cpus: cpus, there: amounts{1000 * float64(cpus.Len()), float64(n.TotalBytes)}})
+		p.domains = append(p.domains, domain{node: n.ID, cpus: cpus, installed: amounts{1000 * float64(cpus.Len()), float64(n.TotalBytes)}})
 	}
-	machine := &p.places[0]
-	for i := range p.places {
-		q := &p.places[i]
+	machine := &p.domains[0]
+	for i := range p.domains {
+		q := &p.domains[i]
 		if i > 0 {
 			machine.cpus = machine.cpus.Union(q.cpus)
-			machine.there[cpu] += q.there[cpu]
-			machine.there[memory] += q.there[memory]
+			machine.installed[cpu] += q.installed[cpu]
+			machine.installed[memory] += q.installed[memory]
 		}
-		q.capacity = amounts{q.there[cpu] * class.CPU, q.there[memory]}
+		q.capacity = amounts{q.installed[cpu] * class.CPU, q.installed[memory]}
 	}
-	machine.capacity = amounts{machine.there[cpu] * class.CPU, machine.there[memory]}
+	machine.capacity = amounts{machine.installed[cpu] * class.CPU, machine.installed[memory]}
 	for _, m := range members {
 		if err := p.count(&m, 1); err != nil {
 			return nil, err
@@ -116,10 +116,10 @@ func (p *Pool) count(m *Member, sign float64) error {
 		return err
 	}
 	has, reserved := m.amounts(), m.reserved()
-	for i := range p.places {
+	for i := range p.domains {
 		for r := range has {
-			p.places[i].committed[r] += sign * shares[i][r] * has[r]
-			p.places[i].reserved[r] += sign * shares[i][r] * reserved[r]
+			p.domains[i].committed[r] += sign * shares[i][r] * has[r]
+			p.domains[i].reserved[r] += sign * shares[i][r] * reserved[r]
 		}
 	}
 	return nil
@@ -139,16 +139,16 @@ func (p *Pool) shares(m *Member) ([]amounts, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read memory nodes of %q: %w", m.ID, err)
 	}
-	out := make([]amounts, len(p.places))
+	out := make([]amounts, len(p.domains))
 	var sum amounts
-	for i := 1; i < len(p.places); i++ {
-		q := &p.places[i]
+	for i := 1; i < len(p.domains); i++ {
+		q := &p.domains[i]
 		out[i] = amounts{float64(q.cpus.Len()), 0}
 		if cpus.Len() > 0 {
 			out[i][cpu] = float64(q.cpus.Intersect(cpus).Len())
 		}
 		if nodes.Len() == 0 || nodes.Contains(q.node) {
-			out[i][memory] = q.there[memory]
+			out[i][memory] = q.installed[memory]
 		}
 		sum[cpu] += out[i][cpu]
 		sum[memory] += out[i][memory]
@@ -164,9 +164,9 @@ func (p *Pool) shares(m *Member) ([]amounts, error) {
 }
 
 // level returns the highest threshold that resource r of q exceeds.
-func (p *Pool) level(q *place, r resource) state.PoolLevel {
+func (p *Pool) level(q *domain, r resource) state.PoolLevel {
 	const rounding = 1e-9
-	l, share := p.lines[r], q.committed[r]/q.capacity[r]-rounding
+	l, share := p.thresholds[r], q.committed[r]/q.capacity[r]-rounding
 	switch {
 	case share > l[2]:
 		return state.PoolRed
@@ -182,7 +182,7 @@ func (p *Pool) level(q *place, r resource) state.PoolLevel {
 // omits resources that a node does not have.
 func (p *Pool) State() *state.Pool {
 	out := &state.Pool{Class: p.class, NodePool: p.from, Moves: p.moves()}
-	places := p.places
+	places := p.domains
 	if len(places) == 2 {
 		places = places[:1]
 	}
@@ -192,7 +192,7 @@ func (p *Pool) State() *state.Pool {
 			if q.capacity[r] <= 0 {
 				continue
 			}
-			l := p.lines[r]
+			l := p.thresholds[r]
 			out.Places = append(out.Places, state.PoolPlace{
 				Node: q.node, Resource: names[r], Committed: int64(math.Round(q.committed[r])), Capacity: int64(q.capacity[r]),
 				Reserved: int64(math.Round(q.reserved[r])),
@@ -206,7 +206,7 @@ func (p *Pool) State() *state.Pool {
 // without returns a copy of the pool with the amounts of one member subtracted.
 func (p *Pool) without(id string) (*Pool, error) {
 	others := *p
-	others.places = slices.Clone(p.places)
+	others.domains = slices.Clone(p.domains)
 	for i := range p.members {
 		if p.members[i].ID == id {
 			if err := others.count(&p.members[i], -1); err != nil {
@@ -242,14 +242,14 @@ func (p *Pool) Room(m Member) (processors, bytes Room, err error) {
 	var rooms [resourceCount]Room
 	for r := range resourceCount {
 		most := math.Inf(1)
-		for i := range others.places {
-			q := &others.places[i]
+		for i := range others.domains {
+			q := &others.domains[i]
 			if shares[i][r] == 0 {
 				continue
 			}
-			if here := (p.lines[r][2]*q.capacity[r] - q.committed[r]) / shares[i][r]; here < most {
+			if here := (p.thresholds[r][2]*q.capacity[r] - q.committed[r]) / shares[i][r]; here < most {
 				most = here
-				rooms[r] = Room{Most: int64(max(0, here+1e-6)), Node: q.node, Red: p.lines[r][2], Reserved: int64(math.Round(q.reserved[r]))}
+				rooms[r] = Room{Most: int64(max(0, here+1e-6)), Node: q.node, Red: p.thresholds[r][2], Reserved: int64(math.Round(q.reserved[r]))}
 			}
 		}
 	}

@@ -62,14 +62,14 @@ func (r Rules) Check() error {
 		of    string
 		lines []float64
 	}{{"CPU", r.CPU}, {"memory", r.Memory}} {
-		if err := checkLines(l.lines); err != nil {
+		if err := checkThresholds(l.lines); err != nil {
 			errs = append(errs, fmt.Errorf("lines of %s: %w", l.of, err))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-func checkLines(l []float64) error {
+func checkThresholds(l []float64) error {
 	if len(l) != 3 {
 		return fmt.Errorf("%v must be three ratios for the blue, yellow and red thresholds, such as 0.6,0.75,0.9", l)
 	}

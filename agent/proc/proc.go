@@ -22,8 +22,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// effect is how long to wait for all threads to stop or resume. A thread finishes its disk I/O first.
-const effect = 2 * time.Second
+// signalTimeout is how long to wait for all threads to stop or resume. A thread finishes its disk I/O first.
+const signalTimeout = 2 * time.Second
 
 // ErrEnded means that the process has exited.
 var ErrEnded = errors.New("the process has ended")
@@ -76,13 +76,13 @@ func (h Handler) Stands(p *change.ProcessStop) (bool, error) {
 }
 
 func (h Handler) await(p *change.ProcessStop, done func(stopped, all int) bool) error {
-	for end := time.Now().Add(effect); ; time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(signalTimeout); ; time.Sleep(time.Millisecond) {
 		stopped, all, err := h.threads(p)
 		if err != nil || done(stopped, all) {
 			return err
 		}
 		if time.Now().After(end) {
-			return fmt.Errorf("after %v, only %d of %d threads of process %d have stopped: the others may be waiting for a disk", effect, stopped, all, p.PID)
+			return fmt.Errorf("after %v, only %d of %d threads of process %d have stopped: the others may be waiting for a disk", signalTimeout, stopped, all, p.PID)
 		}
 	}
 }

@@ -15,11 +15,11 @@ import (
 )
 
 const (
-	// askTimeout limits one operation, including all its D-Bus calls.
-	askTimeout = 15 * time.Second
-	// patience is how long to wait for a service to stop or start. After that, the systemd job continues
+	// requestTimeout limits one operation, including all its D-Bus calls.
+	requestTimeout = 15 * time.Second
+	// defaultJobTimeout is how long to wait for a service to stop or start. After that, the systemd job continues
 	// in the background.
-	patience = 5 * time.Second
+	defaultJobTimeout = 5 * time.Second
 	// description identifies the timers that Mooring created.
 	description = "Mooring restarts a service that a fault has stopped"
 )
@@ -42,12 +42,12 @@ type Handler struct {
 	connect func(context.Context) (manager, error)
 	// boot is CLOCK_BOOTTIME, and monotonic is CLOCK_MONOTONIC.
 	boot, monotonic func() time.Duration
-	patience        time.Duration
+	jobTimeout      time.Duration
 }
 
 // New returns a Handler for the local systemd, without connecting.
 func New() *Handler {
-	return &Handler{connect: system, boot: bootTime, monotonic: monotonicTime, patience: patience}
+	return &Handler{connect: system, boot: bootTime, monotonic: monotonicTime, jobTimeout: defaultJobTimeout}
 }
 
 func system(ctx context.Context) (manager, error) {
@@ -60,7 +60,7 @@ func system(ctx context.Context) (manager, error) {
 
 // Probe checks whether systemd is reachable.
 func Probe() (string, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	c, err := dbus.NewWithContext(ctx)
 	if err != nil {
@@ -76,7 +76,7 @@ func Probe() (string, error) {
 
 // with calls do on a new connection to systemd.
 func (h *Handler) with(do func(context.Context, manager) error) error {
-	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	m, err := h.connect(ctx)
 	if err != nil {
@@ -91,7 +91,7 @@ func (h *Handler) with(do func(context.Context, manager) error) error {
 func (h *Handler) Prepare(c *change.Change) error {
 	s := c.Service
 	return h.with(func(ctx context.Context, m manager) error {
-		u, err := look(ctx, m, s.Unit)
+		u, err := unitProperties(ctx, m, s.Unit)
 		if err != nil {
 			return err
 		}
@@ -107,14 +107,14 @@ func (h *Handler) Prepare(c *change.Change) error {
 		}
 		// systemd propagates a stop along these dependencies (core/unit-dependency-atom.c).
 		for _, relation := range []string{"RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo"} {
-			if err := idle(ctx, m, u.list(relation), "would be stopped with "+s.Unit+" and not be restarted"); err != nil {
+			if err := checkInactive(ctx, m, u.list(relation), "would be stopped with "+s.Unit+" and not be restarted"); err != nil {
 				return err
 			}
 		}
-		if err := idle(ctx, m, u.list("TriggeredBy"), "could start "+s.Unit+" before the fault ends"); err != nil {
+		if err := checkInactive(ctx, m, u.list("TriggeredBy"), "could start "+s.Unit+" before the fault ends"); err != nil {
 			return err
 		}
-		t, err := look(ctx, m, timerOf(s.Unit))
+		t, err := unitProperties(ctx, m, timerOf(s.Unit))
 		if err == nil && t.text("LoadState") != "not-found" {
 			return fmt.Errorf("%s already exists, and Mooring needs that name to restart %s: remove it first", timerOf(s.Unit), s.Unit)
 		}
@@ -122,10 +122,10 @@ func (h *Handler) Prepare(c *change.Change) error {
 	})
 }
 
-// idle returns an error if any of the units is active.
-func idle(ctx context.Context, m manager, units []string, why string) error {
+// checkInactive returns an error if any of the units is active.
+func checkInactive(ctx context.Context, m manager, units []string, why string) error {
 	for _, name := range units {
-		u, err := look(ctx, m, name)
+		u, err := unitProperties(ctx, m, name)
 		if err != nil {
 			return err
 		}
@@ -183,7 +183,7 @@ func (h *Handler) Apply(c change.Change) error {
 func (h *Handler) Revert(c change.Change) error {
 	s := c.Service
 	return h.with(func(ctx context.Context, m manager) error {
-		u, err := look(ctx, m, s.Unit)
+		u, err := unitProperties(ctx, m, s.Unit)
 		if err != nil {
 			return err
 		}
@@ -195,14 +195,14 @@ func (h *Handler) Revert(c change.Change) error {
 			if _, err := h.await(ctx, m, s.Unit, "active", "failed"); err != nil {
 				return err
 			}
-			if u, err = look(ctx, m, s.Unit); err != nil {
+			if u, err = unitProperties(ctx, m, s.Unit); err != nil {
 				return err
 			}
 			if !u.up() {
 				return fmt.Errorf("%s was started but is %s: see `systemctl status %s`", s.Unit, u.text("ActiveState"), s.Unit)
 			}
 		}
-		t, err := look(ctx, m, timerOf(s.Unit))
+		t, err := unitProperties(ctx, m, timerOf(s.Unit))
 		if err != nil {
 			return err
 		}
@@ -220,7 +220,7 @@ func (h *Handler) Revert(c change.Change) error {
 // Observe returns "started" or "stopped", followed by the name of the service's timer if that is active.
 func (h *Handler) Observe(s *change.ServiceStop) (lines []string, err error) {
 	err = h.with(func(ctx context.Context, m manager) error {
-		u, err := look(ctx, m, s.Unit)
+		u, err := unitProperties(ctx, m, s.Unit)
 		if err != nil {
 			return err
 		}
@@ -228,7 +228,7 @@ func (h *Handler) Observe(s *change.ServiceStop) (lines []string, err error) {
 		if u.up() {
 			lines = []string{"started"}
 		}
-		t, err := look(ctx, m, timerOf(s.Unit))
+		t, err := unitProperties(ctx, m, timerOf(s.Unit))
 		if err == nil && t.text("ActiveState") == "active" {
 			lines = append(lines, timerOf(s.Unit))
 		}
@@ -239,8 +239,8 @@ func (h *Handler) Observe(s *change.ServiceStop) (lines []string, err error) {
 
 // await waits until a unit is in one of the states or the timeout expires, and returns its last state.
 func (h *Handler) await(ctx context.Context, m manager, unit string, states ...string) (string, error) {
-	for end := time.Now().Add(h.patience); ; time.Sleep(20 * time.Millisecond) {
-		u, err := look(ctx, m, unit)
+	for end := time.Now().Add(h.jobTimeout); ; time.Sleep(20 * time.Millisecond) {
+		u, err := unitProperties(ctx, m, unit)
 		if err != nil {
 			return "", err
 		}
@@ -260,7 +260,7 @@ func (h *Handler) await(ctx context.Context, m manager, unit string, states ...s
 // unit contains the D-Bus properties of a systemd unit.
 type unit map[string]any
 
-func look(ctx context.Context, m manager, name string) (unit, error) {
+func unitProperties(ctx context.Context, m manager, name string) (unit, error) {
 	u, err := m.GetUnitPropertiesContext(ctx, name)
 	if err != nil {
 		return nil, fmt.Errorf("ask systemd about %s: %w", name, err)

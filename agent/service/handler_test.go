@@ -33,7 +33,7 @@ func newFake() *fake {
 
 func (f *fake) handler() *Handler {
 	return &Handler{
-		connect: func(context.Context) (manager, error) { return f, nil }, patience: 50 * time.Millisecond,
+		connect: func(context.Context) (manager, error) { return f, nil }, jobTimeout: 50 * time.Millisecond,
 		boot: func() time.Duration { return time.Hour }, monotonic: func() time.Duration { return 100 * time.Second },
 	}
 }

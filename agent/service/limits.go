@@ -50,10 +50,10 @@ func typeOf(unit string) string {
 // limit is a cgroup limit expressed as a systemd property.
 type limit struct {
 	property string
-	inForce  uint64
+	current  uint64
 	keep     bool
-	// least is the smallest difference that is not due to rounding.
-	least uint64
+	// tolerance is the smallest difference that is not due to rounding.
+	tolerance uint64
 }
 
 // Keep sends limits to systemd, like `systemctl set-property --runtime`. systemd then rewrites all of
@@ -65,7 +65,7 @@ func (h *Handler) Keep(l Limits) error {
 		{"MemoryMax", uint64(l.MemoryBytes), l.KeepMemory, uint64(os.Getpagesize())},
 	}
 	return h.with(func(ctx context.Context, m manager) error {
-		u, err := lookInto(ctx, m, l.Unit)
+		u, err := unitTypeProperties(ctx, m, l.Unit)
 		if err != nil {
 			return err
 		}
@@ -75,18 +75,18 @@ func (h *Handler) Keep(l Limits) error {
 		var set []dbus.Property
 		for _, x := range limits {
 			if x.keep {
-				set = append(set, dbus.Property{Name: x.property, Value: value.MakeVariant(orInfinity(x.inForce))})
+				set = append(set, dbus.Property{Name: x.property, Value: value.MakeVariant(orInfinity(x.current))})
 			}
 		}
 		if err := m.SetUnitPropertiesContext(ctx, l.Unit, true, set...); err != nil {
 			return fmt.Errorf("set the limits of %s in systemd: %w", l.Unit, err)
 		}
-		if u, err = lookInto(ctx, m, l.Unit); err != nil {
+		if u, err = unitTypeProperties(ctx, m, l.Unit); err != nil {
 			return err
 		}
 		for _, x := range limits {
 			if !u.has(x) {
-				return fmt.Errorf("systemd reports %s=%v for %s after it was set to %d", x.property, u[x.property], l.Unit, x.inForce)
+				return fmt.Errorf("systemd reports %s=%v for %s after it was set to %d", x.property, u[x.property], l.Unit, x.current)
 			}
 		}
 		return nil
@@ -114,8 +114,8 @@ func (u unit) mayKeep(l Limits, limits []limit) error {
 // has reports whether systemd's value of a limit matches the cgroup's.
 func (u unit) has(l limit) bool {
 	has, ok := u[l.property].(uint64)
-	want := orInfinity(l.inForce)
-	return ok && max(has, want)-min(has, want) < l.least
+	want := orInfinity(l.current)
+	return ok && max(has, want)-min(has, want) < l.tolerance
 }
 
 // orInfinity converts 0 (unlimited) to systemd's value for infinity.
@@ -126,8 +126,8 @@ func orInfinity(limit uint64) uint64 {
 	return limit
 }
 
-// lookInto returns the type-specific properties of a unit, which include its limits.
-func lookInto(ctx context.Context, m manager, name string) (unit, error) {
+// unitTypeProperties returns the type-specific properties of a unit, which include its limits.
+func unitTypeProperties(ctx context.Context, m manager, name string) (unit, error) {
 	u, err := m.GetUnitTypePropertiesContext(ctx, name, typeOf(name))
 	if err != nil {
 		return nil, fmt.Errorf("get the limits of %s from systemd: %w", name, err)

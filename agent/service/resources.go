@@ -40,11 +40,11 @@ func (r Resources) changedIn(record unit) []dbus.Property {
 		}
 	}
 	for _, l := range []limit{
-		{property: "CPUQuotaPerSecUSec", inForce: uint64(r.CPUMillicores) * 1000, least: 1000},
-		{property: memory, inForce: uint64(r.MemoryBytes), least: uint64(os.Getpagesize())},
+		{property: "CPUQuotaPerSecUSec", current: uint64(r.CPUMillicores) * 1000, tolerance: 1000},
+		{property: memory, current: uint64(r.MemoryBytes), tolerance: uint64(os.Getpagesize())},
 	} {
 		has, known := record[l.property].(uint64)
-		if want := orInfinity(l.inForce); known && !record.has(l) && (want > has || !r.KeepHigher) {
+		if want := orInfinity(l.current); known && !record.has(l) && (want > has || !r.KeepHigher) {
 			set(l.property, want)
 		}
 	}

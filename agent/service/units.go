@@ -81,7 +81,7 @@ func (u *Units) with(timeout time.Duration, do func(context.Context, manager) er
 
 // Version returns the version of systemd. It proves that systemd answers.
 func (u *Units) Version() (version string, err error) {
-	err = u.with(askTimeout, func(_ context.Context, m manager) error {
+	err = u.with(requestTimeout, func(_ context.Context, m manager) error {
 		if version, err = m.GetManagerProperty("Version"); err != nil {
 			return fmt.Errorf("%w: %w", ErrUnreachable, err)
 		}
@@ -96,8 +96,8 @@ func (u *Units) Version() (version string, err error) {
 // desired is called after systemd's properties are read, so a concurrent update by the kubelet is
 // preserved. A cgroup that systemd does not manage is skipped.
 func (u *Units) Update(name string, desired func() (Resources, error)) error {
-	return u.with(askTimeout, func(ctx context.Context, m manager) error {
-		record, err := lookInto(ctx, m, name)
+	return u.with(requestTimeout, func(ctx context.Context, m manager) error {
+		record, err := unitTypeProperties(ctx, m, name)
 		if err != nil || record.text("ControlGroup") == "" {
 			return err
 		}
@@ -112,7 +112,7 @@ func (u *Units) Update(name string, desired func() (Resources, error)) error {
 		if err := m.SetUnitPropertiesContext(ctx, name, true, changed...); err != nil {
 			return fmt.Errorf("set the limits of %s in systemd: %w", name, err)
 		}
-		if record, err = lookInto(ctx, m, name); err != nil {
+		if record, err = unitTypeProperties(ctx, m, name); err != nil {
 			return err
 		}
 		if left := r.changedIn(record); len(left) > 0 {

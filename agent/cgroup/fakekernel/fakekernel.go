@@ -31,7 +31,7 @@ func Write(fd int, file, value string) error {
 	if err != nil {
 		return fmt.Errorf("find control file: %w", err)
 	}
-	kept, err := keep(filepath.Dir(path), file, value)
+	kept, err := simulateWrite(filepath.Dir(path), file, value)
 	if err != nil {
 		return err
 	}
@@ -42,22 +42,22 @@ func Write(fd int, file, value string) error {
 	return unix.Ftruncate(fd, int64(len(line))) // truncate last, so that concurrent readers see a complete line
 }
 
-// keep simulates a write and returns the new content of the control file.
-func keep(dir, file, value string) (string, error) {
+// simulateWrite simulates a write and returns the new content of the control file.
+func simulateWrite(dir, file, value string) (string, error) {
 	switch file {
 	case "memory.max":
-		return limit2(dir, value)
+		return setMemoryMax(dir, value)
 	case "memory.high":
 		n, err := bytesOf(value)
-		return spelt(n, "max"), err
+		return formatLimit(n, "max"), err
 	case "memory.limit_in_bytes", "memory.memsw.limit_in_bytes":
-		return limit1(dir, file, value)
+		return setMemoryLimitV1(dir, file, value)
 	case "cpu.max":
-		return value, quota2(dir, value)
+		return value, setCPUMax(dir, value)
 	case "io.max":
-		return disks2(dir, value), nil
+		return setIOMax(dir, value), nil
 	case "cpu.cfs_quota_us":
-		return value, quota1(dir, value)
+		return value, checkQuotaV1(dir, value)
 	case "cpuset.cpus", "cpuset.mems":
 		return value, cpuset(dir, file, value)
 	case "cgroup.freeze":
@@ -66,9 +66,9 @@ func keep(dir, file, value string) (string, error) {
 	return value, nil
 }
 
-// limit2 simulates a write to memory.max. A valid limit is always accepted, and is enforced by reclaim
+// setMemoryMax simulates a write to memory.max. A valid limit is always accepted, and is enforced by reclaim
 // or an OOM kill.
-func limit2(dir, value string) (string, error) {
+func setMemoryMax(dir, value string) (string, error) {
 	n, err := bytesOf(value)
 	if err != nil || value == "-1" {
 		return "", unix.EINVAL
@@ -84,7 +84,7 @@ func limit2(dir, value string) (string, error) {
 		}
 		err = errors.Join(err, put(dir, "memory.current", strconv.FormatInt(used+(n-used)/2, 10)))
 	}
-	return spelt(n, "max"), err
+	return formatLimit(n, "max"), err
 }
 
 // usedOf returns the unreclaimable memory.
@@ -92,9 +92,9 @@ func usedOf(stat map[string]int64) int64 {
 	return stat["anon"] + stat["shmem"] + stat["sock"] + stat["slab_unreclaimable"] + stat["kernel_stack"] + stat["pagetables"]
 }
 
-// limit1 simulates a write to a cgroup v1 memory limit. The memory limit must not exceed the memory+swap
+// setMemoryLimitV1 simulates a write to a cgroup v1 memory limit. The memory limit must not exceed the memory+swap
 // limit.
-func limit1(dir, file, value string) (string, error) {
+func setMemoryLimitV1(dir, file, value string) (string, error) {
 	n, err := bytesOf(value)
 	if err != nil {
 		return "", unix.EINVAL
@@ -112,11 +112,11 @@ func limit1(dir, file, value string) (string, error) {
 			return "", unix.EBUSY // the page cache was reclaimed anyway
 		}
 	}
-	return spelt(n, noLimit1), nil
+	return formatLimit(n, noLimit1), nil
 }
 
-// disks2 simulates a write to io.max. Devices and limits that value does not name stay unchanged.
-func disks2(dir, value string) string {
+// setIOMax simulates a write to io.max. Devices and limits that value does not name stay unchanged.
+func setIOMax(dir, value string) string {
 	device, limits, _ := strings.Cut(value, " ")
 	b, _ := os.ReadFile(filepath.Join(dir, "io.max"))
 	var lines []string
@@ -138,9 +138,9 @@ func disks2(dir, value string) string {
 	return strings.Join(append(lines, device), "\n")
 }
 
-// quota2 simulates a write to cpu.max. It rejects a limit below the burst. Otherwise it divides the
+// setCPUMax simulates a write to cpu.max. It rejects a limit below the burst. Otherwise it divides the
 // burst by 1000, as Linux does before 6.10.
-func quota2(dir, value string) error {
+func setCPUMax(dir, value string) error {
 	quota, _, _ := strings.Cut(value, " ")
 	burst := number(dir, "cpu.max.burst")
 	if n, err := strconv.ParseInt(quota, 10, 64); err == nil && n < burst {
@@ -152,8 +152,8 @@ func quota2(dir, value string) error {
 	return put(dir, "cpu.max.burst", strconv.FormatInt(burst/1000, 10))
 }
 
-// quota1 rejects a cgroup v1 CPU limit above the parent's or below a child's.
-func quota1(dir, value string) error {
+// checkQuotaV1 rejects a cgroup v1 CPU limit above the parent's or below a child's.
+func checkQuotaV1(dir, value string) error {
 	n, err := strconv.ParseInt(value, 10, 64)
 	if err != nil {
 		return unix.EINVAL
@@ -253,8 +253,8 @@ func bytesOf(value string) (int64, error) {
 	return n, nil
 }
 
-// spelt formats a memory size as the kernel does, rounded down to whole pages.
-func spelt(n int64, none string) string {
+// formatLimit formats a memory size as the kernel does, rounded down to whole pages.
+func formatLimit(n int64, none string) string {
 	if n == math.MaxInt64 {
 		return none
 	}
