@@ -14,7 +14,7 @@
 //
 // # Reading, planning, writing
 //
-// Group.Stat reads limits and usage. The methods in lower.go return the files whose limits a
+// Group.Stat reads limits and usage. The methods in throttle.go return the files whose limits a
 // fault lowers. Group.PlanResize, PlanPin and PlanFreeze return ordered changes without writing
 // anything. Files applies one change at a time. It opens the directory, checks the inode recorded in the
 // change and then opens the file, so it never writes to a recreated cgroup with the same name.
