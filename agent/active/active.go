@@ -69,7 +69,7 @@ func (p *Prober) login(ctx context.Context, t Target) (*Login, error) {
 	switch {
 	case t.Spec.SocketUser == "":
 		return p.secrets.Login(ctx, t)
-	case !knowsPeers(t.Engine):
+	case !t.Engine.Traits().SocketLogin:
 		return nil, errors.New("socketUser is supported only for PostgreSQL, MySQL, MariaDB and Percona Server")
 	}
 	return &Login{Username: t.Spec.SocketUser, asked: fmt.Sprint(t.Spec)}, nil

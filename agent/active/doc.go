@@ -75,6 +75,7 @@
 //
 // # Adding an engine
 //
-// One file with its greeting, login and session, one line in engines(), and its
-// name in the API's rule for probes.
+// The engine table in package state assigns a dialect to each engine. An engine that uses an existing
+// dialect needs no change here. Add a new login to the function engines, or new queries for the
+// PostgreSQL protocol to dialectOf.
 package active

@@ -33,7 +33,7 @@ type engine struct {
 // from elsewhere is not: what it writes itself its source does not have.
 func (e engine) beats(a *state.Active) bool {
 	if e.alike {
-		return a.ReadOnly == nil || !*a.ReadOnly
+		return e.writes && (a.ReadOnly == nil || !*a.ReadOnly)
 	}
 	return e.writes && a.Role == state.RolePrimary && a.Replicating == nil
 }
@@ -63,31 +63,32 @@ type reading struct {
 	note    string
 }
 
-// engines is the table of what can be probed. Those that only speak the protocol of
-// another one are asked by what their makers have published, and were not at hand.
-// GoldenDB's data nodes replicate as MySQL's servers do; whether they bear a table
-// that its other nodes do not know of is not published, so they get no heartbeat.
+// engines returns the engines that can be probed. The dialects of engines that are not certified
+// follow the vendors' documentation and have not been tested against real servers.
 func engines() map[state.Engine]engine {
-	pg := engine{greet: greetPostgres, login: loginPostgres, writes: true}
-	my := engine{login: loginMySQL, writes: true}
-	kv := engine{greet: greetRedis, login: loginRedis}
-	docs := engine{greet: greetMongoDB, login: loginMongoDB}
-	return map[state.Engine]engine{
-		state.PostgreSQL: pg,
-		state.TDSQLPG:    pg,
-		state.KingbaseES: pg,
-		state.OpenGauss:  {greet: greetPostgres, login: loginOpenGauss, writes: true},
-		state.MySQL:      my,
-		state.MariaDB:    my,
-		state.Percona:    my,
-		state.TDSQL:      my,
-		state.GoldenDB:   {login: loginMySQL},
-		state.TiDB:       {login: loginTiDB, alike: true},
-		state.OceanBase:  {login: loginOceanBase, alike: true},
-		state.Redis:      kv,
-		state.Valkey:     kv,
-		state.MongoDB:    docs,
+	byWire := map[state.Wire]engine{
+		state.WirePostgreSQL: {greet: greetPostgres, login: loginPostgres},
+		state.WireMySQL:      {login: loginMySQL},
+		state.WireRedis:      {greet: greetRedis, login: loginRedis},
+		state.WireMongoDB:    {greet: greetMongoDB, login: loginMongoDB},
 	}
+	all := map[state.Engine]engine{}
+	for _, f := range state.Engines() {
+		e, traits := byWire[f.Wire], f.Engine.Traits()
+		switch traits.Dialect {
+		case "":
+			continue
+		case state.OpenGauss:
+			e.login = loginOpenGauss
+		case state.TiDB:
+			e.login = loginTiDB
+		case state.OceanBase:
+			e.login = loginOceanBase
+		}
+		e.writes, e.alike = traits.Heartbeat, traits.MultiPrimary
+		all[f.Engine] = e
+	}
+	return all
 }
 
 // Reasons for a failure, the values of a label.

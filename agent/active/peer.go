@@ -7,7 +7,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -16,7 +15,6 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/osthread"
 	"github.com/mooring-dev/mooring/agent/peek"
-	"github.com/mooring-dev/mooring/agent/state"
 )
 
 // Who logs in as a ProbeSpec.SocketUser has no password: the server asks the kernel who is at the
@@ -25,12 +23,6 @@ import (
 
 // maxUsers bounds the file of a server's users.
 const maxUsers = 1 << 20
-
-// knowsPeers says whether servers of an engine can let somebody in that way. Others that speak the
-// same protocols were not at hand.
-func knowsPeers(e state.Engine) bool {
-	return slices.Contains([]state.Engine{state.PostgreSQL, state.MySQL, state.MariaDB, state.Percona}, e)
-}
 
 // dialPeer connects as the target's SocketUser. What is in the way of that is a failure of the
 // login, unless it is that nobody listens: it says nothing of the server.

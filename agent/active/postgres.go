@@ -91,17 +91,21 @@ type dialect struct {
 	// database is the one to log in to where the policy names none.
 	database    string
 	read, write string
+	// socket is the prefix of the name of the server's unix socket.
+	socket string
 }
 
+const postgresSocket = ".s.PGSQL."
+
 func dialectOf(e state.Engine) dialect {
-	switch e {
+	switch e.Traits().Dialect {
 	case state.KingbaseES:
 		// Its names are those of PostgreSQL 12 with another beginning.
-		return dialect{"test", strings.ReplaceAll(postgresRead, "pg_", "sys_"), postgresWrite}
+		return dialect{"test", strings.ReplaceAll(postgresRead, "pg_", "sys_"), postgresWrite, ".s.KINGBASE."}
 	case state.OpenGauss:
-		return dialect{"postgres", gaussRead, gaussWrite}
+		return dialect{"postgres", gaussRead, gaussWrite, postgresSocket}
 	}
-	return dialect{"postgres", postgresRead, postgresWrite}
+	return dialect{"postgres", postgresRead, postgresWrite, postgresSocket}
 }
 
 // postgres is a session with PostgreSQL or a relative.

@@ -429,7 +429,7 @@ func TestServersThatAllTakeWritesAllGetTheHeartbeat(t *testing.T) {
 	s.Write, s.WritePeriod = state.WriteReplicated, 20*time.Second
 	readOnly := false
 	f.answers = func() (reading, error) { r := readOnly; return reading{readOnly: &r}, nil }
-	probingEngine(t, f, s, engine{login: f.login, alike: true}, func(t *testing.T, p *Prober) {
+	probingEngine(t, f, s, engine{login: f.login, writes: true, alike: true}, func(t *testing.T, p *Prober) {
 		after(61 * time.Second)
 		require.InDelta(t, 3, f.count(&f.writes), 1)
 		f.set(func() { readOnly = true })
@@ -438,4 +438,10 @@ func TestServersThatAllTakeWritesAllGetTheHeartbeat(t *testing.T) {
 		after(10 * time.Minute)
 		require.Equal(t, before, f.count(&f.writes))
 	})
+}
+
+func TestEngineTableNamesOnlyImplementedLogins(t *testing.T) {
+	for _, f := range state.Engines() {
+		require.Equal(t, f.Engine.Traits().Dialect != "", engines()[f.Engine].login != nil, f.Engine)
+	}
 }

@@ -122,7 +122,7 @@ func ownSockets(proc string, t Target) ([]string, error) {
 func speaks(t Target, base string) bool {
 	switch t.Engine.Wire() {
 	case state.WirePostgreSQL:
-		return strings.HasPrefix(base, ".s.PGSQL.") || strings.HasPrefix(base, ".s.KINGBASE.")
+		return strings.HasPrefix(base, postgresSocket) || strings.HasPrefix(base, dialectOf(t.Engine).socket)
 	case state.WireMySQL:
 		// The X protocol and its admin interface have sockets of their own.
 		return !strings.Contains(base, "mysqlx") && !strings.Contains(base, "admin")

@@ -125,24 +125,10 @@ func oldest(s *trend.Summary) string {
 	return fmt.Sprintf("up to %d transactions open, the oldest for %s", s.OpenTransactions, duration(s.OldestTransaction))
 }
 
-// lockQuery is where an engine tells of its locks. One that only speaks another's
-// protocol does not have its views.
+// lockQuery returns the views or commands that show an engine's lock waits.
 func lockQuery(engine string) string {
-	switch state.Engine(engine) {
-	case state.PostgreSQL:
-		return "pg_locks, pg_blocking_pids(pid)"
-	case state.OpenGauss:
-		return "pg_locks, pg_stat_activity"
-	case state.MySQL, state.Percona:
-		return "sys.innodb_lock_waits"
-	case state.MariaDB:
-		return "information_schema.innodb_lock_waits"
-	case state.TiDB:
-		return "information_schema.data_lock_waits"
-	case state.MongoDB:
-		return "db.currentOp({waitingForLock: true})"
-	case state.Redis, state.Valkey:
-		return "SLOWLOG GET, CLIENT LIST: one long command blocks all others"
+	if views := state.Engine(engine).Traits().LockViews; views != "" {
+		return views
 	}
 	return "the database's lock views"
 }

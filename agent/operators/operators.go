@@ -98,10 +98,10 @@ const (
 
 // TopologyOf returns the topology that an engine has under any operator.
 func TopologyOf(engine state.Engine) Topology {
-	switch engine {
-	case state.TiKV, state.OceanBase:
+	switch t := engine.Traits(); {
+	case t.Sharded:
 		return Sharded
-	case state.TiDB:
+	case t.MultiPrimary:
 		return MultiPrimary
 	}
 	return ""

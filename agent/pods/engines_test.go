@@ -1,64 +1,12 @@
 package pods
 
 import (
-	"os"
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/state"
 )
-
-func TestTheTablesNameTheSameEngines(t *testing.T) {
-	var all []state.Engine
-	for _, f := range state.Engines() {
-		all = append(all, f.Engine)
-	}
-	require.Equal(t, all, Engines())
-	crd, err := os.ReadFile("../../controller/v1alpha1/databasepolicy.go")
-	require.NoError(t, err)
-	_, enum, ok := strings.Cut(string(crd), "Enum=")
-	require.True(t, ok)
-	enum, _, _ = strings.Cut(enum, "\n")
-	require.Equal(t, strings.ReplaceAll(engineNames(), ", ", ";"), enum, "the custom resource accepts others than the agent")
-}
-
-func TestTheSupportTableSaysWhatTheCodeDoes(t *testing.T) {
-	doc, err := os.ReadFile("doc.go")
-	require.NoError(t, err)
-	for _, f := range state.Engines() {
-		e, ok := engineNamed(f.Engine)
-		require.True(t, ok)
-		_, row, ok := strings.Cut(string(doc), "//\t"+string(f.Engine)+" ")
-		require.True(t, ok, "%s has no row", f.Engine)
-		row, _, ok = strings.Cut(row, "certified")
-		require.True(t, ok)
-		require.Equal(t, f.Support == state.Compatible, strings.HasSuffix(row, "protocol-compatible, not "), f.Engine)
-		for _, name := range e.executables {
-			require.Contains(t, row, name)
-		}
-		require.Equal(t, len(e.declared) > 0, strings.Contains(row, "declared"), f.Engine)
-	}
-}
-
-func TestAnExecutableMeansOneEngine(t *testing.T) {
-	owner := map[string]state.Engine{}
-	for _, e := range engines() {
-		for _, name := range e.executables {
-			require.NotContains(t, owner, name)
-			owner[name] = e.name
-		}
-	}
-	for _, e := range engines() {
-		require.NotEmpty(t, slices.Concat(e.executables, e.declared), e.name)
-		for _, name := range e.declared {
-			require.Contains(t, owner, name, "%s: no scan would find it", e.name)
-			require.NotEqual(t, e.name, owner[name])
-		}
-	}
-}
 
 // Those that share an executable are what they are declared to be, and without
 // a declaration what the executable means.

@@ -15,7 +15,7 @@ type scanner struct {
 	opts Options
 	proc procFS
 	// byExecutable is the table of engines by base name of the executable.
-	byExecutable map[string]engine
+	byExecutable map[string]state.Engine
 
 	// first says of a process, by the text of its /proc/PID/cgroup, that it is looked at
 	// before others; nil for none.
@@ -70,12 +70,12 @@ type view struct {
 
 func newScanner(o Options) *scanner {
 	s := &scanner{
-		opts: o.withDefaults(), byExecutable: make(map[string]engine), known: make(map[int]known),
+		opts: o.withDefaults(), byExecutable: make(map[string]state.Engine), known: make(map[int]known),
 		budget: firstBudget, laterBudget: laterBudget, sweep: sweep{limit: firstSweep, later: laterSweep},
 	}
 	s.proc = procFS{root: s.opts.ProcRoot}
-	for _, e := range engines() {
-		for _, name := range e.executables {
+	for _, e := range Engines() {
+		for _, name := range e.Traits().Executables {
 			s.byExecutable[name] = e
 		}
 	}

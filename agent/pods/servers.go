@@ -56,7 +56,7 @@ func (v *view) findServers() error {
 	engineOf := make(map[int]state.Engine)
 	for _, p := range v.processes {
 		if e, ok := v.byExecutable[p.executable]; ok {
-			engineOf[p.pid] = e.name
+			engineOf[p.pid] = e
 		}
 	}
 	last := v.known
@@ -101,12 +101,12 @@ func (v *view) failed(c *candidate, err error) {
 // isCurrent reports whether a candidate need not be looked at: what is known of it still
 // holds, or it is something else with the same executable.
 func (v *view) isCurrent(c *candidate) (bool, error) {
-	if other := v.byExecutable[c.executable].notServer; other != nil {
+	if v.byExecutable[c.executable].Wire() == state.WireRedis {
 		args, err := v.proc.args(c.pid)
 		if err != nil {
 			return false, err
 		}
-		if other(args) {
+		if isSentinel(args) {
 			c.known = known{}
 			return true, nil
 		}
@@ -239,7 +239,7 @@ func (v *view) accept(c *candidate) {
 		return
 	}
 	srv := server{
-		pid: c.pid, executable: c.executable, engine: v.byExecutable[c.executable].name, netns: c.netns, sockets: c.known.sockets,
+		pid: c.pid, executable: c.executable, engine: v.byExecutable[c.executable], netns: c.netns, sockets: c.known.sockets,
 	}
 	for _, inode := range c.known.sockets {
 		if port, ok := v.listening[c.netns].ports[inode]; ok {

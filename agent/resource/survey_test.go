@@ -294,13 +294,14 @@ func TestAnInstanceThatComesBackHasNoSecondSurvey(t *testing.T) {
 
 func TestEnginesKeepTheirLogsWhereTheirRelativesDo(t *testing.T) {
 	same := map[state.Engine]state.Engine{state.OpenGauss: state.PostgreSQL, state.TDSQLPG: state.PostgreSQL, state.MariaDB: state.MySQL, state.Percona: state.MySQL, state.Valkey: state.Redis}
+	ownStorage := map[state.Engine]bool{state.TiDB: true, state.GoldenDB: true, state.TDSQL: true, state.FerretDB: true, state.TiKV: true}
 	for _, f := range state.Engines() {
 		found := directories(f.Engine)
 		require.Equal(t, "data", found[0].name, f.Engine)
 		if as, ok := same[f.Engine]; ok {
 			require.Equal(t, directories(as), found, f.Engine)
 			require.Len(t, found, 2, f.Engine)
-		} else if state.Engine(f.Wire) != f.Engine && f.Engine != state.KingbaseES && f.Engine != state.OceanBase {
+		} else if ownStorage[f.Engine] {
 			require.Len(t, found, 1, "%s has a storage of its own", f.Engine)
 		}
 	}

@@ -63,21 +63,21 @@ type lever struct {
 	set func(s Server, bytes int64) error
 }
 
+// levers has an entry for each value of state.EngineTraits.Cache.
 func levers() map[state.Engine]lever {
-	innodb := lever{readInnoDB, setInnoDB}
-	redis := lever{readRedis, setRedis}
-	wiredTiger := lever{readWiredTiger, setWiredTiger}
 	return map[state.Engine]lever{
-		state.MySQL: innodb, state.MariaDB: innodb, state.Percona: innodb,
-		state.Redis: redis, state.Valkey: redis, state.MongoDB: wiredTiger,
-		state.OceanBase: {readOceanBase, setOceanBase}, state.TiKV: {readTiKV, setTiKV},
+		state.MySQL:     {readInnoDB, setInnoDB},
+		state.Redis:     {readRedis, setRedis},
+		state.MongoDB:   {readWiredTiger, setWiredTiger},
+		state.OceanBase: {readOceanBase, setOceanBase},
+		state.TiKV:      {readTiKV, setTiKV},
 	}
 }
 
 // Able says why the cache of an engine cannot be sized while it serves; nil where it
 // can.
 func Able(e state.Engine) error {
-	if _, ok := levers()[e]; ok {
+	if _, ok := levers()[e.Traits().Cache]; ok {
 		return nil
 	}
 	switch e {
@@ -109,7 +109,7 @@ func Read(s Server, e state.Engine) (Cache, error) {
 	if err := s.Within(answer); err != nil {
 		return Cache{}, err
 	}
-	c, err := levers()[e].read(s)
+	c, err := levers()[e.Traits().Cache].read(s)
 	if err != nil {
 		return Cache{}, fmt.Errorf("read the cache size: %w", err)
 	}
@@ -174,7 +174,7 @@ func Set(ctx context.Context, s Server, e state.Engine, bytes int64) (Cache, err
 		limit = time.Until(d)
 	}
 	for err = s.Within(limit); err == nil; {
-		if err = levers()[e].set(s, to); !errors.Is(err, errNotNow) {
+		if err = levers()[e.Traits().Cache].set(s, to); !errors.Is(err, errNotNow) {
 			break
 		}
 		err = rest(ctx, "too much of the server's cache is in use to shrink it")

@@ -316,3 +316,9 @@ func TestALimitIsAboveWhatTiDBTakesItselfToHave(t *testing.T) {
 	}
 	require.NoError(t, CheckLimit(tidb("32GB"), state.MySQL, 8<<30))
 }
+
+func TestEngineTableNamesOnlyImplementedCaches(t *testing.T) {
+	for _, f := range state.Engines() {
+		require.Equal(t, f.Engine.Traits().Cache != "", Able(f.Engine) == nil, f.Engine)
+	}
+}

@@ -1,34 +1,11 @@
 package state
 
-// Engine names a database engine: by its OpenTelemetry db.system.name where
-// there is one, else by its own name in the same form.
+import "slices"
+
+// Engine is the name of a database engine. It is the OpenTelemetry db.system.name, if one is defined.
 type Engine string
 
-// The engines this release knows.
-const (
-	PostgreSQL Engine = "postgresql"
-	OpenGauss  Engine = "opengauss"
-	KingbaseES Engine = "kingbase"
-	// TDSQLPG is TDSQL's edition with PostgreSQL's protocol.
-	TDSQLPG   Engine = "tdsql-pg"
-	MySQL     Engine = "mysql"
-	MariaDB   Engine = "mariadb"
-	Percona   Engine = "percona"
-	TiDB      Engine = "tidb"
-	OceanBase Engine = "oceanbase"
-	GoldenDB  Engine = "goldendb"
-	// TDSQL is the edition with MySQL's protocol.
-	TDSQL    Engine = "tdsql"
-	Redis    Engine = "redis"
-	Valkey   Engine = "valkey"
-	MongoDB  Engine = "mongodb"
-	FerretDB Engine = "ferretdb"
-	// TiKV stores what TiDB serves. It speaks gRPC, which is none of the wire protocols.
-	TiKV Engine = "tikv"
-)
-
-// Wire is a protocol that servers and clients speak, named after its first
-// engine.
+// Wire is a client protocol. It is named after the engine that introduced it.
 type Wire string
 
 // The wire protocols.
@@ -39,111 +16,112 @@ const (
 	WireMongoDB    Wire = "mongodb"
 )
 
-// Support says what stands behind an engine's name.
+// Support describes how well an engine is tested.
 type Support string
 
-// The kinds of support.
+// The support levels.
 const (
 	// Certified engines run in Mooring's own tests.
 	Certified Support = "certified"
-	// Compatible engines are not at hand. Their published protocol is played to
-	// the statement timer in tests; the servers themselves were not tried, save that
-	// the timer was on FerretDB.
+	// Compatible engines are tested with simulated conversations in their published protocol. Of the
+	// real servers, only FerretDB has been tested, and only with the statement probe.
 	Compatible Support = "protocol-compatible, not certified"
-	// Untried engines are not at hand either, and have none of the wire protocols.
+	// Untried engines are not tested against a real server and use no supported wire protocol.
 	Untried Support = "not certified"
 )
 
-// EngineFacts is one row of the table of engines.
+// EngineFacts contains an engine's name, protocol and support level.
 type EngineFacts struct {
 	Engine  Engine
 	Wire    Wire
 	Support Support
 }
 
-// engineTable is where an engine gets its protocol, and nowhere else.
-var engineTable = []EngineFacts{
-	{PostgreSQL, WirePostgreSQL, Certified},
-	{OpenGauss, WirePostgreSQL, Compatible},
-	{KingbaseES, WirePostgreSQL, Compatible},
-	{TDSQLPG, WirePostgreSQL, Compatible},
-	{MySQL, WireMySQL, Certified},
-	{MariaDB, WireMySQL, Certified},
-	{Percona, WireMySQL, Compatible},
-	{TiDB, WireMySQL, Compatible},
-	{OceanBase, WireMySQL, Compatible},
-	{GoldenDB, WireMySQL, Compatible},
-	{TDSQL, WireMySQL, Compatible},
-	{Redis, WireRedis, Certified},
-	{Valkey, WireRedis, Certified},
-	{MongoDB, WireMongoDB, Certified},
-	{FerretDB, WireMongoDB, Compatible},
-	{TiKV, "", Untried},
+// EngineTraits is one row of the engine table.
+type EngineTraits struct {
+	// Port is the default client port of the engine or, if that is unknown, of its protocol.
+	Port uint16
+	// Executables are the base names of /proc/PID/exe that identify the engine.
+	Executables []string
+	// SharedExecutables identify another engine, unless a policy or a pod specifies this one.
+	SharedExecutables []string
+	// Dialect is the engine whose login and status queries the active probe uses. It is empty if the
+	// engine cannot be probed.
+	Dialect Engine
+	// Cache is the engine whose commands resize the cache. It is empty if the cache cannot be
+	// resized online.
+	Cache Engine
+	// LockViews tells users where to look up lock waits. It may be empty.
+	LockViews string
+
+	// Heartbeat is true if the active probe can write a heartbeat row.
+	Heartbeat bool
+	// SocketLogin is true if the server is known to support peer authentication on its unix socket.
+	SocketLogin bool
+	// Workloads is true if the canary and faults may run statements on the server. Their effects must
+	// be known and local. In TiDB or OceanBase, for example, a lock would affect the whole cluster.
+	Workloads bool
+	// QuotedStrings is true if a PostgreSQL-compatible engine has a mode in which double quotes
+	// enclose a string literal.
+	QuotedStrings bool
+	// OpaqueTLS is true if the server does not use a libssl that the agent can trace.
+	OpaqueTLS bool
+	// MultiPrimary is true if all servers accept writes and share their accounts.
+	MultiPrimary bool
+	// Sharded is true if each server stores only a part of the data.
+	Sharded bool
+	// Stateless is true if the server stores its data in another system.
+	Stateless bool
+
+	// Engine has a method for each of these fields.
+	facts      EngineFacts
+	logFolders []string
+	dataLock   string
+	pooled     bool
 }
 
-// Engines lists the engines this release knows, by family.
-func Engines() []EngineFacts { return append([]EngineFacts(nil), engineTable...) }
-
-// LogFolders are those below its data directory in which an engine keeps its log, where it has
-// one there.
-func (e Engine) LogFolders() []string {
-	switch e {
-	case PostgreSQL, OpenGauss, TDSQLPG:
-		// pg_wal was pg_xlog until version 10, and is so in openGauss; initdb --waldir makes
-		// it a link.
-		return []string{"pg_wal", "pg_xlog"}
-	case MySQL, MariaDB, Percona:
-		// It came with MySQL 8.0.30. What only speaks their protocol has a storage of its own.
-		return []string{"#innodb_redo"}
-	case Redis, Valkey:
-		return []string{"appendonlydir"}
-	case KingbaseES:
-		return []string{"sys_wal", "sys_xlog"}
-	case MongoDB:
-		return []string{"journal"}
-	case OceanBase:
-		// store/clog is next to store/sstable, unless both are links to volumes, as with ob-operator.
-		return []string{"../clog", "/home/admin/oceanbase/store/clog"}
+// Engines returns the supported engines in table order.
+func Engines() []EngineFacts {
+	all := make([]EngineFacts, len(engineTable))
+	for i, row := range engineTable {
+		all[i] = row.facts
 	}
-	return nil
+	return all
 }
 
-// DataLock names the file that a server keeps open in its data directory, where it does not work
-// in that; "" where it does.
-func (e Engine) DataLock() string {
-	switch e {
-	case TiKV:
-		return "LOCK" // init_fs in components/server there
-	case MongoDB:
-		return "mongod.lock"
-	case OceanBase:
-		return "block_file" // in store/sstable
-	}
-	return ""
+// Traits returns a copy of the engine's row, or the zero value if the engine is unknown.
+func (e Engine) Traits() EngineTraits {
+	t := e.row()
+	t.Executables, t.SharedExecutables = slices.Clone(t.Executables), slices.Clone(t.SharedExecutables)
+	return t
 }
+
+func (e Engine) row() EngineTraits {
+	for i := range engineTable {
+		if engineTable[i].facts.Engine == e {
+			return engineTable[i]
+		}
+	}
+	return EngineTraits{}
+}
+
+// LogFolders returns the possible locations of the engine's write-ahead log. Relative paths start at
+// the data directory.
+func (e Engine) LogFolders() []string { return slices.Clone(e.row().logFolders) }
+
+// DataLock returns the name of a file that the server keeps open in its data directory. It returns ""
+// if the data directory is the server's working directory.
+func (e Engine) DataLock() string { return e.row().dataLock }
 
 // Pooled reports whether the engine runs a statement on several threads or under its own scheduler,
 // so that the counters of one thread cannot explain the statement's time.
-func (e Engine) Pooled() bool {
-	switch e {
-	case TiDB, FerretDB, OceanBase, TiKV:
-		return true
-	}
-	return false
-}
+func (e Engine) Pooled() bool { return e.row().pooled }
 
-// Facts returns the row of an engine, and false for one nobody knows.
+// Facts returns the engine's protocol and support level. It returns false if the engine is unknown.
 func (e Engine) Facts() (EngineFacts, bool) {
-	for _, f := range engineTable {
-		if f.Engine == e {
-			return f, true
-		}
-	}
-	return EngineFacts{}, false
+	f := e.row().facts
+	return f, f.Engine != ""
 }
 
-// Wire returns the protocol of an engine; "" for one that has none of them, or that nobody knows.
-func (e Engine) Wire() Wire {
-	f, _ := e.Facts()
-	return f.Wire
-}
+// Wire returns the engine's protocol. It returns "" if the engine or its protocol is not supported.
+func (e Engine) Wire() Wire { return e.row().facts.Wire }

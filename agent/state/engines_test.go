@@ -1,6 +1,7 @@
 package state
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -34,9 +35,12 @@ func TestAnUnknownEngineHasNoProtocol(t *testing.T) {
 	_, ok := Engine("oracle").Facts()
 	require.False(t, ok)
 	require.Empty(t, Engine("oracle").Wire())
+	require.Zero(t, Engine("oracle").Traits())
 }
 
 func TestTheTableOfEnginesCannotBeChangedFromOutside(t *testing.T) {
 	Engines()[0].Wire = "x"
 	require.Equal(t, WirePostgreSQL, Engines()[0].Wire)
+	MariaDB.Traits().Executables[0], MariaDB.Traits().SharedExecutables[0], MariaDB.LogFolders()[0] = "x", "x", "x"
+	require.NotContains(t, slices.Concat(MariaDB.Traits().Executables, MariaDB.Traits().SharedExecutables, MariaDB.LogFolders()), "x")
 }

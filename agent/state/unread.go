@@ -96,7 +96,7 @@ func (u Unread) SampledGaps(requests uint64, engine Engine, tlsShare float64) []
 }
 
 func tlsRemedy(engine Engine) string {
-	if engine.Wire() == WireMongoDB || engine == TiDB {
+	if engine.Traits().OpaqueTLS {
 		return "the agent cannot read TLS for this engine, so use the server's own error metrics"
 	}
 	return "set statements.tlsText in the DatabasePolicy, or start the agent with --tls-text"

@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -43,7 +44,7 @@ func (c *canary) resolve(ctx context.Context, e *v1alpha1.ChaosExperiment) (*rou
 	switch engine := policy.Spec.Engine; {
 	case !policy.Spec.Chaos.Allow:
 		return nil, fmt.Errorf("policy %q does not allow experiments: set spec.chaos.allow", policy.Name)
-	case spec.SentinelMaster != "" && engine != "redis" && engine != "valkey":
+	case spec.SentinelMaster != "" && state.Engine(engine).Wire() != state.WireRedis:
 		return nil, fmt.Errorf("spec.canary.sentinelMaster does not apply to the engine %q: remove it", engine)
 	}
 	if err := c.get(ctx, "Secret", e.Namespace, spec.SecretRef.Name, secret); err != nil {

@@ -7,6 +7,7 @@ import (
 	"hash/fnv"
 	"net"
 
+	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -63,15 +64,17 @@ type engine struct {
 }
 
 func engineOf(name v1alpha1.Engine) (engine, error) {
-	switch name {
-	case "postgresql":
-		return engine{5432, openPostgres}, nil
-	case "mysql", "mariadb", "percona":
-		return engine{3306, openMySQL}, nil
-	case "redis", "valkey":
-		return engine{6379, openRedis}, nil
-	case "mongodb":
-		return engine{27017, openMongoDB}, nil
+	if traits := state.Engine(name).Traits(); traits.Workloads {
+		switch port := int32(traits.Port); state.Engine(name).Wire() {
+		case state.WirePostgreSQL:
+			return engine{port, openPostgres}, nil
+		case state.WireMySQL:
+			return engine{port, openMySQL}, nil
+		case state.WireRedis:
+			return engine{port, openRedis}, nil
+		case state.WireMongoDB:
+			return engine{port, openMongoDB}, nil
+		}
 	}
 	return engine{}, fmt.Errorf("the canary does not support the engine %q: remove spec.canary", name)
 }

@@ -119,7 +119,7 @@ func (ins *Inspector) charge(g *cgroup.Group, in *state.InstanceStatus) chaos.Ch
 	if addr, err := active.Address(ins.host.ProcRoot(), in.MainPID, in.Ports); err == nil {
 		c.Address = addr
 	}
-	c.Login = ins.logins.Asks(in.MainPID) && bearsSessions(in.Engine)
+	c.Login = ins.logins.Asks(in.MainPID) && in.Engine.Traits().Workloads
 	if set, err := numa.ParseCPUSet(in.Resources.CPUs); err == nil {
 		c.CPUs = set.Len()
 	}
@@ -132,13 +132,6 @@ func (ins *Inspector) charge(g *cgroup.Group, in *state.InstanceStatus) chaos.Ch
 		c.PodProcess = ins.firstProcess(pod.Path)
 	}
 	return c
-}
-
-// bearsSessions says whether it is known what a session does to a server of that engine, and to
-// that one alone: a lock of TiDB's or OceanBase's would be one of the whole cluster's.
-func bearsSessions(e state.Engine) bool {
-	f, _ := e.Facts()
-	return f.Support == state.Certified || e == state.Percona
 }
 
 // usesTLS reports whether an instance's application traffic of the last ten minutes was encrypted.

@@ -59,8 +59,7 @@ func (d dialect) whole(text []byte) []byte {
 // told from here, so no such text is kept of any: an identifier in quotes is lost
 // with them.
 func dialectOf(e state.Engine) dialect {
-	switch e {
-	case state.OpenGauss, state.KingbaseES, state.TDSQLPG:
+	if e.Traits().QuotedStrings {
 		return dialect(sqltext.PostgreSQL | sqltext.QuotedStrings)
 	}
 	switch e.Wire() {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/mooring-dev/mooring/agent/state"
 )
 
 // received is the warning for faults that affect outgoing packets in the original tool.
@@ -189,16 +191,19 @@ func (d *draft) bladeStop(m fields) {
 	d.bladeProcess(m, "all processes of the instance are suspended")
 }
 
-// servers are how the programs of databases are called.
-func servers() []string {
-	return []string{"postgres", "postmaster", "gaussdb", "kingbase", "mysqld", "mariadbd", "tidb-server", "tikv-server", "observer", "redis-server", "valkey-server", "mongod", "ferretdb"}
+// isServer reports whether a process name belongs to a database server. Redis and Valkey share an
+// executable with their check-rdb tools, but never run under that name.
+func isServer(name string) bool {
+	return !strings.HasSuffix(name, "-check-rdb") && slices.ContainsFunc(state.Engines(), func(f state.EngineFacts) bool {
+		return slices.Contains(f.Engine.Traits().Executables, name)
+	})
 }
 
 // bladeProcess makes sure that it is the database server that is meant, and says what happens
 // to it.
 func (d *draft) bladeProcess(m fields, happens string) {
 	name := cmp.Or(m.text("process"), m.text("process-cmd"))
-	if !slices.Contains(servers(), path.Base(name)) {
+	if !isServer(path.Base(name)) {
 		d.refuse(m.at("process"), "%q must be a database server, such as mysqld: Mooring affects no other process", name)
 	}
 	d.note(m.at("process"), "%s", happens)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
@@ -66,7 +67,7 @@ func LastReportedRole(in *agentpb.Instance) string { return in.GetActive().GetRo
 // ReplicatesWithoutLag reports whether a server is replicating but measures its lag only in bytes. Such a server
 // reports seconds only after it has lost its primary.
 func ReplicatesWithoutLag(in *agentpb.Instance) bool {
-	return (in.GetEngine() == "redis" || in.GetEngine() == "valkey") && in.GetActive() != nil && in.GetActive().LagBytes != nil
+	return state.Engine(in.GetEngine()).Wire() == state.WireRedis && in.GetActive() != nil && in.GetActive().LagBytes != nil
 }
 
 // DetectsRoles reports whether a policy can distinguish the primary from its replicas.

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -206,17 +207,9 @@ func (lv *Liveness) reach(ctx context.Context, pod *corev1.Pod, port uint32, ask
 	return reached, not
 }
 
-// usualPort returns an engine's default port, or 0.
-func usualPort(e v1alpha1.Engine) uint32 {
-	return map[v1alpha1.Engine]uint32{
-		"postgresql": 5432, "opengauss": 5432, "kingbase": 54321, "mysql": 3306, "mariadb": 3306, "percona": 3306, "tidb": 4000, "oceanbase": 2881,
-		"redis": 6379, "valkey": 6379, "mongodb": 27017, "ferretdb": 27017, "tikv": 20160,
-	}[e]
-}
-
 // portOf returns the client port among a server's ports.
 func portOf(e v1alpha1.Engine, all []uint32) uint32 {
-	if usual := usualPort(e); slices.Contains(all, usual) || len(all) == 0 {
+	if usual := uint32(state.Engine(e).Traits().Port); slices.Contains(all, usual) || len(all) == 0 {
 		return usual
 	}
 	return all[0]

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -325,8 +326,7 @@ func hiddenByTLS(p *v1alpha1.DatabasePolicy, in *agentpb.Instance) string {
 	if !slices.ContainsFunc(in.GetOperations(), func(o *agentpb.Operation) bool { return o.GetName() == "tls" && o.GetCount() > 0 }) {
 		return ""
 	}
-	switch p.Spec.Engine {
-	case "mongodb", "ferretdb", "tidb": // see DatabasePolicySpec
+	if state.Engine(p.Spec.Engine).Traits().OpaqueTLS {
 		return "statement text cannot be read inside TLS; set audit: [all] to record each request without its text"
 	}
 	if text.GetState() == "sampled" {

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/controller/fleet"
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
@@ -157,7 +158,7 @@ func figures(f report.Figures, in *agentpb.Instance) {
 
 // isGateway reports whether a server stores no data itself, by its engine or its component label.
 func isGateway(p *v1alpha1.DatabasePolicy, pod *corev1.Pod) bool {
-	return slices.Contains([]v1alpha1.Engine{"tidb", "ferretdb"}, p.Spec.Engine) ||
+	return state.Engine(p.Spec.Engine).Traits().Stateless ||
 		slices.Contains([]string{"gateway", "proxy", "router", "coordinator"}, pod.Labels["app.kubernetes.io/component"])
 }
 
