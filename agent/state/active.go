@@ -2,13 +2,13 @@ package state
 
 import "time"
 
-// Roles that an active probe finds, beside "" where the server does not tell.
+// Roles that an active probe reports. An unknown role is "".
 const (
 	RolePrimary = "primary"
 	RoleReplica = "replica"
 )
 
-// What ProbeSpec.Write and ProbeSpec.TLS may be.
+// Values of ProbeSpec.Write and ProbeSpec.TLS.
 const (
 	WriteOff        = "off"
 	WriteReplicated = "replicated"
@@ -16,90 +16,86 @@ const (
 	TLSVerifyCA     = "verify-ca"
 )
 
-// The least periods of active probes.
+// Minimum periods of active probes.
 const (
 	MinReadPeriod  = time.Second
 	MinWritePeriod = 10 * time.Second
 )
 
-// ProbeSpec is how the agent may log in to an instance and ask it how it is. The
-// zero value means not at all. It holds no secret, only the name of one.
+// ProbeSpec configures an instance's active probe. The zero value disables the probe. It contains no
+// credentials.
 type ProbeSpec struct {
-	// Secret names what holds username, password and, for TLSVerifyCA, ca.crt; in
-	// the instance's own namespace.
+	// Secret is the name of a Secret in the instance's namespace. Its keys are username, password and,
+	// for TLSVerifyCA, ca.crt.
 	Secret string `json:"secret"`
-	// SocketUser is the account to log in as where there is no Secret: over the server's unix
-	// socket, without a password.
+	// SocketUser is an alternative to Secret. This account logs in over the server's unix socket,
+	// without a password.
 	SocketUser string `json:"socketUser,omitempty"`
-	// Read is how often the server is asked for its role and replication delay.
+	// Read is the interval between queries for the role and replication lag.
 	Read time.Duration `json:"read"`
-	// Write is WriteOff or WriteReplicated: whether a primary's heartbeat row is
-	// written, every WritePeriod.
+	// Write is WriteOff or WriteReplicated. With WriteReplicated, the probe writes a heartbeat row on
+	// the primary every WritePeriod.
 	Write       string        `json:"write"`
 	WritePeriod time.Duration `json:"writePeriod,omitempty"`
-	// Database is the one to log in to; the engine's own when empty.
+	// Database is the database to log in to. Empty selects the engine's default.
 	Database string `json:"database,omitempty"`
 	// TLS is TLSDisable or TLSVerifyCA.
 	TLS string `json:"tls"`
 }
 
-// Active is what the opt-in active probes found of an instance. It is told to
-// people and to Prometheus; nothing in the agent acts upon it.
+// Active contains the results of an instance's opt-in active probes. The agent reports them but does not
+// act on them.
 type Active struct {
-	// Up says whether the newest probe was answered; nil before the first one.
-	// While a login is not possible it is what a connection without login finds.
+	// Up is true if the server answered the latest probe, and nil before the first probe. If the agent
+	// cannot log in, it is the result of the connect probe.
 	Up *bool `json:"up,omitempty"`
-	// Role is RolePrimary, RoleReplica or empty; ReadOnly says that the server
-	// takes no writes. Both are of the newest answer and forgotten while it is
-	// down.
+	// Role is RolePrimary, RoleReplica or empty. ReadOnly is true if the server rejects writes. Both
+	// come from the latest response and are cleared while the server is down.
 	Role     string `json:"role,omitempty"`
 	ReadOnly *bool  `json:"readOnly,omitempty"`
-	// Lag and LagBytes are how far a replica is behind by the engine's own
-	// account; nil where that does not tell.
+	// Lag and LagBytes are the replication lag that the engine reports, or nil if it is unknown.
 	Lag      *time.Duration `json:"lag,omitempty"`
 	LagBytes *int64         `json:"lagBytes,omitempty"`
-	// Replicating says whether a replica receives and applies its primary's changes, and
-	// of who should be in a group, whether it is. Where it does not there is no Lag. Nil where
-	// the engine does not tell, and on a primary but one whose group replicates another.
+	// Replicating is true if a replica is receiving and applying changes, or a group member is online.
+	// If it is false, Lag is nil. It is nil if the engine does not report it. It is also nil on a
+	// primary, unless the primary's group replicates from another group.
 	Replicating *bool `json:"replicating,omitempty"`
 	// MultiPrimary is true for a Galera node. One that is not serving has no Role, and Replicating is false.
 	MultiPrimary bool `json:"multiPrimary,omitempty"`
 	// HeartbeatAge is the age of the newest heartbeat row that reached a replica,
 	// by the replica's clock.
 	HeartbeatAge *time.Duration `json:"heartbeatAge,omitempty"`
-	// HeartbeatPeriod is how often one is to be written, the age that is no
-	// delay; 0 without HeartbeatAge.
+	// HeartbeatPeriod is the interval between heartbeats. An age up to this value does not indicate lag.
+	// It is 0 if HeartbeatAge is nil.
 	HeartbeatPeriod time.Duration `json:"heartbeatPeriod,omitempty"`
-	// Probes are the kinds of probes that have run, by name. The heartbeat's is there while the
-	// server is one to get it.
+	// Probes has one entry for each kind of probe that has run. The write probe is listed only while the
+	// server is eligible for heartbeats.
 	Probes []ActiveProbe `json:"probes,omitempty"`
-	// Stopped says why the agent does not log in any more; empty while it does.
+	// Stopped is the reason why the agent has stopped logging in, or "".
 	Stopped string `json:"stopped,omitempty"`
-	// Note says what the server did not tell and what it takes, or why it does not
-	// replicate; empty otherwise.
+	// Note explains which data is unavailable and how to fix that, or why the server is not replicating.
 	Note string `json:"note,omitempty"`
 }
 
 // Kinds of active probes.
 const (
-	// ProbeConnect opens a connection, has the server say a first word without
-	// login, and closes it.
+	// ProbeConnect checks that the server responds on a new connection, without logging in.
 	ProbeConnect = "connect"
-	// ProbeRead asks for role and replication delay.
+	// ProbeRead queries the role and replication lag.
 	ProbeRead = "read"
 	// ProbeWrite writes the heartbeat row.
 	ProbeWrite = "write"
 )
 
-// ActiveProbe is how one kind of probe fared.
+// ActiveProbe contains the results of one kind of probe.
 type ActiveProbe struct {
 	Kind string `json:"kind"`
-	// Ended is when the newest one was over, Took how long it took.
+	// Ended and Took are the end time and duration of the latest probe.
 	Ended time.Time     `json:"ended"`
 	Took  time.Duration `json:"took"`
-	// Err is what was wrong with the newest one, in words of the agent's own and
-	// error codes, never the server's text; empty when nothing was.
+	// Err is the error of the latest probe, or "". It may contain the server's error code, but never its
+	// text.
 	Err string `json:"error,omitempty"`
-	// Failures counts by reason, a short fixed list; see package active.
+	// Failures counts failures by reason. Package active defines the reasons.
 	Failures map[string]uint64 `json:"failures,omitempty"`
 }

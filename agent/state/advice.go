@@ -1,13 +1,12 @@
 package state
 
-// Advice is what profiles say of an instance's size; see package profile. Nothing acts upon it.
+// Advice is a sizing recommendation from package profile. It is never applied automatically.
 type Advice struct {
-	// CPUMillicores and MemoryBytes are limits that would do better than those it has, 0 where
-	// there are none.
+	// CPUMillicores and MemoryBytes are the recommended limits, or 0 if no change is recommended.
 	CPUMillicores int64 `json:"cpuMillicores,omitempty"`
 	MemoryBytes   int64 `json:"memoryBytes,omitempty"`
-	// Partner is the ID of the instance on this node whose busy hours complement its own best, and
-	// Complement the share (0 to 1) of both CPU peaks that the two do not need together.
+	// Partner is the ID of the instance on this node whose busy hours best complement this one's.
+	// Complement is the fraction (0 to 1) of their summed CPU peaks that they save by sharing CPUs.
 	Partner    string  `json:"partner,omitempty"`
 	Complement float64 `json:"complement,omitempty"`
 }

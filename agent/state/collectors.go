@@ -2,31 +2,25 @@ package state
 
 import "time"
 
-// Collector is how one source of the snapshot fared in the last tick.
+// Collector is the status of one data source in the last tick.
 type Collector struct {
 	Name     string        `json:"name"`
 	Duration time.Duration `json:"duration"`
 	Err      string        `json:"error,omitempty"`
 }
 
-// Collectors whose errors others act upon. Both are there only in an agent that
-// looks at Kubernetes.
+// Collectors whose errors affect other components. They exist only if the agent uses Kubernetes.
 const (
-	// CollectorAPIServer is the last question to the API server whether it is
-	// ready.
+	// CollectorAPIServer is the latest readiness check of the API server.
 	CollectorAPIServer = "api-server"
-	// CollectorPods is the list of this node's pods; it has an error until the
-	// pods were received once.
+	// CollectorPods is the pod informer. It reports an error until its first sync.
 	CollectorPods = "pods"
 )
 
-// Collectors of what statements tell one by one. Their errors are that some of it is
-// being lost.
+// Collectors of per-statement data. An error means that some data is being lost.
 const (
-	// CollectorEvents is the reading of the kernel's events; it is there while the
-	// statement probe is.
+	// CollectorEvents reads events from the kernel. It exists while the statement probe is on.
 	CollectorEvents = "events"
-	// CollectorRecords is the writing of records; it is there where they go to a
-	// file or standard output.
+	// CollectorRecords writes records. It exists if records go to a file or standard output.
 	CollectorRecords = "records"
 )

@@ -1,12 +1,11 @@
-// Package state holds the nouns of one node: the instances found on it, what
-// they use, what was asked of them, which faults are active and what the node
-// can do. The agent builds one Snapshot a tick; the exporter, the gRPC edge
-// and the tests read it.
+// Package state defines the data model of one node: its instances, their usage and desired state, the
+// active faults and the node's capabilities. The agent builds one Snapshot per tick. The exporter, the
+// gRPC server and tests read it. The package also contains the table of supported engines
+// (engine_table.go).
 //
-// It is not a store and holds no logic beyond looking things up in the value
-// itself. A Snapshot is immutable once published: whoever received one may
-// read it from any goroutine, for ever, and must not write to it.
+// The package stores nothing and has only simple helper methods. A published Snapshot is immutable, so
+// any goroutine may read it at any time.
 //
-// To add a noun, add a field here with its unit in the name or the type, fill
-// it in package agent and read it in package exporter.
+// To add data, define a field with its unit in the name or type. Set it in package agent and read it in
+// package exporter.
 package state

@@ -2,16 +2,16 @@ package state
 
 import "slices"
 
-// Placement is where an instance was asked to be, and what came of it.
+// Placement contains an instance's requested placement policy and the NUMA nodes that were chosen.
 type Placement struct {
 	Policy string `json:"policy"`
 	// Node is the NUMA node, or -1 for all of them.
 	Node int `json:"node"`
-	// Others are the rest where these are several, of which Node is the first.
+	// Others lists the nodes after Node if the placement spans several.
 	Others []int `json:"others,omitempty"`
 }
 
-// Nodes returns the NUMA nodes that it is confined to, none where that are all.
+// Nodes returns the NUMA nodes to which the instance is restricted, or nil if it may use all.
 func (p *Placement) Nodes() []int {
 	if p == nil || p.Node < 0 {
 		return nil
@@ -19,9 +19,8 @@ func (p *Placement) Nodes() []int {
 	return append([]int{p.Node}, p.Others...)
 }
 
-// LocalShare returns the share (0 to 1) of the instance's memory that lies on
-// the NUMA nodes it was placed on, and false when it is not placed or nothing was
-// read.
+// LocalShare returns the fraction (0 to 1) of the instance's memory that is on its assigned NUMA nodes.
+// It returns false if the instance is not placed or there is no measurement.
 func (s *InstanceStatus) LocalShare() (float64, bool) {
 	nodes := s.Placement.Nodes()
 	var local, sum int64

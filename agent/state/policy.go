@@ -2,33 +2,31 @@ package state
 
 import "time"
 
-// MaxTop is how many digests an instance may show for the time they take.
+// MaxTop is the maximum value of StatementsPolicy.Top.
 const MaxTop = 500
 
-// StatementsPolicy says how the statements of an instance are watched. It can be
-// compared with ==.
+// StatementsPolicy configures statement monitoring for an instance. It can be compared with ==.
 type StatementsPolicy struct {
-	// Set says that a policy says it; without it the agent's defaults hold.
+	// Set is true if a policy specifies these settings. Otherwise the agent's defaults apply.
 	Set bool `json:"set"`
-	// DigestsOff keeps no statements apart.
+	// DigestsOff disables per-digest statistics.
 	DigestsOff bool `json:"digestsOff,omitempty"`
-	// Top is how many digests are shown for the time they take, 0 to MaxTop.
+	// Top is the number of digests to report, ranked by total time. The range is 0 to MaxTop.
 	Top int `json:"top"`
-	// NoText keeps normalised texts out of everything.
+	// NoText omits normalized statement text from all output.
 	NoText bool `json:"noText,omitempty"`
-	// TLSText has statements inside TLS read, by probes on the server's own libssl.
+	// TLSText enables reading statements in TLS connections, with uprobes on the server's libssl.
 	TLSText bool `json:"tlsText,omitempty"`
-	// Slow is the time from which a statement is counted and recorded as slow; 0
-	// for none.
+	// Slow is the threshold for counting and recording slow statements. 0 disables both.
 	Slow time.Duration `json:"slow"`
-	// Audit is what is recorded whatever it takes.
+	// Audit selects the classes that are recorded regardless of duration.
 	Audit Audit `json:"audit,omitempty"`
 }
 
 // Audit is a set of classes of statements and sessions.
 type Audit uint8
 
-// The classes. AuditAll is every statement, of these classes or not.
+// The audit classes. AuditAll includes statements that belong to no other class.
 const (
 	AuditSession Audit = 1 << iota
 	AuditRead
@@ -37,7 +35,7 @@ const (
 	AuditAll
 )
 
-// AuditClasses lists the classes by the names people use.
+// AuditClasses returns the classes by their user-facing names.
 func AuditClasses() map[string]Audit {
 	return map[string]Audit{
 		"session": AuditSession, "read": AuditRead, "write": AuditWrite, "ddl": AuditDDL, "all": AuditAll,

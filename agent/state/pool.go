@@ -2,22 +2,24 @@ package state
 
 import "time"
 
-// AllNodes stands for the machine as a whole where a NUMA node is named.
+// AllNodes is used instead of a NUMA node ID to refer to the whole machine.
 const AllNodes = -1
 
-// Pool is what the limits of a node's instances come to, against the node's lines.
+// Pool compares the total limits of a node's instances with the node's capacity thresholds.
 type Pool struct {
 	// Class is the density class of the node.
 	Class string `json:"class"`
-	// NodePool is the custom resource that sets the lines, empty where the agent's flags do.
+	// NodePool is the custom resource that sets the thresholds. It is empty if the agent's flags set
+	// them.
 	NodePool string `json:"nodePool,omitempty"`
-	// Places are the machine and its NUMA nodes, one entry for each resource.
+	// Places has one entry per resource for the machine and for each NUMA node.
 	Places []PoolPlace `json:"places"`
-	// Moves would take NUMA nodes below their yellow line again, or nearer to it.
+	// Moves lists proposed migrations that bring NUMA nodes below, or closer to, the yellow
+	// (rebalancing) threshold.
 	Moves []PoolMove `json:"moves,omitempty"`
-	// Rebalance says that the NodePool has them carried out. Nothing acts upon them otherwise.
+	// Rebalance is true if the NodePool enables these migrations. Otherwise they are only reported.
 	Rebalance bool `json:"rebalance,omitempty"`
-	// Last is the last move that was begun for that, nil before the first.
+	// Last is the most recently started rebalancing migration, or nil.
 	Last *PoolMoved `json:"last,omitempty"`
 }
 
@@ -27,11 +29,11 @@ const (
 	PoolMemory = "memory"
 )
 
-// PoolLevel is the highest line that a place is above.
+// PoolLevel is the highest threshold that a machine or NUMA node exceeds.
 type PoolLevel string
 
-// The levels. Above blue a place takes no new instances, above yellow some should
-// move away, and at red no instance there can grow.
+// The levels. Above blue, no new instances are admitted. Above yellow, some instances should migrate
+// away. At red, no instance can grow.
 const (
 	PoolFree   PoolLevel = "free"
 	PoolBlue   PoolLevel = "blue"
@@ -45,47 +47,46 @@ type PoolPlace struct {
 	Node int `json:"node"`
 	// Resource is PoolCPU, in millicores, or PoolMemory, in bytes.
 	Resource string `json:"resource"`
-	// Committed is what the instances there may use, Capacity what they may be
-	// promised: what is there times the ratio of the class.
+	// Committed is the total that the instances may use. Capacity is the physical amount multiplied by
+	// the overcommit ratio of the density class.
 	Committed int64 `json:"committed"`
 	Capacity  int64 `json:"capacity"`
-	// Reserved is what of Committed no instance has now: some have become smaller, and may
-	// get their former size back.
+	// Reserved is the part of Committed that is kept for shrunk instances that may return to their
+	// previous size.
 	Reserved int64 `json:"reserved,omitempty"`
-	// Blue, Yellow and Red are shares, 0 to 1, of Capacity.
+	// Blue, Yellow and Red are the thresholds, as fractions (0 to 1) of Capacity.
 	Blue   float64   `json:"blue"`
 	Yellow float64   `json:"yellow"`
 	Red    float64   `json:"red"`
 	Level  PoolLevel `json:"level"`
 }
 
-// PoolMove is an instance that could change its NUMA node.
+// PoolMove is a proposed migration of an instance to another NUMA node.
 type PoolMove struct {
 	Instance string `json:"instance"`
 	From     int    `json:"from"`
 	To       int    `json:"to"`
-	// Gain says in words how much nearer to its yellow lines that brings From.
+	// Gain describes how much closer the migration brings the source node to its yellow thresholds.
 	Gain string `json:"gain"`
-	// Bytes is how much memory would go along.
+	// Bytes is the amount of memory to migrate.
 	Bytes int64 `json:"bytes"`
-	// QuietFrom is when the instance's next quiet time begins, or the present one began;
-	// zero where none is known.
+	// QuietFrom is the start of the instance's current or next low-load period, or zero if unknown.
 	QuietFrom time.Time `json:"quietFrom,omitzero"`
-	// NotNow is why the agent would refuse to carry it out now for a NodePool, empty where it
-	// would not.
+	// NotNow is the reason why the agent would currently reject this migration for a NodePool, or "".
 	NotNow string `json:"notNow,omitempty"`
 }
 
-// PoolMoved is a move that was begun for a NodePool.
+// PoolMoved is a migration that was started for a NodePool.
 type PoolMoved struct {
 	Instance string    `json:"instance"`
 	From     int       `json:"from"`
 	To       int       `json:"to"`
 	Began    time.Time `json:"began"`
-	// Moving says that its memory has not followed yet.
+	// Moving is true while memory is still migrating.
 	Moving bool `json:"moving,omitempty"`
-	// Err is why nothing came of it.
+	// Err is the reason why the migration failed.
 	Err string `json:"err,omitempty"`
-	// Clients is what the instance's clients noticed of it; nil where this agent has not moved it.
+	// Clients is the effect on statement latency. It is nil if this agent process did not migrate the
+	// instance.
 	Clients *LastMove `json:"clients,omitempty"`
 }

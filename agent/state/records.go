@@ -1,52 +1,50 @@
 package state
 
-// Why a record is lost.
+// Reasons for losing a record.
 const (
-	// RecordsLimited were over the rate of their instance.
+	// RecordsLimited means that the instance exceeded its rate limit.
 	RecordsLimited = "limited"
-	// RecordsSinkFull were more than the file or standard output took,
-	// RecordsSinkFailed could not be written there.
+	// RecordsSinkFull means that the file or standard output was too slow. RecordsSinkFailed means that
+	// the write failed.
 	RecordsSinkFull   = "sink_full"
 	RecordsSinkFailed = "sink_failed"
-	// RecordsSubscriber did not fit into the buffer of one who subscribed; counted
-	// once for each of those.
+	// RecordsSubscriber means that a subscriber's buffer was full. It counts once per subscriber.
 	RecordsSubscriber = "subscriber"
-	// RecordsUntaken were of an audit while there was neither a file nor a subscriber for them.
+	// RecordsUntaken means that there was no file or subscriber to receive an audit record.
 	RecordsUntaken = "untaken"
 )
 
-// Records counts records of statements and sessions since the agent started. While
-// there is neither a file nor a subscriber none is made.
+// Records counts statement and session records since the agent started. The agent creates records only
+// while there is a file or a subscriber.
 type Records struct {
-	// Made were written, or went to a subscriber where there is no file, by kind; every
-	// kind is there.
+	// Made counts the records that were written or, without a file, sent to a subscriber. It has an
+	// entry for every kind.
 	Made map[string]uint64 `json:"made,omitempty"`
-	// Lost did not, by one of the reasons above; each is there.
+	// Lost counts lost records. It has an entry for every reason.
 	Lost map[string]uint64 `json:"lost,omitempty"`
-	// Limited is what RecordsLimited counts by instance, by ID, since it was found.
+	// Limited counts rate-limited records by instance ID, since the instance was discovered.
 	Limited map[string]uint64 `json:"limited,omitempty"`
-	// Sessions are the connections whose user is known.
+	// Sessions is the number of connections whose user is known.
 	Sessions int `json:"sessions"`
-	// Bugs counts events of the kernel whose reading met a bug of the agent: a
-	// text, a record or a session is missing for each.
+	// Bugs counts kernel events that the agent failed to process because of an internal error. Each
+	// loses a text, a record or a session.
 	Bugs uint64 `json:"bugs,omitempty"`
 }
 
-// DigestTable counts what the agent's table of digests has and did since it was
-// made.
+// DigestTable contains the size and cumulative counters of the agent's digest table.
 type DigestTable struct {
-	// Numbers are the digests that are kept apart now, Shown those that are shown.
+	// Numbers counts the digests that are tracked individually. Shown counts those that are reported.
 	Numbers int `json:"numbers"`
 	Shown   int `json:"shown"`
-	// Texts and Records are those that came from the kernel.
+	// Texts and Records count the statement texts and records received from the kernel.
 	Texts   uint64 `json:"texts"`
 	Records uint64 `json:"records"`
-	// Overflowed are texts whose statements count as DigestOther for lack of room,
-	// Evicted digests that were given up for others.
+	// Overflowed counts texts that were assigned to DigestOther because the table was full. Evicted
+	// counts digests that were replaced by others.
 	Overflowed uint64 `json:"overflowed"`
 	Evicted    uint64 `json:"evicted"`
-	// KernelFull is how often the kernel had no room for a text, KernelErrors how
-	// often it refused something for another reason.
+	// KernelFull counts the texts that did not fit in the kernel's map. KernelErrors counts other errors
+	// from the kernel.
 	KernelFull   uint64 `json:"kernelFull"`
 	KernelErrors uint64 `json:"kernelErrors"`
 }

@@ -2,31 +2,32 @@ package state
 
 import "time"
 
-// Resizes are those that were asked of the agent itself. A controller knows its own.
+// Resizes describes the resizes that were requested directly from the agent. The controller tracks its
+// own resizes.
 type Resizes struct {
 	UnderWay []Resize `json:"underWay,omitempty"`
-	// Ended has what came of the others since the agent started.
+	// Ended counts the finished resizes by outcome, since the agent started.
 	Ended map[ResizeEnd]ResizeCount `json:"-"`
 }
 
-// Resize is one that the agent carries on.
+// Resize is a resize in progress.
 type Resize struct {
 	Instance string `json:"instance"`
-	// Phase is one that the target of an InstanceResize has.
+	// Phase has the same values as the phase of an InstanceResize target.
 	Phase   string `json:"phase"`
 	Percent int    `json:"percent"`
 }
 
-// ResizeEnd is how a resize can end.
+// ResizeEnd is the outcome of a resize.
 type ResizeEnd struct {
-	// Phase is the last one that the target of an InstanceResize has.
+	// Phase is the final phase, as in an InstanceResize target.
 	Phase string
-	// Reason is the kind of refusal, empty for one that began: "invalid", "no_room",
-	// "not_allowed" or "later".
+	// Reason is why the resize was rejected: "invalid", "no_room", "not_allowed" or "later". It is empty
+	// if the resize started.
 	Reason string
 }
 
-// ResizeCount is how many ended so, and how long they took together.
+// ResizeCount is the number and total duration of the resizes with one outcome.
 type ResizeCount struct {
 	Count uint64
 	Took  time.Duration

@@ -2,48 +2,47 @@ package state
 
 import "time"
 
-// Usage is what an instance uses of its node, beyond Resources. What the kernel
-// does not tell is nil, or missing from a map.
+// Usage contains an instance's detailed resource usage, in addition to Resources. Values that the kernel
+// does not provide are nil or absent from their map.
 type Usage struct {
-	// Time is when it was read.
+	// Time is when the usage was read.
 	Time time.Time `json:"time"`
-	// Group is read from the cgroup; nil where that is shared with others.
+	// Group is the cgroup's usage. It is nil if the cgroup is shared.
 	Group *GroupUsage `json:"group,omitempty"`
 	// Tasks are the instance's processes and threads.
 	Tasks TaskUsage `json:"tasks"`
-	// Network is what its network namespace counted; nil in the host's, where it
-	// would be everybody's.
+	// Network contains the counters of the instance's network namespace. It is nil with host networking,
+	// where the counters include other processes.
 	Network *NetworkUsage `json:"network,omitempty"`
-	// Survey is what the background survey found last; nil before its first.
+	// Survey is the result of the latest background survey, or nil before the first.
 	Survey *Survey `json:"survey,omitempty"`
-	// IO are the latencies of block requests ("read", "write") and of "fsync",
-	// timed in the kernel; empty where that could not be attached.
+	// IO contains the latencies of block requests ("read", "write") and "fsync". It is empty if the
+	// kernel probes could not be attached.
 	IO []Operation `json:"io,omitempty"`
 }
 
-// GroupUsage is read from the files of one cgroup. Counters are since it was made.
+// GroupUsage is the usage of one cgroup. Counters start when the cgroup is created.
 type GroupUsage struct {
 	CPU CPUUsage `json:"cpu"`
-	// MemoryBytes is all that is charged, WorkingSetBytes that without the file
-	// pages that were not used for long.
+	// MemoryBytes is all memory charged to the cgroup. WorkingSetBytes excludes inactive file pages.
 	MemoryBytes     int64 `json:"memoryBytes"`
 	WorkingSetBytes int64 `json:"workingSetBytes"`
 	SwapBytes       int64 `json:"swapBytes"`
-	// MemoryKinds holds parts of MemoryBytes by the names version 2 has for
-	// them: "anon", "file", "shmem", "slab_reclaimable", ….
+	// MemoryKinds breaks down MemoryBytes by the cgroup v2 names, such as "anon", "file", "shmem" and
+	// "slab_reclaimable".
 	MemoryKinds map[string]int64 `json:"memoryKinds,omitempty"`
 	// MemoryEvents counts by the names of memory.events: "low", "high", "max",
 	// "oom", "oom_kill".
 	MemoryEvents map[string]int64 `json:"memoryEvents,omitempty"`
 	MajorFaults  int64            `json:"majorFaults"`
-	// Pressure is nil on version 1, and where the kernel has it switched off.
+	// Pressure is nil on cgroup v1 or if PSI is disabled.
 	Pressure *Pressure   `json:"pressure,omitempty"`
 	Disks    []DiskUsage `json:"disks,omitempty"`
-	// TaskLimit is the largest number of threads; 0 means none.
+	// TaskLimit is the maximum number of threads. 0 means no limit.
 	TaskLimit int64 `json:"taskLimit,omitempty"`
 }
 
-// CPUUsage is CPU time and how often its limit was met.
+// CPUUsage contains CPU time and throttling counters.
 type CPUUsage struct {
 	Usage            time.Duration `json:"usage"`
 	User             time.Duration `json:"user"`
@@ -53,15 +52,15 @@ type CPUUsage struct {
 	Throttled        time.Duration `json:"throttled"`
 }
 
-// Pressure is the time in which some, or all, of the tasks waited.
+// Pressure contains pressure stall information (PSI).
 type Pressure struct {
 	CPU    Stall `json:"cpu"`
 	Memory Stall `json:"memory"`
 	IO     Stall `json:"io"`
 }
 
-// Stall is one resource's pressure: Some is the time in which at least one task
-// waited for it, Full that in which all that were not idle did.
+// Stall is the pressure on one resource. Some is the time during which at least one task waited. Full is
+// the time during which all non-idle tasks waited.
 type Stall struct {
 	Some time.Duration `json:"some"`
 	Full time.Duration `json:"full"`
@@ -69,7 +68,7 @@ type Stall struct {
 
 // DiskUsage is what a cgroup read and wrote on one device.
 type DiskUsage struct {
-	// Device is "/dev/" and the kernel's name, else "major:minor".
+	// Device is "/dev/NAME", or "major:minor" if the name is unknown.
 	Device     string `json:"device"`
 	ReadBytes  int64  `json:"readBytes"`
 	WriteBytes int64  `json:"writeBytes"`
@@ -77,54 +76,52 @@ type DiskUsage struct {
 	Writes     int64  `json:"writes"`
 }
 
-// TaskUsage is what an instance's processes and threads are at.
+// TaskUsage describes an instance's processes and threads.
 type TaskUsage struct {
 	Processes int `json:"processes"`
 	Threads   int `json:"threads"`
-	// Uninterruptible counts threads that were in state D when last looked at.
+	// Uninterruptible counts the threads that were in state D at the last check.
 	Uninterruptible int `json:"uninterruptible"`
 	// RunDelay is the time threads were ready and waited for a CPU, added up
 	// since they were first seen.
 	RunDelay time.Duration `json:"runDelay"`
 }
 
-// NetworkUsage is what one network namespace counted of TCP since it was made.
+// NetworkUsage contains the cumulative TCP counters of one network namespace.
 type NetworkUsage struct {
 	SentSegments          int64 `json:"sentSegments"`
 	RetransmittedSegments int64 `json:"retransmittedSegments"`
-	// SentResets are RST segments sent, ReceivedResets connections that ended
-	// by one.
+	// SentResets counts sent RST segments. ReceivedResets counts connections that ended with a reset.
 	SentResets     int64 `json:"sentResets"`
 	ReceivedResets int64 `json:"receivedResets"`
-	// ListenOverflows are connections refused because a listener's queue was
-	// full, ListenDrops those lost for that or any other reason.
+	// ListenOverflows counts connections dropped because a listen queue was full. ListenDrops counts
+	// those dropped for any reason.
 	ListenOverflows int64 `json:"listenOverflows"`
 	ListenDrops     int64 `json:"listenDrops"`
 }
 
-// Survey is what is too dear, or may block too long, to be looked at each tick.
+// Survey contains measurements that are too expensive, or may block too long, to collect on every tick.
 type Survey struct {
 	Time        time.Time    `json:"time"`
 	Directories []Directory  `json:"directories,omitempty"`
 	Connections *Connections `json:"connections,omitempty"`
-	// DeletedOpenBytes is space that files hold which are deleted and still open
-	// in one of the instance's processes.
+	// DeletedOpenBytes is the disk space of deleted files that the instance still has open.
 	DeletedOpenBytes int64 `json:"deletedOpenBytes"`
-	// Descriptors are those of all processes; Fullest has the process that is
-	// nearest to its own limit.
+	// Descriptors counts the file descriptors of all processes. Fullest describes the process that is
+	// closest to its limit.
 	Descriptors int             `json:"descriptors"`
 	Fullest     DescriptorUsage `json:"fullest"`
-	// Complete says that every descriptor was looked at; where it is false the
-	// bound was met, and DeletedOpenBytes is of the descriptors up to it.
+	// Complete is false if the survey stopped at its descriptor limit. DeletedOpenBytes then covers only
+	// the inspected descriptors.
 	Complete bool `json:"complete"`
-	// Err says what could not be looked at.
+	// Err describes the measurements that failed.
 	Err string `json:"error,omitempty"`
 }
 
 // DescriptorUsage is one process's use of descriptors.
 type DescriptorUsage struct {
 	Open int `json:"open"`
-	// Limit is 0 where there is none.
+	// Limit is 0 if there is no limit.
 	Limit int64 `json:"limit"`
 }
 
@@ -136,18 +133,18 @@ type Directory struct {
 	SizeBytes      int64  `json:"sizeBytes"`
 	UsedBytes      int64  `json:"usedBytes"`
 	AvailableBytes int64  `json:"availableBytes"`
-	// Inodes is 0 on a file system that makes them as it needs them.
+	// Inodes is 0 on a file system that allocates inodes dynamically.
 	Inodes     int64 `json:"inodes"`
 	FreeInodes int64 `json:"freeInodes"`
-	// Contents is what the directory itself takes; nil before it was looked through once.
+	// Contents is the disk usage of the directory itself. It is nil until the first scan completes.
 	Contents *Contents `json:"contents,omitempty"`
 }
 
-// Contents is what a directory takes with all that is below it on the same mount.
+// Contents is the disk usage of a directory tree, excluding other mounts.
 type Contents struct {
-	// Time is when it had been looked through as a whole.
+	// Time is when the scan completed.
 	Time time.Time `json:"time"`
-	// Bytes are allocated ones. Of a file with several names each has its share.
+	// Bytes is the allocated space. A file's size is divided among its hard links.
 	Bytes  int64 `json:"bytes"`
 	Inodes int64 `json:"inodes"`
 }
@@ -155,17 +152,16 @@ type Contents struct {
 // Connections are the established TCP connections to an instance's ports.
 type Connections struct {
 	Count int `json:"count"`
-	// MeanRoundTrip and MaxRoundTrip are of the kernel's smoothed estimates.
+	// MeanRoundTrip and MaxRoundTrip are based on the kernel's smoothed RTT estimates.
 	MeanRoundTrip time.Duration `json:"meanRoundTrip"`
 	MaxRoundTrip  time.Duration `json:"maxRoundTrip"`
-	// Unacknowledged segments are on the way now.
+	// Unacknowledged is the number of segments in flight.
 	Unacknowledged int64 `json:"unacknowledged"`
-	// Retransmissions are added up over surveys; those of a connection that
-	// began and ended between two of them are not seen.
+	// Retransmissions is cumulative. It misses connections that opened and closed between two surveys.
 	Retransmissions int64 `json:"retransmissions"`
 }
 
-// Machine is what the node as a whole uses.
+// Machine is the resource usage of the whole node.
 type Machine struct {
 	CPUs            []CPUModes `json:"cpus,omitempty"`
 	Load            [3]float64 `json:"load"`
@@ -173,20 +169,19 @@ type Machine struct {
 	Running         int        `json:"running"`
 	Blocked         int        `json:"blocked"`
 	BootTime        time.Time  `json:"bootTime"`
-	// Memory holds sizes in bytes by the names of /proc/meminfo.
+	// Memory contains sizes in bytes, keyed by their names in /proc/meminfo.
 	Memory map[string]int64 `json:"memory,omitempty"`
-	// Counts holds some counters of /proc/vmstat by their names there.
+	// Counts contains selected counters, keyed by their names in /proc/vmstat.
 	Counts    map[string]int64 `json:"counts,omitempty"`
 	Pressure  *Pressure        `json:"pressure,omitempty"`
 	Disks     []DiskStats      `json:"disks,omitempty"`
 	Backlogs  []Backlog        `json:"backlogs,omitempty"`
 	Clock     *Clock           `json:"clock,omitempty"`
 	Conntrack *Conntrack       `json:"conntrack,omitempty"`
-	// Network is of the node's own network namespace: databases in those of their pods
-	// have figures of their own.
+	// Network covers the host's network namespace. Pods with their own namespace have separate counters.
 	Network *NetworkUsage `json:"network,omitempty"`
-	// IOProbes says how block requests and fsync are timed, IOLost counts what
-	// could not be, by reason.
+	// IOProbes describes how block requests and fsync are timed. IOLost counts the operations that could
+	// not be timed, by reason.
 	IOProbes []IOProbe         `json:"ioProbes,omitempty"`
 	IOLost   map[string]uint64 `json:"ioLost,omitempty"`
 }
@@ -200,7 +195,7 @@ type IOProbe struct {
 	Detail string `json:"detail"`
 }
 
-// CPUModes is where one CPU's time went, by node_exporter's names of modes.
+// CPUModes is one CPU's time by mode. The mode names match node_exporter.
 type CPUModes struct {
 	CPU   int                      `json:"cpu"`
 	Modes map[string]time.Duration `json:"modes"`
@@ -230,14 +225,14 @@ type Backlog struct {
 	Squeezed uint64 `json:"squeezed"`
 }
 
-// Clock is what the kernel thinks of its wall clock.
+// Clock is the synchronization status of the system clock.
 type Clock struct {
 	Offset       time.Duration `json:"offset"`
 	MaxError     time.Duration `json:"maxError"`
 	Synchronised bool          `json:"synchronised"`
 }
 
-// Conntrack is how full the table of tracked connections is.
+// Conntrack is the usage of the connection tracking table.
 type Conntrack struct {
 	Entries int64 `json:"entries"`
 	Limit   int64 `json:"limit"`

@@ -2,7 +2,7 @@ package state
 
 import "fmt"
 
-// RuntimeSpec is what the container runtime has on record for an instance's container, in its OCI spec.
+// RuntimeSpec contains settings from the OCI spec that the runtime stores for an instance's container.
 type RuntimeSpec struct {
 	// Cgroup is the container's cgroup path, or empty if the spec has none.
 	Cgroup string `json:"cgroup,omitempty"`
@@ -14,7 +14,7 @@ type RuntimeSpec struct {
 	MemoryNodes string `json:"memoryNodes,omitempty"`
 	// DataVolume is the host path of the mount that holds the data directory, or empty if that is on no volume.
 	DataVolume string `json:"dataVolume,omitempty"`
-	// Drift lists where the kernel differs.
+	// Drift lists the settings that have a different value in the kernel.
 	Drift []Drift `json:"drift,omitempty"`
 }
 
@@ -22,7 +22,7 @@ type RuntimeSpec struct {
 type Drift struct {
 	// Field is "cgroup", "cpu", "memory", "cpus", "mems" or "mount".
 	Field string `json:"field"`
-	// Runtime and Kernel are the two values, formatted for people.
+	// Runtime and Kernel are the two values, formatted for display.
 	Runtime string `json:"runtime"`
 	Kernel  string `json:"kernel"`
 }

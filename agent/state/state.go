@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Cgroup says where an instance's processes are accounted.
+// Cgroup identifies an instance's cgroup.
 type Cgroup struct {
 	// Version is 1 or 2: the hierarchy that holds the cpu and memory
 	// controllers of the instance.
@@ -17,13 +17,11 @@ type Cgroup struct {
 	Path string `json:"path"`
 	// Paths holds, on version 1 only, the path in each controller's hierarchy.
 	Paths map[string]string `json:"paths,omitempty"`
-	// ID is the inode number of the directory (of the memory controller's on
-	// version 1). On version 2 it is what bpf_get_current_cgroup_id returns.
-	// A cgroup made again under the same path has another ID.
+	// ID is the inode number of the cgroup's directory, in the memory hierarchy on cgroup v1. On cgroup
+	// v2, it matches bpf_get_current_cgroup_id. A recreated cgroup has a new ID.
 	ID uint64 `json:"id"`
-	// Shared holds why the cgroup is not this instance's alone (it is the
-	// root, or other processes live in it); empty when it is. Nothing is
-	// changed on an instance whose cgroup is shared.
+	// Shared explains why the cgroup is not exclusive to the instance: it is the root cgroup or contains
+	// other processes. It is empty otherwise. The agent never modifies an instance with a shared cgroup.
 	Shared string `json:"shared,omitempty"`
 }
 
@@ -43,8 +41,8 @@ type Instance struct {
 	// otherwise the cgroup path, with ":port" added where one cgroup holds
 	// several servers.
 	ID string `json:"id"`
-	// Name is what people call it: the pod, container or unit name, or the
-	// last element of the cgroup path. Two instances may share a name.
+	// Name is the display name: the pod, container or unit name, or the last element of the cgroup path.
+	// It may not be unique.
 	Name      string `json:"name"`
 	Namespace string `json:"namespace,omitempty"`
 	Pod       string `json:"pod,omitempty"`
@@ -55,34 +53,33 @@ type Instance struct {
 	Cgroup Cgroup `json:"cgroup"`
 	// MainPID is the server's first process, in the agent's pid namespace.
 	MainPID int `json:"mainPid"`
-	// MainStarted is when it started, in clock ticks after boot: with the number it
-	// names the process for good.
+	// MainStarted is the main process's start time, in clock ticks since boot. Together with MainPID, it
+	// identifies the process uniquely.
 	MainStarted uint64 `json:"mainStarted,omitempty"`
 	// PIDs are all processes of the instance, ascending.
 	PIDs []int `json:"pids"`
 	// Ports are the TCP ports the server listens on, ascending.
 	Ports []uint16 `json:"ports"`
-	// DataDir is the server's data directory as seen inside its mount namespace:
-	// the one in which it works, or that of its Engine.DataLock.
+	// DataDir is the data directory in the server's mount namespace. It is the working directory or the
+	// directory that contains Engine.DataLock.
 	DataDir string `json:"dataDir,omitempty"`
 	// DataDevice is the device that holds DataDir.
 	DataDevice Device `json:"dataDevice"`
 	// NetNS is the inode number of the network namespace.
 	NetNS uint64 `json:"netns"`
-	// HostNetwork says that NetNS is the agent's own.
+	// HostNetwork is true if the instance uses the host's network namespace.
 	HostNetwork bool `json:"hostNetwork"`
-	// HostLink is the index in the host of the interface whose peer is the
-	// instance's own (a veth); 0 where there is none.
+	// HostLink is the interface index of the host side of the instance's veth pair, or 0.
 	HostLink int `json:"hostLink,omitempty"`
-	// PodUID and ContainerID are Kubernetes' own, empty elsewhere.
+	// PodUID and ContainerID are empty outside Kubernetes.
 	PodUID      string `json:"podUid,omitempty"`
 	ContainerID string `json:"containerId,omitempty"`
-	// Declared is what a policy says of the instance; nil where none does.
+	// Declared contains the settings from the instance's policy. It is nil without a policy.
 	Declared *Declared `json:"declared,omitempty"`
 }
 
-// Placements a policy may want. All but NUMANone bear the name of the policy of package
-// numa that chooses the NUMA node, which for NUMAMinimalNodes may be several.
+// Placement policies. Except for NUMANone, each is the name of a policy in package numa. Only
+// NUMAMinimalNodes can choose several NUMA nodes.
 const (
 	NUMANone         = "none"
 	NUMASingleNode   = "single-node"
@@ -92,7 +89,7 @@ const (
 	NUMAMinimalNodes = "minimal-nodes"
 )
 
-// Placements returns all that a policy may want.
+// Placements returns all placement policies.
 func Placements() []string {
 	return []string{NUMANone, NUMASingleNode, NUMAPack, NUMASpread, NUMAApart, NUMAMinimalNodes}
 }
@@ -102,76 +99,73 @@ type Declared struct {
 	Namespace string `json:"namespace"`
 	Pod       string `json:"pod"`
 	PodUID    string `json:"podUid"`
-	// Container runs the server; found by its listening server when empty.
+	// Container is the database container. If it is empty, the agent uses the container with a listening
+	// server.
 	Container string `json:"container,omitempty"`
 	Engine    Engine `json:"engine"`
-	// Cluster is the database cluster, Role "primary", "replica" or empty.
+	// Cluster is the database cluster. Role is "primary", "replica" or empty.
 	Cluster string `json:"cluster,omitempty"`
 	Role    string `json:"role,omitempty"`
 	// Policy is the resource that declares it, "namespace/name".
 	Policy string `json:"policy"`
-	// NUMA is where it is to be, one of Placements.
+	// NUMA is the placement policy, one of Placements.
 	NUMA string `json:"numa"`
-	// Cores is how it is to have its CPU cores: a word of package numa, empty for sharing them.
+	// Cores is the core allocation mode, as defined in package numa. Empty means shared cores.
 	Cores string `json:"cores,omitempty"`
-	// Bursty says that its load comes in bursts.
+	// Bursty is true if the instance's load comes in bursts.
 	Bursty bool `json:"bursty,omitempty"`
-	// Directories are measured beside those that follow from the engine. Those without a
-	// name are none.
+	// Directories are measured in addition to the engine's default directories. Entries without a name
+	// are unused.
 	Directories [MaxDirectories]NamedPath `json:"directories,omitzero"`
-	// Probe is how it may be asked by active probes; zero where it may not.
+	// Probe configures the active probe. The zero value disables it.
 	Probe ProbeSpec `json:"probe,omitzero"`
-	// Statements says how its statements are watched; the zero value is for the
-	// agent's defaults.
+	// Statements configures statement monitoring. The zero value selects the agent's defaults.
 	Statements StatementsPolicy `json:"statements,omitzero"`
 }
 
-// MaxDirectories is how many a declaration can name. They are an array, so that two
-// declarations can be compared with ==.
+// MaxDirectories is the length of Declared.Directories. That field is an array so that declarations can
+// be compared with ==.
 const MaxDirectories = 4
 
-// NamedPath is a directory as the instance sees it, and what metrics call it.
+// NamedPath is a directory in the instance's mount namespace, with its name in metrics.
 type NamedPath struct {
 	Name string `json:"name"`
 	Path string `json:"path"`
 }
 
-// Placed says whether the instance is to be confined to NUMA nodes. A nil d wants nothing.
+// Placed reports whether the policy restricts the instance to NUMA nodes. It returns false if d is nil.
 func (d *Declared) Placed() bool { return d != nil && d.NUMA != "" && d.NUMA != NUMANone }
 
-// OneNode says whether that is to be one node, however large the instance is.
+// OneNode reports whether the policy requires a single NUMA node, regardless of the instance's size.
 func (d *Declared) OneNode() bool { return d.Placed() && d.NUMA != NUMAMinimalNodes }
 
-// Resources is what an instance may use and uses, read from the kernel.
+// Resources contains an instance's limits and usage, read from the kernel.
 type Resources struct {
 	// CPUMillicores is the CPU limit; 0 means none.
 	CPUMillicores int64 `json:"cpuMillicores"`
-	// CPUBurstMillicores is how far it may go above that for a moment, by what it has left before.
+	// CPUBurstMillicores is how far the instance may briefly exceed its limit by spending unused quota.
 	CPUBurstMillicores int64 `json:"cpuBurstMillicores,omitempty"`
 	// CPUUsage is the CPU time used since the cgroup was made.
 	CPUUsage time.Duration `json:"cpuUsage"`
-	// CPUThrottled is the time the cgroup was held back by its limit.
+	// CPUThrottled is the total time for which the CPU limit throttled the cgroup.
 	CPUThrottled time.Duration `json:"cpuThrottled"`
 	// MemoryLimitBytes is the memory limit; 0 means none.
 	MemoryLimitBytes int64 `json:"memoryLimitBytes"`
 	// MemoryUsageBytes includes page cache.
 	MemoryUsageBytes int64 `json:"memoryUsageBytes"`
-	// MemoryInUseBytes is what reclaim cannot take back without swapping:
-	// anonymous memory, shared memory and kernel memory that is not
-	// reclaimable slab. A limit below it kills the database.
+	// MemoryInUseBytes is the memory that the kernel cannot reclaim without swapping: anonymous memory,
+	// shared memory, and kernel memory other than reclaimable slab. A lower limit causes an OOM kill.
 	MemoryInUseBytes int64 `json:"memoryInUseBytes"`
 	// OOMKills counts processes killed in the cgroup for lack of memory.
 	OOMKills int64 `json:"oomKills"`
-	// PodOOMKills counts those of all containers of its pod since the pod was
-	// made, also of containers that are gone; nil where the kernel does not tell,
-	// and outside Kubernetes.
+	// PodOOMKills counts the OOM kills in all current and previous containers of the pod. It is nil
+	// outside Kubernetes or if the kernel does not provide it.
 	PodOOMKills *int64 `json:"podOomKills,omitempty"`
 	// CPUs and MemoryNodes are the effective cpuset, as kernel lists.
 	CPUs        string `json:"cpus"`
 	MemoryNodes string `json:"memoryNodes"`
-	// NodeBytes is the instance's memory on each NUMA node, by node number:
-	// anonymous and shared memory on cgroup version 2, page cache as well on
-	// version 1, which does not tell them apart.
+	// NodeBytes is the instance's anonymous and shared memory, by NUMA node. On cgroup v1 it includes
+	// the page cache, which is not reported separately.
 	NodeBytes map[int]int64 `json:"nodeBytes,omitempty"`
 }
 
@@ -179,15 +173,14 @@ type Resources struct {
 type Operation struct {
 	// Name is the operation: "select", "insert", …, see package bpf.
 	Name string `json:"name"`
-	// Error says that the server answered with an error.
+	// Error is true for statements that returned an error.
 	Error bool `json:"error"`
 	// Count is the number of statements; it equals the sum of Classic.
 	Count uint64 `json:"count"`
 	// Sum is the time spent on all of them.
 	Sum time.Duration `json:"sum"`
-	// Classic counts statements by fixed bounds: Classic[i] were at most
-	// ClassicBounds[i] (and above the bound before); the last element, one
-	// past the bounds, counts the rest.
+	// Classic is a non-cumulative histogram. Classic[i] counts the durations up to ClassicBounds[i] and
+	// above the previous bound. The last element counts the durations above all bounds.
 	Classic []uint64 `json:"-"`
 	// Native counts statements by the exponential bounds of a Prometheus
 	// native histogram of schema 3: the key i stands for durations in
@@ -196,10 +189,10 @@ type Operation struct {
 	// FirstByte is the time from the first byte of the request to the first byte
 	// of its reply.
 	FirstByte Distribution `json:"firstByte"`
-	// Blocked is the time the server waited for clients to take these replies.
+	// Blocked is the time that the server waited for clients to read the replies.
 	Blocked time.Duration `json:"blocked"`
-	// RequestBytes, ResponseBytes and Rows (returned or affected, where the
-	// protocol says so) are those of these statements.
+	// RequestBytes, ResponseBytes and Rows are totals. Rows counts returned or affected rows if the
+	// protocol reports them.
 	RequestBytes  uint64 `json:"requestBytes"`
 	ResponseBytes uint64 `json:"responseBytes"`
 	Rows          uint64 `json:"rows"`
@@ -209,49 +202,48 @@ type Operation struct {
 	Exemplars []Exemplar `json:"-"`
 }
 
-// InstanceStatus is an instance with what is known of it at one moment.
+// InstanceStatus is an instance and its current state.
 type InstanceStatus struct {
 	Instance
 	Resources  Resources   `json:"resources"`
 	Placement  *Placement  `json:"placement,omitempty"`
 	Operations []Operation `json:"operations,omitempty"`
-	// Statements is nil while the statement probe is off, and where the instance cannot be
-	// watched beside the others, which Unresolved says.
+	// Statements is nil if the statement probe is off or cannot monitor this instance alongside the
+	// others. In the second case, Snapshot.Unresolved gives the reason.
 	Statements *Statements `json:"statements,omitempty"`
-	// Active is nil where no active probe is asked for.
+	// Active is nil if no active probe is configured.
 	Active *Active `json:"active,omitempty"`
-	// Usage is nil where nothing of it could be read.
+	// Usage is nil if it could not be read.
 	Usage *Usage `json:"usage,omitempty"`
-	// UsageBefore is what Usage was when it was read before; nil at first.
+	// UsageBefore is the previous reading of Usage, or nil.
 	UsageBefore *Usage `json:"-"`
 	// PeerTraffic is what was measured since the previous snapshot.
 	PeerTraffic PeerTraffic `json:"-"`
-	// Advice is nil where a week of it says nothing, or is not over.
+	// Advice is nil if there is no recommendation or less than a week of data.
 	Advice *Advice `json:"advice,omitempty"`
-	// PlacementErr says why it is not where its policy wants it; empty when it
-	// is, and where no policy wants anything.
+	// PlacementErr is the reason why the instance is not placed as its policy specifies, or "".
 	PlacementErr string `json:"placementError,omitempty"`
-	// Cores is how it is to have its CPU cores, by its policy or since somebody pinned it so: a word
-	// of package numa, empty for sharing them. OwnCPUs are those that it has alone among all that
-	// are placed, as a kernel list, and CoresErr says why it shares although it is not to.
+	// Cores is the core allocation mode from the policy or a manual pin, as defined in package numa.
+	// Empty means shared cores. OwnCPUs lists the CPUs that no other placed instance uses, in cpuset
+	// format. CoresErr explains why a request for exclusive cores is not met.
 	Cores    string `json:"cores,omitempty"`
 	OwnCPUs  string `json:"ownCpus,omitempty"`
 	CoresErr string `json:"coresError,omitempty"`
-	// Moving says that its memory is on its way to another NUMA node.
+	// Moving is true while the instance's memory is migrating to another NUMA node.
 	Moving bool `json:"moving,omitempty"`
-	// LastMove is nil where this agent has not moved its memory.
+	// LastMove is nil if this agent process has not migrated the instance's memory.
 	LastMove *LastMove `json:"lastMove,omitempty"`
-	// Disk is the kernel's name of DataDevice, and DiskNodes the NUMA nodes to which that is
-	// attached, as a list; empty where nobody knows.
+	// Disk is the kernel's name for DataDevice. DiskNodes lists the NUMA nodes to which the disk is
+	// attached. Each is empty if unknown.
 	Disk      string `json:"disk,omitempty"`
 	DiskNodes string `json:"diskNodes,omitempty"`
 	// RuntimeSpec is nil if the container runtime does not report one.
 	RuntimeSpec *RuntimeSpec `json:"runtimeSpec,omitempty"`
-	// Err says why Resources could not be read; empty when they were.
+	// Err is the error from reading Resources, or "".
 	Err string `json:"error,omitempty"`
 }
 
-// Phase is where a fault stands.
+// Phase is the lifecycle state of a fault.
 type Phase string
 
 // The phases of a fault. Ended faults stay in the snapshot for a while, so
@@ -259,7 +251,7 @@ type Phase string
 const (
 	FaultActive Phase = "active"
 	FaultEnded  Phase = "ended"
-	// FaultStuck means that the undo could not be verified: a person must look.
+	// FaultStuck means that the rollback could not be verified. An administrator must investigate.
 	FaultStuck Phase = "stuck"
 )
 
@@ -272,57 +264,54 @@ type Fault struct {
 	Started  time.Time         `json:"started"`
 	Deadline time.Time         `json:"deadline"`
 	Phase    Phase             `json:"phase"`
-	// Ended is when the undo was verified.
+	// Ended is when the rollback was verified.
 	Ended time.Time `json:"ended,omitzero"`
-	// Reason says why it ended: "deadline", "stopped", "lease", "recovered",
-	// "agent stopped", "container ended" for one that was on a container which has
-	// ended, "ended early", or "done" for one that was over at once.
+	// Reason is why the fault ended: "deadline", "stopped", "lease", "recovered", "agent stopped",
+	// "container ended", "ended early", or "done" for a one-shot fault.
 	Reason string `json:"reason,omitempty"`
-	// Hits is how often the kernel applied the fault (packets, calls, times that it
-	// held the instance to a limit), or what a load has used at most: milliseconds of
-	// processor time, or MiB.
+	// Hits counts the packets, calls or throttling events that the fault affected or caused. For a load
+	// fault, it is the CPU time used in milliseconds or the peak usage in MiB.
 	Hits uint64 `json:"hits"`
-	// Err is the last thing that went wrong.
+	// Err is the most recent error.
 	Err string `json:"error,omitempty"`
-	// LeaseUntil is when the fault ends unless whoever asked for it asks again;
-	// zero for one that goes on to its deadline.
+	// LeaseUntil is when the fault ends unless the requester renews its lease. It is zero if the fault
+	// runs until its deadline.
 	LeaseUntil time.Time `json:"leaseUntil,omitzero"`
-	// Verified says that after the end everything was read again, and Residue
-	// lists what still differed from before the fault.
+	// Verified is true if the agent reread the affected state after the fault ended. Residue lists the
+	// remaining differences from the original state.
 	Verified bool     `json:"verified,omitempty"`
 	Residue  []string `json:"residue,omitempty"`
 }
 
-// Capability is one thing this node can or cannot do, found by firing it.
+// Capability is the result of testing one feature on this node.
 type Capability struct {
 	Name string `json:"name"`
 	OK   bool   `json:"ok"`
-	// Detail says how it is done, or why it cannot be.
+	// Detail names the mechanism in use, or explains why the feature is unavailable.
 	Detail string `json:"detail"`
 }
 
-// Probe is how statements are being timed.
+// Probe is the status of the statement probe.
 type Probe struct {
 	// Mode is "fentry", "tracepoint" or "off".
 	Mode string `json:"mode"`
 	// Detail says why this mode was chosen.
 	Detail string `json:"detail,omitempty"`
-	// Lost counts what the probe could not count as it should, by the reasons of
-	// package bpf: a statement or connection that is missing everywhere, or one that
-	// was counted without its text, record or error code.
+	// Lost counts data loss by the reasons that package bpf defines. A loss is either a whole statement
+	// or connection, or only its text, record or error code.
 	Lost map[string]uint64 `json:"lost,omitempty"`
-	// Events counts what the kernel told one by one, by kind.
+	// Events counts the events received from the kernel, by kind.
 	Events map[string]uint64 `json:"events,omitempty"`
-	// Maps is how full the kernel's maps are, by name.
+	// Maps contains the usage of each BPF map, by name.
 	Maps map[string]MapFill `json:"maps,omitempty"`
-	// RunTime is the time spent in each program, while the kernel measures it.
+	// RunTime is the time spent in each BPF program while the kernel's BPF statistics are enabled.
 	RunTime map[string]time.Duration `json:"runTime,omitempty"`
-	// TLSCost is the time that probes inside TLS have taken of all processes that met
-	// them; 0 before any was attached.
+	// TLSCost is the total time that the TLS uprobes have added to all processes. It is 0 until one is
+	// attached.
 	TLSCost time.Duration `json:"tlsCost,omitempty"`
 }
 
-// MapFill is how many of its entries a map of the kernel has.
+// MapFill is the usage of a BPF map.
 type MapFill struct {
 	Entries  int `json:"entries"`
 	Capacity int `json:"capacity"`
@@ -340,20 +329,17 @@ type Snapshot struct {
 	// UnknownListeners counts listening processes that matched no known
 	// engine and were left alone.
 	UnknownListeners int `json:"unknownListeners"`
-	// Unresolved lists what looked like an instance and could not be resolved
-	// exactly, each with its reason; nothing is done to it. It also says what else could
-	// not be done as it was meant.
+	// Unresolved lists possible instances that could not be identified, with the reasons. The agent does
+	// not modify them. It also lists other problems, such as settings that could not be applied.
 	Unresolved []string `json:"unresolved,omitempty"`
-	// PolicyDigest names the declarations in force, with "+partial" behind it where
-	// some had to be left out, which Unresolved names; empty before the first.
+	// PolicyDigest identifies the applied declarations. It is empty until the first ones arrive. The
+	// suffix "+partial" means that some were skipped, and Unresolved lists them.
 	PolicyDigest string `json:"policyDigest,omitempty"`
-	// Epoch is the highest fencing epoch seen of a controller.
+	// Epoch is the highest fencing epoch received from a controller.
 	Epoch uint64 `json:"epoch,omitempty"`
-	// CertificateExpires is when the certificate does that controllers are shown; zero where
-	// there is none.
+	// CertificateExpires is the expiry time of the agent's serving certificate, or zero without one.
 	CertificateExpires time.Time `json:"certificateExpires,omitzero"`
-	// LimitsWriter is who writes the limits of pods: "kubelet" or "agent"; empty
-	// while that is not known.
+	// LimitsWriter is the component that writes pod limits: "kubelet", "agent", or "" if unknown.
 	LimitsWriter string       `json:"limitsWriter,omitempty"`
 	Faults       []Fault      `json:"faults,omitempty"`
 	Resizes      Resizes      `json:"resizes"`
@@ -362,25 +348,25 @@ type Snapshot struct {
 	Nodes        []Node       `json:"nodes"`
 	// Machine is the node as a whole.
 	Machine *Machine `json:"machine,omitempty"`
-	// Pool is nil where the node has no lines.
+	// Pool is nil if the node has no capacity thresholds.
 	Pool  *Pool `json:"pool,omitempty"`
 	Probe Probe `json:"probe"`
-	// Records is what became of records.
+	// Records counts written and lost records.
 	Records Records `json:"records"`
 	// DigestTable is how full the table of digests is; nil while the statement
 	// probe is off.
 	DigestTable *DigestTable `json:"digestTable,omitempty"`
 	// Journal reports a damaged journal that was set aside at start.
 	Journal string `json:"journal,omitempty"`
-	// Gap is how long no agent was at work on the node before this one; nil where none
-	// was before.
+	// Gap is how long the node had no running agent before this one started. It is nil for the first
+	// agent.
 	Gap *time.Duration `json:"gap,omitempty"`
 }
 
-// ErrUnknownInstance is returned by Find when no instance fits.
+// ErrUnknownInstance is returned by Find if no instance matches.
 var ErrUnknownInstance = errors.New("unknown instance")
 
-// ErrAmbiguous is returned by Find when several instances fit.
+// ErrAmbiguous is returned by Find if several instances match.
 var ErrAmbiguous = errors.New("ambiguous instance")
 
 // Find returns the instance whose ID is ref, or the only one whose Name is
@@ -416,8 +402,8 @@ func (s *Snapshot) Find(ref string) (*InstanceStatus, error) {
 	return nil, fmt.Errorf("%w: %d instances are named %q; use one of the ids %s", ErrAmbiguous, len(ids), ref, strings.Join(ids, ", "))
 }
 
-// Capability returns the capability of that name; one that was never probed
-// comes back with OK false and says so.
+// Capability returns the named capability. If it was never probed, OK is false and Detail is "not
+// probed".
 func (s *Snapshot) Capability(name string) Capability {
 	for _, c := range s.Capabilities {
 		if c.Name == name {

@@ -2,11 +2,10 @@ package state
 
 import "time"
 
-// DistributionSchema is the schema of Distribution.Native: two buckets to a
-// doubling.
+// DistributionSchema is the Prometheus schema of Distribution.Native, with two buckets per power of two.
 const DistributionSchema = 1
 
-// Distribution is a latency distribution in exponential buckets alone.
+// Distribution is a latency histogram that has only exponential buckets.
 type Distribution struct {
 	// Count is the sum of Native.
 	Count uint64        `json:"count"`
@@ -28,8 +27,7 @@ func (d Distribution) Mean() time.Duration {
 const (
 	TransactionCommit   = "commit"
 	TransactionRollback = "rollback"
-	// TransactionUnknown is one whose end the protocol does not tell apart, such
-	// as an implicit commit.
+	// TransactionUnknown means that the protocol does not show the outcome, as with an implicit commit.
 	TransactionUnknown = "unknown"
 )
 
@@ -39,46 +37,44 @@ type Transaction struct {
 	Duration Distribution `json:"duration"`
 }
 
-// Digests that stand for no one text. With the named ones they are every statement
-// that is counted: see Statements.Digests.
+// Special digests, which represent no single text. Every counted statement belongs to one of these or to
+// a regular digest. See Statements.Digests.
 const (
-	// DigestOther are statements whose digest is known and not kept apart.
+	// DigestOther combines the statements whose digest is known but not tracked individually.
 	DigestOther = "other"
-	// DigestUnsampled are statements whose text was not read: the budget of
-	// texts was spent, the ring was full, or it was compressed or unreadable.
+	// DigestUnsampled combines the statements whose text was not read. Either the sampling budget was
+	// exhausted, the ring buffer was full, or the text was compressed or unreadable.
 	DigestUnsampled = "unsampled"
-	// DigestTLS are statements over an encrypted connection whose text is not read.
+	// DigestTLS combines the encrypted statements whose text is not read.
 	DigestTLS = "tls"
-	// DigestNone are requests that have no text, such as pings and logins.
+	// DigestNone combines the requests that have no text, such as pings and logins.
 	DigestNone = "none"
-	// DigestBatch are pipelines of different statements whose members are not known.
+	// DigestBatch combines the mixed pipelines whose individual statements are unknown.
 	DigestBatch = "batch"
 )
 
-// OperationBatch is the operation of a digest that stands for statements that were answered together.
+// OperationBatch is the operation of a digest for several statements that were answered together.
 const OperationBatch = "batch"
 
-// Digest is one shape of statement of one instance: its text without literals.
+// Digest contains the statistics of an instance's statements that differ only in their literals.
 type Digest struct {
 	// ID is sixteen hexadecimal digits, or one of the Digest names above.
 	ID string `json:"id"`
-	// Operation is the operation of its statements; empty for DigestOther and
-	// its like.
+	// Operation is the statement type. It is empty for special digests such as DigestOther.
 	Operation string `json:"operation,omitempty"`
-	// Text is the normalised text, without any literal, shortened to 1,024 bytes; empty
-	// where policy keeps texts out, and for DigestOther and its like.
+	// Text is the normalized text without literals, truncated to 1,024 bytes. It is empty for special
+	// digests or if the policy disables text.
 	Text string `json:"text,omitempty"`
-	// Since is when this digest began to be counted apart; its counts are from
-	// then on.
+	// Since is when the counters of this digest started.
 	Since    time.Time    `json:"since,omitzero"`
 	Errors   uint64       `json:"errors"`
 	Rows     uint64       `json:"rows"`
 	Duration Distribution `json:"duration"`
-	// Batched counts the calls that are not in Duration, because their time is that of a batch.
+	// Batched counts the calls that are not in Duration, because they were timed as part of a batch.
 	Batched uint64 `json:"batched,omitempty"`
-	// Abandoned counts the calls of Duration whose client was gone before the reply.
+	// Abandoned counts the calls in Duration whose client disconnected before the reply.
 	Abandoned uint64 `json:"abandoned,omitempty"`
-	// Time splits Duration.Sum.
+	// Time breaks down Duration.Sum by wait class.
 	Time TimeSplit `json:"timeSplit,omitzero"`
 }
 
@@ -87,12 +83,13 @@ func (d *Digest) Calls() uint64 { return d.Duration.Count + d.Batched }
 
 // RunningStatement is a statement that the server has not answered yet.
 type RunningStatement struct {
-	// Digest and Text are as in Digest, whether or not that is on the list.
+	// Digest is the digest's ID. It and Text are set even if Statements.Digests does not list the
+	// digest.
 	Digest    string        `json:"digest"`
 	Operation string        `json:"operation,omitempty"`
 	Text      string        `json:"text,omitempty"`
 	Age       time.Duration `json:"age"`
-	// Blocked is true while the client takes no more of the reply.
+	// Blocked is true while the server waits for the client to read the reply.
 	Blocked bool `json:"blocked,omitempty"`
 }
 
@@ -105,30 +102,30 @@ type Exemplar struct {
 
 // ErrorCount is how often an instance answered with one error code.
 type ErrorCount struct {
-	// Code is a SQLSTATE, a number of MySQL, the first word of Redis' error, or
-	// a number of MongoDB; "other" stands for all beyond the bounded list.
+	// Code is a SQLSTATE, a MySQL or MongoDB error number, or the first word of a Redis error. "other"
+	// combines the codes that do not fit in the list.
 	Code  string `json:"code"`
 	Count uint64 `json:"count"`
-	// Since is when the code was met first; zero for "other".
+	// Since is when the code first occurred. It is zero for "other".
 	Since time.Time `json:"-"`
 }
 
-// Traffic is what has gone over an instance's connections since it was watched.
+// Traffic counts an instance's traffic since monitoring started.
 type Traffic struct {
-	// Requests are what clients sent and were answered as one; Statements are
-	// what those held, more than Requests where clients pipeline.
+	// Requests counts request-response exchanges. Statements counts the statements in them, and is
+	// higher if clients use pipelining.
 	Requests   uint64 `json:"requests"`
 	Statements uint64 `json:"statements"`
-	// RequestBytes and ResponseBytes are those of requests; StreamInBytes and
-	// StreamOutBytes those of replication and subscriptions, which are not timed.
+	// RequestBytes and ResponseBytes cover requests. StreamInBytes and StreamOutBytes cover replication
+	// and subscriptions, which are not timed.
 	RequestBytes   uint64 `json:"requestBytes"`
 	ResponseBytes  uint64 `json:"responseBytes"`
 	StreamInBytes  uint64 `json:"streamInBytes"`
 	StreamOutBytes uint64 `json:"streamOutBytes"`
-	// Blocked is the time the server waited for a client to take its reply.
+	// Blocked is the time that the server waited for clients to read replies.
 	Blocked time.Duration `json:"blocked"`
-	// SeenBytes and SocketBytes are what the probe saw of the connections it
-	// follows and what their sockets counted; 0 where the kernel does not tell.
+	// SeenBytes is the traffic that the probe saw on the tracked connections. SocketBytes is the traffic
+	// according to their socket counters. They are 0 if the kernel does not provide these counters.
 	SeenBytes   uint64 `json:"seenBytes"`
 	SocketBytes uint64 `json:"socketBytes"`
 }
@@ -142,26 +139,24 @@ func (t Traffic) Coverage() (float64, bool) {
 	return min(1, float64(t.SeenBytes)/float64(t.SocketBytes)), true
 }
 
-// Statements is what is known of an instance's statements beyond Operations.
+// Statements contains an instance's statement statistics, in addition to InstanceStatus.Operations.
 type Statements struct {
 	Traffic      Traffic       `json:"traffic"`
 	Transactions []Transaction `json:"transactions,omitempty"`
-	// OpenTransactions are those open now, OldestTransaction the age of the
-	// oldest of them.
+	// OpenTransactions counts the open transactions. OldestTransaction is the age of the oldest.
 	OpenTransactions  int           `json:"openTransactions"`
 	OldestTransaction time.Duration `json:"oldestTransaction"`
-	// InFlight are requests begun and not yet answered, OldestInFlight the age
-	// of the oldest of them.
+	// InFlight counts the unanswered requests. OldestInFlight is the age of the oldest.
 	InFlight       int           `json:"inFlight"`
 	OldestInFlight time.Duration `json:"oldestInFlight"`
-	// Blocked are those of them whose client takes no more of the reply just now, and OldestBlocked
-	// for how long one has not. OldestAtWork is the age of the oldest of the others.
+	// Blocked counts the in-flight requests whose client is not reading the reply. OldestBlocked is the
+	// longest such wait. OldestAtWork is the age of the oldest request that is not blocked.
 	Blocked       int           `json:"blocked"`
 	OldestBlocked time.Duration `json:"oldestBlocked"`
 	OldestAtWork  time.Duration `json:"oldestAtWork"`
-	// Running are the oldest few that have been in flight for a second or more, oldest first.
+	// Running lists a few of the statements that have run for at least one second, oldest first.
 	Running []RunningStatement `json:"running,omitempty"`
-	// Connections are the client connections followed now.
+	// Connections is the number of tracked client connections.
 	Connections int `json:"connections"`
 	// EncryptedConnections use TLS. RemotePlainConnections sent a readable request from an address
 	// other than loopback.
@@ -170,11 +165,12 @@ type Statements struct {
 	// Unread counts the requests whose errors or digests are missing below.
 	Unread Unread       `json:"unread"`
 	Errors []ErrorCount `json:"errors,omitempty"`
-	// Digests are those kept apart, heaviest first, and those that stand for
-	// the rest. From one snapshot to the next their time grows by as much as that of
-	// Operations, and their calls by the statements plus the batches. One with another
-	// Since than before grew from nothing and one that is gone did not grow. Their
-	// counts themselves do not add up: what one had counted goes with it.
+	// Digests lists the individually tracked digests, most expensive first, and the special digests.
+	//
+	// Between two snapshots, their total time increases by the same amount as that of Operations. Their
+	// calls increase by the number of statements plus batches. A digest whose Since changed has
+	// restarted from zero, and a removed digest has no increase. The absolute counts do not add up to
+	// the totals, because the counts of a removed digest are dropped.
 	Digests []Digest `json:"digests,omitempty"`
 	// Abandoned and Time are the totals of all digests, including those that have left the list.
 	Abandoned uint64    `json:"abandoned,omitempty"`
@@ -182,27 +178,27 @@ type Statements struct {
 	// Slow counts statements above the instance's threshold, which is Threshold.
 	Slow      uint64        `json:"slow"`
 	Threshold time.Duration `json:"threshold"`
-	// AcceptedLogins and UnclearLogins are those of the operation "auth" without an error. Of
-	// the latter nothing tells how they went.
+	// AcceptedLogins and UnclearLogins count the "auth" operations without an error. The outcome of an
+	// unclear login is unknown.
 	AcceptedLogins uint64 `json:"acceptedLogins"`
 	UnclearLogins  uint64 `json:"unclearLogins"`
-	// TLSText is nil where nobody wants the text inside TLS read.
+	// TLSText is nil unless TLS text capture is enabled.
 	TLSText *TLSText `json:"tlsText,omitempty"`
 }
 
-// What can become of the wish that the text inside TLS is read.
+// States of TLS text capture.
 const (
 	TLSTextOn = "on"
-	// TLSTextUnsupported is for a server or kernel with which it cannot be had,
-	// TLSTextOverBudget for probes that took too much and were detached. Statements
-	// are timed all the same, as DigestTLS.
+	// TLSTextUnsupported means that the server or kernel does not support capture. TLSTextOverBudget
+	// means that the uprobes used too much CPU and were detached. In both states, statements are still
+	// timed as DigestTLS.
 	TLSTextUnsupported = "unsupported"
 	TLSTextOverBudget  = "over_budget"
 	// TLSTextSampled is for probes that are attached only part of the time, to stay within their budget.
 	TLSTextSampled = "sampled"
 )
 
-// TLSText says whether the text inside an instance's TLS is read.
+// TLSText is the status of statement text capture in an instance's TLS connections.
 type TLSText struct {
 	State string `json:"state"`
 	// Detail names the library that is probed, or says why none is.

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TimeSplit says where the time of statements went. The durations add up to that of the statements.
+// TimeSplit breaks down statement time by wait class. The durations add up to the total statement time.
 type TimeSplit struct {
 	CPU time.Duration `json:"cpu"`
 	// RunQueue is time spent waiting for a CPU, including throttling by a CPU limit.

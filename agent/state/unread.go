@@ -60,7 +60,7 @@ func (u Unread) Gaps(requests uint64, engine Engine) []Gap {
 	}
 	unknown := "errors, logins and digests"
 	if wire := engine.Wire(); wire == WireRedis || wire == WireMongoDB {
-		// The wait of a blocking command, such as BLPOP, cannot be told from work.
+		// The wait of a blocking command, such as BLPOP, cannot be distinguished from execution time.
 		unknown = "errors, logins, digests and blocking waits"
 	}
 	add(u.Encrypted, unknown, "TLS", tlsRemedy(engine))
@@ -117,8 +117,8 @@ type unreadReading struct {
 	unsampled, none uint64
 }
 
-// Update takes the current counters and returns the total so far. With digestsOff no text is
-// wanted, so none is missing.
+// Update takes the current counters and returns the cumulative total. With digestsOff, requests without
+// text do not count as unread.
 func (c *UnreadCounter) Update(wire Wire, operations []Operation, digests []Digest, digestsOff bool) Unread {
 	now, old := readUnread(operations, digests), c.last
 	c.last = now
@@ -171,7 +171,7 @@ func readUnread(operations []Operation, digests []Digest) (r unreadReading) {
 	return r
 }
 
-// increase is how much a counter grew. One that fell has restarted from zero.
+// increase returns a counter's growth. It treats a decrease as a reset to zero.
 func increase(now, old uint64) uint64 {
 	if now < old {
 		return now
