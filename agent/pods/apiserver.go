@@ -16,75 +16,72 @@ import (
 )
 
 const (
-	// askEvery is how often the API server is asked whether it is there, and
-	// answerWithin how long it may take.
+	// askEvery is the interval between health checks of the API server. answerWithin is their timeout.
 	askEvery     = 10 * time.Second
 	answerWithin = 5 * time.Second
-	// askResizeEvery is how often it is asked again what it serves, since it may
-	// be upgraded or rolled back.
+	// askResizeEvery is the interval between checks for pods/resize. The API server may be upgraded or
+	// rolled back.
 	askResizeEvery = 10 * time.Minute
-	// askWhereEvery is how often it is asked where it is: its machines are replaced now and then.
+	// askWhereEvery is the interval between address lookups. Control plane nodes may be replaced.
 	askWhereEvery = time.Minute
 )
 
-// errNotAsked is the state of an API server before the first answer.
+// errNotAsked is reported until the first check completes.
 var errNotAsked = errors.New("the API server has not been queried yet")
 
-// Reachability is what is known of the API server.
+// Reachability is the last known state of the API server.
 type Reachability struct {
-	// Err says why the last answer was not a good one; nil when it was.
+	// Err is the error of the last check, or nil.
 	Err error
-	// Took is how long the last answer took, or was waited for.
+	// Took is the duration of the last health check, even if it failed.
 	Took time.Duration
-	// ServesResize says whether it serves pods/resize, which is version 1.33 by
-	// default; nil until it has said so once.
+	// ServesResize is true if the API server serves pods/resize, which is the default since Kubernetes
+	// 1.33. It is nil until the first successful check.
 	ServesResize *bool
-	// Kubelet is the version of this node's kubelet, such as "v1.36.1", as that has told the
-	// API server; KubeletErr says why it is not known.
+	// Kubelet is the kubelet version in this node's status, such as "v1.36.1". KubeletErr is the error
+	// of the last attempt to read it.
 	Kubelet    string
 	KubeletErr error
-	// Where is at which addresses pods may ask it. That stands until there are others; WhereErr
-	// says why the last answer was none.
+	// Where contains the addresses at which pods reach the API server. If a lookup fails, Where keeps
+	// its value and WhereErr is set.
 	Where    Whereabouts
 	WhereErr error
 }
 
 // Whereabouts are the addresses of an API server.
 type Whereabouts struct {
-	// Service are those of its Service, at which there is nothing else.
+	// Service contains the cluster IPs of the kubernetes Service. Only the API server uses them.
 	Service []netip.Addr
-	// Machines are those behind the Service, which some network plug-ins put in its place in
-	// the pod already. Other programs may be there, on other ports.
+	// Machines contains the Service's endpoints. Some network plugins translate the cluster IP to an
+	// endpoint before packets leave the pod. Other programs may use other ports at these addresses.
 	Machines []netip.AddrPort
 }
 
-// APIServer asks the API server now and then whether it is there and what it
-// serves. Nothing is asked before Run. Reachability may be called from any
-// goroutine and does not block.
+// APIServer polls the API server's health and features while Run is running. Reachability is safe for
+// concurrent use and does not block.
 type APIServer struct {
 	client rest.Interface
 	node   string
 
 	mu      sync.Mutex
 	now     Reachability
-	asked   time.Time // when it last said what it serves
-	located time.Time // when it was last asked where it is
+	asked   time.Time // last successful check for pods/resize
+	located time.Time // last address lookup
 }
 
-// NewAPIServer returns one that asks through a client of the core group, such
-// as Client.REST.
+// NewAPIServer returns an APIServer that uses a client for the core API group, such as Client.REST.
 func NewAPIServer(client rest.Interface, node string) *APIServer {
 	return &APIServer{client: client, node: node, now: Reachability{Err: errNotAsked, KubeletErr: errNotAsked, WhereErr: errNotAsked}}
 }
 
-// Reachability returns what the last answers were.
+// Reachability returns the latest results.
 func (s *APIServer) Reachability() Reachability {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.now
 }
 
-// Run asks until ctx ends and then returns nil.
+// Run polls until ctx ends and then returns nil.
 func (s *APIServer) Run(ctx context.Context) error {
 	t := time.NewTicker(askEvery)
 	defer t.Stop()
@@ -98,13 +95,13 @@ func (s *APIServer) Run(ctx context.Context) error {
 	}
 }
 
-// ask asks once. An answer that came too late is none.
+// ask runs one round of checks. A timeout counts as a failure.
 func (s *APIServer) ask(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, answerWithin)
 	defer cancel()
 	start := time.Now()
 	_, err := s.client.Get().AbsPath("/readyz").DoRaw(ctx)
-	if apierrors.IsForbidden(err) { // to all but administrators, in the first versions that have it
+	if apierrors.IsForbidden(err) { // early versions restrict /readyz to administrators
 		_, err = s.client.Get().AbsPath("/healthz").DoRaw(ctx)
 	}
 	took := time.Since(start)
@@ -136,7 +133,7 @@ func (s *APIServer) ask(ctx context.Context) {
 	s.now.ServesResize, s.asked = &serves, time.Now()
 }
 
-// locate asks for the API server's addresses.
+// locate refreshes the API server's addresses.
 func (s *APIServer) locate(ctx context.Context) {
 	where, err := s.whereabouts(ctx)
 	s.mu.Lock()
@@ -146,9 +143,9 @@ func (s *APIServer) locate(ctx context.Context) {
 	}
 }
 
-// whereabouts reads the Service default/kubernetes and the one EndpointSlice, of the same name, that
-// API servers keep for it (pkg/controlplane/reconcilers of Kubernetes), or before Kubernetes 1.21 its
-// Endpoints. Neither has to be the newest.
+// whereabouts reads the Service default/kubernetes and its single EndpointSlice of the same name
+// (pkg/controlplane/reconcilers in Kubernetes). Before Kubernetes 1.21, it reads the Endpoints instead.
+// Cached results are acceptable.
 func (s *APIServer) whereabouts(ctx context.Context) (w Whereabouts, err error) {
 	service := new(corev1.Service)
 	if err := s.client.Get().Namespace("default").Resource("services").Name("kubernetes").Param("resourceVersion", "0").Do(ctx).Into(service); err != nil {
@@ -227,7 +224,7 @@ func machinesOfEndpoints(data []byte) (all []netip.AddrPort, err error) {
 	return all, err
 }
 
-// kubelet asks for the version of the node's kubelet, which an agent may be forbidden.
+// kubelet returns the node's kubelet version. The agent may lack permission to read it.
 func (s *APIServer) kubelet(ctx context.Context) (string, error) {
 	node := new(corev1.Node)
 	if err := s.client.Get().Resource("nodes").Name(s.node).Do(ctx).Into(node); err != nil {
@@ -236,7 +233,7 @@ func (s *APIServer) kubelet(ctx context.Context) (string, error) {
 	return node.Status.NodeInfo.KubeletVersion, nil
 }
 
-// servesResize asks for the resources of the core group.
+// servesResize reports whether the core API group includes pods/resize.
 func (s *APIServer) servesResize(ctx context.Context) (bool, error) {
 	data, err := s.client.Get().AbsPath("/api/v1").SetHeader("Accept", "application/json").DoRaw(ctx)
 	if err != nil {

@@ -15,17 +15,17 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// maxSubgroups bounds the walk below one instance's cgroup.
+// maxSubgroups limits how many cgroups are visited below an instance's cgroup.
 const maxSubgroups = 256
 
-// v1Controllers are the version 1 hierarchies the agent has a use for.
+// v1Controllers returns the cgroup v1 controllers that the agent uses.
 func v1Controllers() []string {
 	return []string{"cpu", "cpuset", "memory", "freezer", "blkio", "pids"}
 }
 
-// membership is where a process is accounted, from /proc/PID/cgroup.
+// membership lists the cgroups of a process, from /proc/PID/cgroup.
 type membership struct {
-	// unified is the path in the version 2 hierarchy, "" where there is none.
+	// unified is the cgroup v2 path, or "".
 	unified string
 	// controllers holds the path in each version 1 hierarchy, by controller.
 	controllers map[string]string
@@ -94,8 +94,7 @@ func (h hierarchy) dir(controller, path string) string {
 	return h.root + "/" + controller + path
 }
 
-// main returns the path that stands for a process's cgroup: the memory
-// controller's.
+// main returns the path that identifies a process's cgroup, which is its path for the memory controller.
 func (h hierarchy) main(m membership) (string, error) {
 	path := m.unified
 	if h.version == 1 {
@@ -110,7 +109,7 @@ func (h hierarchy) main(m membership) (string, error) {
 	return path, nil
 }
 
-// inode returns the inode number of the directory that stands for a cgroup.
+// inode returns the inode number of a cgroup's directory in the memory hierarchy.
 func (h hierarchy) inode(path string) (uint64, error) {
 	fi, err := os.Stat(h.dir("memory", path))
 	if err != nil {
@@ -123,15 +122,14 @@ func (h hierarchy) inode(path string) (uint64, error) {
 	return st.Ino, nil
 }
 
-// exists reports whether a cgroup is there.
 func (h hierarchy) exists(path string) bool {
 	_, err := h.inode(path)
 	return err == nil
 }
 
-// members returns the processes in a cgroup and in the cgroups below it,
-// ascending. A 0 stands for a process outside the agent's pid namespace. Below
-// the root cgroup is the whole node, so of that only its own are returned.
+// members returns the sorted PIDs in a cgroup and its descendants. PID 0 is a process outside the
+// agent's PID namespace. For the root cgroup, descendants are excluded because they cover the whole
+// node.
 func (h hierarchy) members(controller, path string) ([]int, error) {
 	var pids []int
 	todo := []string{h.dir(controller, path)}
@@ -179,8 +177,8 @@ func readGroup(dir string) (pids []int, below []string, err error) {
 	return pids, below, nil
 }
 
-// resolve turns a membership into the cgroup of an instance, without saying
-// whether it is shared. Paths holds every version 1 controller; see ownPaths.
+// resolve converts a membership to a state.Cgroup. It does not set Shared. Paths includes every cgroup
+// v1 controller, and ownPaths filters them later.
 func (h hierarchy) resolve(m membership) (state.Cgroup, error) {
 	path, err := h.main(m)
 	if err != nil {
@@ -202,9 +200,8 @@ func (h hierarchy) resolve(m membership) (state.Cgroup, error) {
 	return cg, nil
 }
 
-// ContainerID returns the id of the container a cgroup belongs to, "" where
-// its path does not name one. Engines put 64 hexadecimal digits there, bare or
-// as "docker-<id>.scope", "cri-containerd-<id>.scope", "crio-<id>.scope",
+// ContainerID returns the container ID in a cgroup path, or "". Runtimes use 64 hexadecimal digits,
+// either alone or as "docker-<id>.scope", "cri-containerd-<id>.scope", "crio-<id>.scope" or
 // "libpod-<id>.scope".
 func ContainerID(path string) string {
 	elems := strings.Split(Requested(path), "/")
@@ -220,7 +217,7 @@ func ContainerID(path string) string {
 	return ""
 }
 
-// displayName returns what people call the thing behind a cgroup.
+// displayName returns a short name for a cgroup: its container ID, systemd unit or last path element.
 func displayName(path string) string {
 	if id := ContainerID(path); id != "" {
 		return id[:12]

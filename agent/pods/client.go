@@ -29,17 +29,17 @@ type SecretClient interface {
 	Get(ctx context.Context, name string, o metav1.GetOptions) (*corev1.Secret, error)
 }
 
-// Client asks an API server for pods and secrets. It knows the core group alone:
-// the clientset of client-go brings the types of every other group with it, a
-// third of the agent's program and of the memory that it takes on each node.
+// Client reads pods and secrets from the API server. It supports only the core API group. The client-go
+// clientset links the types of all groups, which would account for a third of the agent's binary size
+// and memory.
 type Client struct {
-	// REST asks for anything else of the core group.
+	// REST gives access to other resources of the core API group.
 	REST  rest.Interface
 	query runtime.ParameterCodec
 }
 
-// Address returns where this client asks, the zero value if that is a name. See APIServer
-// for other addresses of the same server.
+// Address returns the API server address that this client uses, or the zero value if it uses a host
+// name. APIServer provides the other addresses.
 func (c *Client) Address() netip.AddrPort {
 	u := c.REST.Get().URL()
 	host, err := netip.ParseAddr(u.Hostname())
@@ -53,8 +53,8 @@ func (c *Client) Address() netip.AddrPort {
 	return netip.AddrPortFrom(host.Unmap(), uint16(port))
 }
 
-// NewClient returns a client for the API server that kubeconfig names, or for
-// the one this process runs under when it is empty. It does not connect.
+// NewClient returns a client for a kubeconfig file, or an in-cluster client if kubeconfig is empty. It
+// does not connect.
 func NewClient(kubeconfig string) (*Client, error) {
 	var cfg *rest.Config
 	var err error
@@ -104,9 +104,9 @@ func (c podClient) Watch(ctx context.Context, o metav1.ListOptions) (watch.Inter
 	return c.request(o).Watch(ctx)
 }
 
-// IsWatchListSemanticsUnSupported has client-go list pods before it watches them. It would ask for all
-// by one watch, and up to Kubernetes 1.18 wait for ever to be told that this was all: those overlook
-// what they do not know. A node has few pods.
+// IsWatchListSemanticsUnSupported makes client-go list pods before it watches them, instead of using a
+// streaming list. Kubernetes 1.18 and earlier ignore the streaming options, so client-go would wait
+// forever for the end of the list. A node has few pods, so the list is cheap.
 func (podClient) IsWatchListSemanticsUnSupported() bool { return true }
 
 func (c podClient) request(o metav1.ListOptions) *rest.Request {

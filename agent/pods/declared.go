@@ -10,22 +10,19 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// Seen is where the server of a declared pod was found last. Whoever keeps it
-// across restarts and gives it to Remember lets the pod be found under the same
-// id while the API server is away.
+// Seen is the last known container of a declared pod's server. Save it and pass it to Remember after a
+// restart, so that the instance keeps its ID while the API server is unavailable.
 type Seen struct {
-	// Container is the container's name, ContainerID its id with the runtime's
-	// name in front.
+	// Container is the container's name. ContainerID has the form runtime://id.
 	Container   string `json:"container"`
 	ContainerID string `json:"containerId"`
-	// CgroupUID is the uid in the pod's cgroup path: its own, or for a static
-	// pod the hash of its manifest.
+	// CgroupUID is the UID in the pod's cgroup path. For a static pod, it is the hash of the manifest.
 	CgroupUID string `json:"cgroupUid"`
 }
 
-// Declare replaces what is declared of the node's pods. A declared pod is
-// resolved by its declaration, ahead of what is written on it, and only when
-// uid, namespace and name are its own. The next Instances follows it.
+// Declare replaces the declarations for the node's pods, starting with the next call to Instances. A
+// declaration takes precedence over a pod's annotations and labels. Its UID, namespace and name must all
+// match the pod.
 func (k *Kubernetes) Declare(declared []state.Declared) {
 	now := make(map[string]state.Declared, len(declared))
 	for _, d := range declared {
@@ -37,16 +34,15 @@ func (k *Kubernetes) Declare(declared []state.Declared) {
 	k.keepDeclared()
 }
 
-// Remember gives back what Seen returned to an earlier agent on this node. It
-// is called before Declare.
+// Remember restores the result of Seen from a previous agent on this node. Call it before Declare.
 func (k *Kubernetes) Remember(seen map[string]Seen) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.seen = maps.Clone(seen)
 }
 
-// Seen returns, by pod uid, where the servers of the declared pods were found
-// last. The caller must not change it.
+// Seen returns the last known containers of the declared pods, by pod UID. The caller must not modify
+// the map.
 func (k *Kubernetes) Seen() map[string]Seen {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -59,7 +55,8 @@ func (k *Kubernetes) declarations() map[string]state.Declared {
 	return k.declared
 }
 
-// declares reports whether the text of a process's /proc/PID/cgroup is of a declared pod.
+// declares reports whether a process belongs to a declared pod, given the contents of its
+// /proc/PID/cgroup.
 func (k *Kubernetes) declares(cgroup string) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -67,7 +64,7 @@ func (k *Kubernetes) declares(cgroup string) bool {
 		if s, ok := k.seen[uid]; ok {
 			uid = s.CgroupUID
 		}
-		// As podDirs has it.
+		// These are the two formats that podDirs produces.
 		if strings.Contains(cgroup, "pod"+uid) || strings.Contains(cgroup, "pod"+strings.ReplaceAll(uid, "-", "_")) {
 			return true
 		}
@@ -75,7 +72,7 @@ func (k *Kubernetes) declares(cgroup string) bool {
 	return false
 }
 
-// keepDeclared forgets where undeclared pods were seen. The caller holds mu.
+// keepDeclared removes undeclared pods from k.seen. The caller must hold mu.
 func (k *Kubernetes) keepDeclared() {
 	seen := make(map[string]Seen, len(k.seen))
 	for uid, s := range k.seen {
@@ -86,7 +83,7 @@ func (k *Kubernetes) keepDeclared() {
 	k.seen = seen
 }
 
-// remember notes where declared pods were found.
+// remember records the containers in which declared servers were found.
 func (k *Kubernetes) remember(found map[string]Seen) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -97,8 +94,8 @@ func (k *Kubernetes) remember(found map[string]Seen) {
 	k.keepDeclared()
 }
 
-// declarationOf returns what is declared of a pod. The uid of a static pod's
-// mirror and that on its node both name it.
+// declarationOf returns a pod's declaration. A static pod matches by either its mirror pod's UID or its
+// UID on the node.
 func declarationOf(pod *corev1.Pod, declared map[string]state.Declared) (state.Declared, bool) {
 	d, ok := declared[string(pod.UID)]
 	if uid, static := staticUID(pod); !ok && static {
@@ -107,10 +104,9 @@ func declarationOf(pod *corev1.Pod, declared map[string]state.Declared) (state.D
 	return d, ok
 }
 
-// resolveDeclared returns the instance that a declared pod runs. Where the pod
-// object names no container with a server, as after a restart that the API
-// server has not told of, the pod's cgroups are searched; where that finds none
-// either, the pod is noted as missing.
+// resolveDeclared returns the instance of a declared pod. If no container in the pod's status runs a
+// server, it searches the pod's cgroups, because the status may be stale after a restart. If that also
+// finds no server, it records the pod as missing.
 func (k *Kubernetes) resolveDeclared(l *look, pod *corev1.Pod, d state.Declared) (*state.Instance, error) {
 	s, err := k.searchFor(d, podCgroupUID(pod))
 	if err != nil {
@@ -145,8 +141,7 @@ func (k *Kubernetes) resolveDeclared(l *look, pod *corev1.Pod, d state.Declared)
 	return l.declaredInstance(s, srv)
 }
 
-// withoutPods resolves declared pods while the API server has not yet said
-// which pods there are.
+// withoutPods resolves declared pods before the pod informer has synced.
 func (k *Kubernetes) withoutPods(l *look) []state.Instance {
 	var out []state.Instance
 	for _, d := range l.declared {
@@ -161,8 +156,7 @@ func (k *Kubernetes) withoutPods(l *look) []state.Instance {
 	return out
 }
 
-// resolveByUID returns the instance that a declared pod runs when nothing but
-// its declaration is known.
+// resolveByUID returns the instance of a declared pod without using the Pod object.
 func (k *Kubernetes) resolveByUID(l *look, d state.Declared) (*state.Instance, error) {
 	uid := d.PodUID
 	if last, ok := k.Seen()[d.PodUID]; ok {
@@ -179,8 +173,7 @@ func (k *Kubernetes) resolveByUID(l *look, d state.Declared) (*state.Instance, e
 	return l.declaredInstance(s, srv)
 }
 
-// declaredInstance makes the instance of a declared pod's server and notes
-// where it is.
+// declaredInstance builds the instance for a declared pod's server and records its container.
 func (l *look) declaredInstance(s search, srv placedServer) (*state.Instance, error) {
 	d := s.declared
 	in, err := describe(l.view, d.Namespace, d.Pod, d.PodUID, s.engine, srv)

@@ -15,15 +15,14 @@ import (
 const (
 	diagRequestSize = 56 // struct inet_diag_req_v2
 	diagMessageSize = 72 // struct inet_diag_msg
-	diagPortAt      = 4  // in it, as on the wire
+	diagPortAt      = 4  // offset in inet_diag_msg; the port is in network byte order
 	diagInodeAt     = 68
 	listening       = 10 // TCP_LISTEN
 )
 
-// askListeners calls visit for every listening TCP socket of a network namespace,
-// which is given by its file. The kernel walks only those for it. To read
-// /proc/net/tcp it walks the table of all connections of the machine as well, tens of
-// milliseconds for each namespace, though it has no more to show.
+// askListeners calls visit for every listening TCP socket in the network namespace at the given path. It
+// uses sock_diag, for which the kernel scans only listeners. Reading /proc/net/tcp also scans all
+// connections of the host, which takes tens of milliseconds per namespace.
 func askListeners(namespace string, visit func(inode uint64, port uint16)) error {
 	ns, err := os.Open(namespace)
 	if err != nil {
@@ -51,7 +50,7 @@ func askListeners(namespace string, visit func(inode uint64, port uint16)) error
 	return err
 }
 
-// dumpListeners asks in the network namespace of the calling thread.
+// dumpListeners lists the listeners in the calling thread's network namespace.
 func dumpListeners(family uint8, visit func(inode uint64, port uint16)) error {
 	req := nl.NewNetlinkRequest(nl.SOCK_DIAG_BY_FAMILY, unix.NLM_F_DUMP)
 	b := make([]byte, diagRequestSize)

@@ -43,8 +43,8 @@ func engineNames() string {
 	return strings.Join(names, ", ")
 }
 
-// isSentinel tells a Sentinel of Redis or Valkey, which watches servers and keeps no data,
-// from a server. It runs the same program and marks itself in its title.
+// isSentinel reports whether a command line belongs to a Redis or Valkey Sentinel, which stores no data.
+// Sentinel uses the server's executable, so only the process title and arguments identify it.
 func isSentinel(args []string) bool {
 	if len(args) == 0 {
 		return false

@@ -8,14 +8,12 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// maxAncestors bounds the climb from a process to its ancestors: parents are
-// read one after the other while processes come and go, so the chain may not
-// be one that ever existed.
+// maxAncestors limits the walk up the process tree. Processes can start and exit during the walk, so the
+// chain of parents may be inconsistent.
 const maxAncestors = 64
 
-// instance describes a server. With whole set, all processes of its cgroup are
-// the instance's. An error means that it cannot be described; it may only have
-// vanished.
+// instance builds the instance for a server. If whole is set, all processes in the cgroup belong to the
+// instance. An error may only mean that the server has exited.
 func (v *view) instance(srv server, whole bool) (state.Instance, error) {
 	in := state.Instance{
 		Engine: srv.engine, Cgroup: srv.cgroup, MainPID: srv.pid,
@@ -40,22 +38,22 @@ func (v *view) instance(srv server, whole bool) (state.Instance, error) {
 	return in, nil
 }
 
-// family tells the processes of one instance from others in its cgroup.
+// family separates an instance's processes from other processes in its cgroup.
 type family struct {
 	*view
 	srv server
-	// whole says that all processes of the cgroup are the instance's.
+	// whole is true if all processes in the cgroup belong to the instance.
 	whole bool
 	// servers is the number of known servers in the cgroup or below it.
 	servers int
 	// pids are the processes in the cgroup and below it, ascending.
 	pids    []int
 	members map[int]bool
-	// ancestors are those of pids from which the server descends, and top is
-	// the first of them, or the server.
+	// ancestors contains the server's ancestors within the cgroup. top is the highest of them, or the
+	// server itself.
 	ancestors map[int]bool
 	top       int
-	// unreadable says why pids are not known.
+	// unreadable is the error from listing pids.
 	unreadable error
 }
 
@@ -89,8 +87,8 @@ func (v *view) family(srv server, whole bool) (*family, error) {
 	return f, nil
 }
 
-// inhabitants returns the processes in a cgroup and below it that are not the
-// agent's guests.
+// inhabitants returns the processes in a cgroup and its descendants, except the agent's helper
+// processes.
 func (v *view) inhabitants(controller, path string) ([]int, error) {
 	pids, err := v.groups.members(controller, path)
 	return slices.DeleteFunc(pids, v.opts.Guest), err
@@ -115,7 +113,7 @@ func (f *family) divide() (own []int, shared string) {
 			continue
 		}
 		if _, err := f.stat(pid); err != nil {
-			continue // it has ended
+			continue // the process has exited
 		}
 		if f.owns(pid) {
 			own = append(own, pid)
@@ -124,7 +122,7 @@ func (f *family) divide() (own []int, shared string) {
 		}
 	}
 	if !f.members[f.srv.pid] {
-		own = []int{f.srv.pid} // it moved during the scan, or ended
+		own = []int{f.srv.pid} // the server exited or changed its cgroup during the scan
 	}
 	switch {
 	case path == "/":
@@ -139,7 +137,7 @@ func (f *family) divide() (own []int, shared string) {
 	return own, shared
 }
 
-// owns reports whether a process in the cgroup is the instance's.
+// owns reports whether a process in the cgroup belongs to the instance.
 func (f *family) owns(pid int) bool {
 	if f.descends(pid) {
 		return true
@@ -150,13 +148,13 @@ func (f *family) owns(pid int) bool {
 	if f.whole || f.ancestors[pid] {
 		return f.members[pid]
 	}
-	// What is entered into a container, such as a health check, descends from
-	// the engine outside and not from the container's first process.
+	// An exec session, such as a health check, descends from the container runtime instead of the
+	// container's first process.
 	return ContainerID(f.srv.cgroup.Path) != "" && f.members[pid] && f.topOf(pid) != f.top
 }
 
-// descends reports whether a process is the server or descends from it. What a
-// server that it started has started is that one's.
+// descends reports whether a process is the server or one of its descendants. Nested servers and their
+// descendants are excluded.
 func (f *family) descends(pid int) bool {
 	for range maxAncestors {
 		if f.mains[pid] {
@@ -198,10 +196,10 @@ func (f *family) describe(pids []int) string {
 	return name + ", which does not belong to the server"
 }
 
-// ownPaths returns the version 1 controllers in whose hierarchy the instance
-// has a cgroup of its own: systemd makes one only for the controllers a unit
-// uses and leaves the process in a parent's, or in the root, for the others.
-// With check unset only the root is left out. It is nil on version 2.
+// ownPaths returns the cgroup v1 paths that the instance does not share, by controller. systemd creates
+// a cgroup only for the controllers that a unit uses. For other controllers, the process stays in a
+// parent or the root cgroup. If check is false, only root cgroups are omitted. The result is nil on
+// cgroup v2.
 func (f *family) ownPaths(check bool) map[string]string {
 	if f.srv.cgroup.Paths == nil {
 		return nil
@@ -215,8 +213,7 @@ func (f *family) ownPaths(check bool) map[string]string {
 	return out
 }
 
-// ownsAll reports whether all processes of another controller's cgroup are the
-// instance's.
+// ownsAll reports whether all processes in a controller's cgroup belong to the instance.
 func (f *family) ownsAll(controller, path string) bool {
 	pids, err := f.inhabitants(controller, path)
 	if err != nil {

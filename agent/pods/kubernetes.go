@@ -31,14 +31,13 @@ type Kubernetes struct {
 
 	mu      sync.Mutex
 	lastErr error
-	// declared and seen are by Declared.PodUID. The maps are replaced, never
-	// changed.
+	// declared and seen are keyed by Declared.PodUID. The maps are replaced, never modified.
 	declared map[string]state.Declared
 	seen     map[string]Seen
 }
 
-// NewKubernetes returns a source for the pods of one node. It needs get, list
-// and watch on pods. Nothing is asked before Run.
+// NewKubernetes returns a source for the pods of one node. It needs permission to get, list and watch
+// pods. It sends no requests before Run.
 func NewKubernetes(client PodClient, node string, o Options) *Kubernetes {
 	k := &Kubernetes{scanner: newScanner(o), node: node, roots: o.KubepodsRoots}
 	ofNode := fields.OneTermEqualSelector("spec.nodeName", node).String()
@@ -61,13 +60,12 @@ func NewKubernetes(client PodClient, node string, o Options) *Kubernetes {
 	return k
 }
 
-// Standalone returns a source for all servers of the node, which looks at each process
-// once for both.
+// Standalone returns a source for all servers on the node. It shares its scanner with k, so each process
+// is inspected only once.
 func (k *Kubernetes) Standalone() *Standalone { return &Standalone{scanner: k.scanner} }
 
-// Run follows the pods of the node until ctx ends and then returns nil. It may
-// be called once. While the API server is away it goes on asking, slower and
-// slower.
+// Run watches the node's pods until ctx ends and then returns nil. Call it only once. It retries with
+// backoff while the API server is unavailable.
 func (k *Kubernetes) Run(ctx context.Context) error {
 	k.informer.RunWithContext(ctx)
 	return nil
@@ -80,12 +78,11 @@ func (k *Kubernetes) watchFailed(ctx context.Context, r *cache.Reflector, err er
 	cache.DefaultWatchErrorHandler(ctx, r, err)
 }
 
-// slim keeps of a pod what the package reads: a node's pods stay in memory for
-// the agent's lifetime.
+// slim drops the pod fields that this package does not use, to keep the informer's cache small.
 func slim(obj any) (any, error) {
 	pod, ok := obj.(*corev1.Pod)
 	if !ok {
-		return obj, nil // the informer's own mark of a missed deletion
+		return obj, nil // a tombstone for a missed deletion
 	}
 	out := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
 		Name: pod.Name, Namespace: pod.Namespace, UID: pod.UID,
@@ -107,8 +104,8 @@ func slim(obj any) (any, error) {
 	return out, nil
 }
 
-// Synced returns nil once the pods of the node have been received, and before
-// that an error that wraps ErrNotSynced and says why not. It does not block.
+// Synced returns nil once the pod informer has synced. Until then, it returns an error that wraps
+// ErrNotSynced and the cause. It does not block.
 func (k *Kubernetes) Synced() error {
 	if k.informer.HasSynced() {
 		return nil
@@ -121,10 +118,9 @@ func (k *Kubernetes) Synced() error {
 	return fmt.Errorf("%w from the API server", ErrNotSynced)
 }
 
-// Instances scans the node for the servers of the pods known now. It does not
-// ask the API server. Until the pods have been received once only declared ones
-// are found, by their uid, and Unresolved says so; with none declared it
-// returns ErrNotSynced, with the last answer of the API server if there was one.
+// Instances scans the node for the servers of the cached pods. It does not call the API server. Before
+// the first sync, it finds only declared pods, by UID, and reports that in Unresolved. If no pods are
+// declared, it returns the error from Synced.
 func (k *Kubernetes) Instances(ctx context.Context) (Result, error) {
 	unsynced := k.Synced()
 	declared := k.declarations()
@@ -156,10 +152,10 @@ func (k *Kubernetes) Instances(ctx context.Context) (Result, error) {
 	return out, nil
 }
 
-// look is one call of Instances.
+// look is the state of one call to Instances.
 type look struct {
 	*view
-	// declared is what no pod was found for yet, by Declared.PodUID.
+	// declared contains the declarations that have not matched a pod yet, by pod UID.
 	declared map[string]state.Declared
 	// seen is where the servers of declared pods were found.
 	seen map[string]Seen
@@ -167,8 +163,8 @@ type look struct {
 	missing []state.Declared
 }
 
-// withPods resolves the node's pods, those that are declared by their
-// declaration and the others by what is written on them.
+// withPods resolves each of the node's pods by its declaration or, without one, by its annotations and
+// labels.
 func (k *Kubernetes) withPods(l *look) []state.Instance {
 	var out []state.Instance
 	uids := make(map[string]string)
@@ -196,7 +192,7 @@ func (k *Kubernetes) withPods(l *look) []state.Instance {
 	return out
 }
 
-// resolvePod resolves a pod and takes its declaration, if it has one.
+// resolvePod resolves a pod and removes its declaration from l.declared.
 func (k *Kubernetes) resolvePod(l *look, pod *corev1.Pod) (*state.Instance, error) {
 	d, ok := declarationOf(pod, l.declared)
 	if !ok {
@@ -208,7 +204,7 @@ func (k *Kubernetes) resolvePod(l *look, pod *corev1.Pod) (*state.Instance, erro
 	if d.Namespace != pod.Namespace || d.Pod != pod.Name {
 		return nil, fmt.Errorf("policy %q declares its UID %q under another name, %s/%s", d.Policy, d.PodUID, d.Namespace, d.Pod)
 	}
-	// Not before: the pod that it is about may come after this one.
+	// Delete only after the name check, because the declaration may match a later pod.
 	delete(l.declared, d.PodUID)
 	if pod.Status.Phase != corev1.PodRunning {
 		return nil, fmt.Errorf("policy %q declares it, but its phase is %q, not Running", d.Policy, pod.Status.Phase)
@@ -220,8 +216,7 @@ func (k *Kubernetes) resolvePod(l *look, pod *corev1.Pod) (*state.Instance, erro
 	return in, nil
 }
 
-// resolve returns the instance an undeclared pod runs, nil for one that is no
-// database.
+// resolve returns the instance of an undeclared pod, or nil if the pod is not a database.
 func (k *Kubernetes) resolve(v *view, pod *corev1.Pod) (*state.Instance, error) {
 	want, ok, err := declaredEngine(pod)
 	if err != nil || !ok {
@@ -238,7 +233,7 @@ func (k *Kubernetes) resolve(v *view, pod *corev1.Pod) (*state.Instance, error) 
 	return describe(v, pod.Namespace, pod.Name, string(pod.UID), want, srv)
 }
 
-// describe makes the instance of a pod's server.
+// describe builds the instance for a pod's server.
 func describe(v *view, namespace, pod, uid string, e engine, srv placedServer) (*state.Instance, error) {
 	in, err := v.instance(srv.server, true)
 	if err != nil {
@@ -259,23 +254,22 @@ func describe(v *view, namespace, pod, uid string, e engine, srv placedServer) (
 // placedServer is a server with the container it was found in.
 type placedServer struct {
 	server
-	// container is the container's name, id its id with the runtime's name in
-	// front, path its cgroup as requested.
+	// container is the container's name, id has the form runtime://id, and path is the cgroup that the
+	// kubelet requested.
 	container, id, path string
 }
 
-// errNoServer is inside the error of a pod in none of whose containers a server
-// was found.
+// errNoServer means that no container of a pod runs a server.
 var errNoServer = errors.New("no container in which a server listens")
 
-// noServer is an error that wraps errNoServer without its words.
+// noServer wraps errNoServer and replaces its message.
 type noServer struct{ text string }
 
 func (e noServer) Error() string { return e.text }
 func (e noServer) Unwrap() error { return errNoServer }
 
-// choose returns the one of some containers of a pod in which one server of the
-// engine listens.
+// choose finds the engine's server in the given containers. It fails if there is none or the choice is
+// ambiguous.
 func (k *Kubernetes) choose(v *view, pod *corev1.Pod, statuses []corev1.ContainerStatus, want engine) (placedServer, error) {
 	var names, reasons []string
 	var chosen placedServer
@@ -315,8 +309,8 @@ func severalContainers(names []string, want engine) error {
 		want.name, strings.Join(names, ", "), containerAnnotation)
 }
 
-// eligible returns the containers of a pod that may run its server: the one its
-// declaration names, else the one its annotation names, else all.
+// eligible returns the containers that may run a pod's server. The declaration or, second, an annotation
+// can name one container. Otherwise all are eligible.
 func eligible(pod *corev1.Pod, declared string) ([]corev1.ContainerStatus, error) {
 	want, who := declared, "the policy"
 	if want == "" {

@@ -9,20 +9,18 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// What users write on pods, and what the kubelet writes on static ones.
+// Pod annotations. Users set the first two, and the kubelet sets the others on mirror pods.
 const (
 	engineAnnotation    = "mooring.dev/engine"
 	containerAnnotation = "mooring.dev/container"
-	// hashAnnotation is the uid of a static pod on its node; the pod object in
-	// the API server is a mirror with another uid, which mirrorAnnotation marks.
-	// Without that mark anybody may have written the hash, see staticUID.
+	// hashAnnotation contains a static pod's UID on its node. Its mirror pod has a different UID. Any
+	// user can set this annotation, so staticUID trusts it only together with mirrorAnnotation.
 	hashAnnotation   = "kubernetes.io/config.hash"
 	mirrorAnnotation = "kubernetes.io/config.mirror"
 )
 
-// declaredEngine returns the engine a pod is declared to run: by its annotation,
-// else by its labels. It returns false for a pod that is no database, and an
-// error for an annotation nobody can follow.
+// declaredEngine returns the engine from a pod's annotation or, without one, from its labels. It returns
+// false if the pod is not a database, and an error if an annotation is invalid.
 func declaredEngine(pod *corev1.Pod) (engine, bool, error) {
 	if value, ok := pod.Annotations[engineAnnotation]; ok {
 		e, known := engineNamed(state.Engine(value))

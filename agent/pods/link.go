@@ -10,8 +10,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/osthread"
 )
 
-// peerLink returns the real Options.PeerLink. It needs CAP_SYS_ADMIN over both
-// network namespaces; it opens no file of the process other than its namespace.
+// peerLink returns the default Options.PeerLink. It needs CAP_SYS_ADMIN in both network namespaces. It
+// opens only the process's namespace file.
 func peerLink(procRoot string, hostPID int) func(pid int) (int, error) {
 	return func(pid int) (index int, err error) {
 		host, err := os.Open(procFS{procRoot}.path(hostPID, "ns/net"))
@@ -60,9 +60,8 @@ func findPeer(host, inner *os.File) (int, error) {
 	return found[0], nil
 }
 
-// isPeer reports whether the thread's network namespace has a veth that is the
-// other end of one in the namespace known here as innerID. Both ends must name
-// each other: an index alone may by chance be that of another pod's link.
+// isPeer reports whether the peer of a veth in the namespace innerID is in the thread's network
+// namespace. Both ends must refer to each other, because an index alone could match another pod's link.
 func isPeer(attrs *netlink.LinkAttrs, innerID int) bool {
 	outer, err := netlink.LinkByIndex(attrs.ParentIndex)
 	if err != nil {

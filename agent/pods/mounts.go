@@ -7,11 +7,10 @@ import (
 	"strings"
 )
 
-// maxMounts bounds what is read of one process's mounts, in bytes.
+// maxMounts limits how many bytes of a mountinfo file are read.
 const maxMounts = 1 << 20
 
-// containerName returns the name of the container in which a process of a pod
-// runs, "" where it cannot be told.
+// containerName returns the name of the container that runs a pod's process, or "" if it is unknown.
 func (v *view) containerName(pid int, uid string) string {
 	f, err := os.Open(v.proc.path(pid, "mountinfo"))
 	if err != nil {
@@ -25,11 +24,10 @@ func (v *view) containerName(pid int, uid string) string {
 	return containerInMounts(data, uid)
 }
 
-// containerInMounts reads a container's name from /proc/PID/mountinfo, see
-// proc(5). The kubelet mounts into each container a file of its own for the
-// termination message, <its root>/pods/<uid>/containers/<name>/<hash>; the
-// fourth field is that path, as the file system that holds it counts. Mounts
-// that name several containers name none.
+// containerInMounts finds a container's name in /proc/PID/mountinfo (see proc(5)). The kubelet mounts a
+// termination message file from <kubelet root>/pods/<uid>/containers/<name>/<hash> into each container.
+// The fourth field contains that path, relative to its file system. The result is "" if the mounts name
+// several containers.
 func containerInMounts(data []byte, uid string) string {
 	var sources []string
 	for line := range bytes.Lines(data) {

@@ -9,10 +9,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// containerCgroups returns every path at which the kubelet and the container
-// runtime may have put a container of a pod, for both cgroup drivers and below
-// each root. The forms are those of the kubelet's cgroup manager and of the
-// runtimes' cgroupsPath; nothing is read.
+// containerCgroups returns all possible cgroup paths of a container, for both cgroup drivers and each
+// root. The formats follow the kubelet's cgroup manager and the runtimes' cgroupsPath. It does not check
+// that the paths exist.
 func containerCgroups(pod *corev1.Pod, containerID string, roots []string) ([]string, error) {
 	runtime, id, ok := strings.Cut(containerID, "://")
 	if !ok || !isPathElement(id) {
@@ -35,8 +34,8 @@ func containerCgroups(pod *corev1.Pod, containerID string, roots []string) ([]st
 	return out, nil
 }
 
-// podCgroupUID returns the uid in the path of a pod's cgroup, which for a static
-// pod is not that of the pod object.
+// podCgroupUID returns the UID in a pod's cgroup path. For a static pod, it differs from the UID of the
+// Pod object.
 func podCgroupUID(pod *corev1.Pod) string {
 	if uid, ok := staticUID(pod); ok {
 		return uid
@@ -44,8 +43,8 @@ func podCgroupUID(pod *corev1.Pod) string {
 	return string(pod.UID)
 }
 
-// staticUID returns the uid on its node of a static pod. The API server lets
-// nobody add the mark of a mirror to a pod that exists, or change it.
+// staticUID returns a static pod's UID on its node. It trusts the mirror annotation, because the API
+// server rejects updates that add or change it.
 func staticUID(pod *corev1.Pod) (string, bool) {
 	if _, mirror := pod.Annotations[mirrorAnnotation]; !mirror {
 		return "", false
@@ -54,13 +53,13 @@ func staticUID(pod *corev1.Pod) (string, bool) {
 	return hash, ok
 }
 
-// unmade matches the cgroup of a container that containerd made a directory for although the kubelet
-// asked for a scope of systemd's: its option SystemdCgroup is off, as it is by default. The request,
-// "slice:prefix:id", is the directory's name then, below the cgroup of containerd or beside it.
+// unmade matches a container's cgroup when the kubelet uses the systemd driver but containerd does not
+// (SystemdCgroup is off by default). containerd then creates a plain directory named "slice:prefix:id",
+// below or next to its own cgroup.
 var unmade = regexp.MustCompile(`^(?:/system\.slice(?:/[^/]+\.service)?)?/([^/:]+)\.slice:([^/:]+):([^/:]+)(/.*)?$`)
 
-// Requested returns where the kubelet wanted a cgroup to be, which is nearly always where it is. Where
-// it is not, the cgroup above is no pod's: it has other pods' containers below it, too.
+// Requested returns the path that the kubelet requested for a cgroup, which is usually the actual path.
+// If they differ, the actual parent is not a pod cgroup and also contains other pods' containers.
 func Requested(cgroup string) string {
 	m := unmade.FindStringSubmatch(cgroup)
 	if m == nil {
@@ -69,7 +68,8 @@ func Requested(cgroup string) string {
 	return slicePath("/", strings.Split(m[1], "-")) + "/" + m[2] + "-" + m[3] + ".scope" + m[4]
 }
 
-// InPod reports whether a cgroup is a pod's or the kubelet's, whoever found it.
+// InPod reports whether a cgroup is in the kubelet's kubepods hierarchy, regardless of which source
+// found it.
 func InPod(cgroup string) bool {
 	for elem := range strings.SplitSeq(Requested(cgroup), "/") {
 		if elem == "kubepods" || strings.HasSuffix(elem, "kubepods.slice") {
@@ -79,8 +79,7 @@ func InPod(cgroup string) bool {
 	return false
 }
 
-// isPathElement reports whether a name from outside is one path element and no
-// more.
+// isPathElement reports whether an untrusted name is exactly one path element.
 func isPathElement(name string) bool {
 	return name != "" && name != "." && name != ".." && !strings.ContainsAny(name, "/\x00")
 }
@@ -99,13 +98,13 @@ func qosLevels(class corev1.PodQOSClass) []string {
 	return []string{"", "burstable", "besteffort"}
 }
 
-// podDirs returns the forms of a pod's cgroup below a root.
+// podDirs returns the possible paths of a pod's cgroup below a root.
 func podDirs(root, level, uid string) []string {
 	root = path.Clean("/" + root)
 	// cgroupfs driver: /kubepods/burstable/pod<uid>.
 	dirs := []string{path.Join(root, "kubepods", level, "pod"+uid)}
-	// systemd driver: each slice carries the names of those above it, and a dash
-	// in a name would make another slice, hence the underscores.
+	// systemd driver: a slice's name includes its parents' names, separated by dashes. Dashes in the UID
+	// therefore become underscores.
 	names := []string{"kubepods"}
 	if level != "" {
 		names = append(names, level)
@@ -113,8 +112,7 @@ func podDirs(root, level, uid string) []string {
 	names = append(names, "pod"+strings.ReplaceAll(uid, "-", "_"))
 	dirs = append(dirs, slicePath(root, names))
 	if root != "/" {
-		// A kubelet with a cgroup root of its own makes slices of that too:
-		// /kubelet.slice/kubelet-kubepods.slice.
+		// A custom cgroup root also becomes a slice: /kubelet.slice/kubelet-kubepods.slice.
 		parent, base := path.Split(root)
 		names = append([]string{strings.TrimSuffix(base, ".slice")}, names...)
 		dirs = append(dirs, slicePath(parent, names))
@@ -130,9 +128,8 @@ func slicePath(dir string, names []string) string {
 	return dir
 }
 
-// containerLeaves returns the forms of a container's own cgroup. All runtimes
-// use the bare id with the cgroupfs driver, CRI-O in some releases with its
-// prefix.
+// containerLeaves returns the possible directory names of a container's cgroup. With the cgroupfs
+// driver, runtimes use the plain ID, but some CRI-O releases add a prefix.
 func containerLeaves(runtime, id string) []string {
 	leaves := []string{id}
 	for _, r := range runtimePrefixes() {
@@ -146,15 +143,15 @@ func containerLeaves(runtime, id string) []string {
 	return leaves
 }
 
-// runtimePrefix is what a runtime puts before the id in the name of a scope.
+// runtimePrefix is the prefix of a runtime's systemd scope names.
 type runtimePrefix struct{ runtime, prefix string }
 
 func runtimePrefixes() []runtimePrefix {
 	return []runtimePrefix{{"containerd", "cri-containerd-"}, {"cri-o", "crio-"}, {"docker", "docker-"}}
 }
 
-// idOfLeaf is the reverse of containerLeaves. The result has no runtime in front
-// where the name does not tell it.
+// idOfLeaf is the inverse of containerLeaves. It returns runtime://id, or only the ID if the name does
+// not identify the runtime.
 func idOfLeaf(leaf string) string {
 	name := strings.TrimSuffix(leaf, ".scope")
 	for _, r := range runtimePrefixes() {

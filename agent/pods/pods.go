@@ -9,8 +9,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// ErrNotSynced is returned by Kubernetes.Synced until the pods of this node have
-// been received once, and by Instances until then while none is declared.
+// ErrNotSynced is returned by Kubernetes.Synced until the pod informer has synced. Instances also
+// returns it during that time if no pods are declared.
 var ErrNotSynced = errors.New("pods of this node not received yet")
 
 // Source yields the instances on this node now. Instances blocks for one scan
@@ -23,42 +23,37 @@ type Source interface {
 type Result struct {
 	// Instances is sorted by ID.
 	Instances []state.Instance
-	// UnknownListeners is the number of processes that listen on a TCP port of
-	// their own and are no known engine. Kubernetes leaves it 0.
+	// UnknownListeners is the number of processes that listen on a TCP port and are not a known engine.
+	// The Kubernetes source leaves it 0.
 	UnknownListeners int
-	// Missing are the declared pods that run on this node, are not being deleted
-	// and have no server that listens; sorted by namespace and pod. Container is
-	// the one that it would run in, "" where that is not known. Standalone leaves
-	// it nil, and so does Kubernetes until the pods have been received.
+	// Missing lists the declared pods that are running on this node, are not terminating, and have no
+	// listening server. It is sorted by namespace and pod. Container is the expected container, or "" if
+	// unknown. Only the Kubernetes source sets it, after its first sync.
 	Missing []state.Declared
-	// Unresolved says, one sentence each and sorted, what looked like a
-	// database and is not listed, and why.
+	// Unresolved has one message for each possible database that is not listed, with the reason. It is
+	// sorted.
 	Unresolved []string
 
 	// containers names the pod of each container that runs a server, by container ID. Merge uses it.
 	containers map[string]podContainer
 }
 
-// Options says where to look. The zero value looks at this machine.
+// Options configures a source. The zero value scans the local machine.
 type Options struct {
 	// ProcRoot is where the host's procfs is mounted; "" means /proc.
 	ProcRoot string
-	// CgroupRoot is where the cgroup file systems are mounted; "" means
-	// /sys/fs/cgroup. Version 1 controllers are looked for in directories below
-	// it, version 2 in it or in "unified" below it.
+	// CgroupRoot is the mount point of the cgroup file systems. The default is /sys/fs/cgroup. Cgroup v1
+	// controllers are in its subdirectories. Cgroup v2 is in the directory itself or in "unified".
 	CgroupRoot string
 	// HostPID is a process in the host's network namespace; 0 means 1.
 	HostPID int
-	// KubepodsRoots are cgroups, besides the root, below which the kubelet puts
-	// its pods: "/kubelet" for a kubelet run with that as its cgroup root.
+	// KubepodsRoots lists the kubelet's possible cgroup roots in addition to "/", such as "/kubelet".
 	KubepodsRoots []string
-	// PeerLink returns the index in the host of the interface whose peer is the
-	// only veth of the process's network namespace, 0 where there is none. Nil
-	// means to ask the kernel, which needs CAP_SYS_ADMIN.
+	// PeerLink returns the host-side interface index of the only veth in a process's network namespace,
+	// or 0. The default queries the kernel, which needs CAP_SYS_ADMIN.
 	PeerLink func(pid int) (int, error)
-	// Guest says that a process in an instance's cgroup is the agent's own, put there
-	// for a while: it is left out, as if it were not there. Nil means that there is
-	// none.
+	// Guest reports whether a process is a helper that the agent temporarily placed in an instance's
+	// cgroup. Scans ignore such processes. Guest may be nil.
 	Guest func(pid int) bool
 }
 
@@ -81,9 +76,8 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// Merge joins what both sources found. Where both list a cgroup, Kubernetes'
-// word stands, also when the standalone source saw more servers in it. The
-// arguments are not changed.
+// Merge combines the results of both sources without modifying them. If both list a cgroup, the
+// Kubernetes result wins, even if the standalone source found more servers in it.
 func Merge(k8s, standalone Result) Result {
 	type key struct {
 		version int

@@ -28,8 +28,8 @@ func (p procFS) path(pid int, elem string) string {
 	return p.root + "/" + strconv.Itoa(pid) + "/" + elem
 }
 
-// context tells gopsutil where procfs is. The methods that take a context take
-// one that came from here.
+// context returns a context that passes the procfs root to gopsutil. The other methods require this
+// context.
 func (p procFS) context(ctx context.Context) context.Context {
 	return context.WithValue(ctx, common.EnvKey, common.EnvMap{common.HostProcEnvKey: p.root})
 }
@@ -54,10 +54,9 @@ func (p procFS) args(pid int) ([]string, error) {
 	return strings.Split(strings.TrimRight(string(line), "\x00"), "\x00"), err
 }
 
-// dataDir returns the working directory and the device that holds it. The link
-// is followed by the kernel into the process's mount namespace. The device is
-// asked for without synchronising, so that a network file system whose server
-// is away does not hang the scan. For an engine with a DataLock it is lockedDir.
+// dataDir returns a server's data directory and its device. That is the working directory, unless the
+// engine has a DataLock. The kernel resolves the link in the process's mount namespace.
+// AT_STATX_DONT_SYNC prevents an unreachable network file system from blocking the scan.
 func (p procFS) dataDir(ctx context.Context, pid int, engine state.Engine) (string, state.Device, error) {
 	if lock := engine.DataLock(); lock != "" {
 		return p.lockedDir(pid, lock, engine == state.TiKV)
@@ -76,15 +75,15 @@ func (p procFS) dataDir(ctx context.Context, pid int, engine state.Engine) (stri
 }
 
 const (
-	// lockedWithin is among how many of its first descriptors a server has its locks, which it
-	// takes before it opens its data, and maxLocks how many of these are looked at.
+	// lockedWithin is how many file descriptors are searched for lock files. Servers open these before
+	// their data files. maxLocks limits how many lock files are considered.
 	lockedWithin = 1024
 	maxLocks     = 16
 )
 
-// lockedDir returns the directory in which a process holds a lock file, and its device; nothing
-// where there is none. With stores, those of the server have locks of the same name, some of them on other
-// volumes: the data directory is the one that has another below it.
+// lockedDir returns the directory and device of a lock file that a process has open, or zero values. If
+// stores is set, the server's storage engines have lock files with the same name, possibly on other
+// volumes. The data directory is then the locked directory that contains another one.
 func (p procFS) lockedDir(pid int, lock string, stores bool) (string, state.Device, error) {
 	held := map[string]string{} // descriptors by directory
 	for fd := 0; fd < lockedWithin && len(held) < maxLocks; fd++ {
@@ -107,7 +106,7 @@ func (p procFS) lockedDir(pid int, lock string, stores bool) (string, state.Devi
 	return "", state.Device{}, nil
 }
 
-// lockIn returns a directory with the device of the lock in it that a descriptor leads to.
+// lockIn returns dir and the device of the lock file that link refers to.
 func lockIn(dir, link string) (string, state.Device, error) {
 	var st unix.Statx_t
 	if err := unix.Statx(unix.AT_FDCWD, link, unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE, &st); err != nil {
@@ -116,17 +115,17 @@ func lockIn(dir, link string) (string, state.Device, error) {
 	return dir, state.Device{Major: st.Dev_major, Minor: st.Dev_minor}, nil
 }
 
-// procStat is what is needed of /proc/PID/stat.
+// procStat contains selected fields of /proc/PID/stat.
 type procStat struct {
 	comm   string
 	parent int
-	// start is the start time in clock ticks since boot: with the pid it names
-	// a process for good.
+	// start is the start time in clock ticks since boot. Together with the PID, it identifies a process
+	// uniquely.
 	start uint64
 }
 
-// stat reads the stat line itself: gopsutil reads the boot time and the
-// priority along with it, for every process anew.
+// stat reads /proc/PID/stat directly. gopsutil would also read the boot time and priority for every
+// process.
 func (p procFS) stat(pid int) (procStat, error) {
 	data, err := os.ReadFile(p.path(pid, "stat"))
 	if err != nil {
@@ -135,8 +134,8 @@ func (p procFS) stat(pid int) (procStat, error) {
 	return parseStat(data)
 }
 
-// parseStat reads "pid (comm) state ppid …", see proc(5). The name may hold
-// spaces and parentheses; the last one closes it.
+// parseStat parses "pid (comm) state ppid …" (see proc(5)). comm may contain spaces and parentheses, so
+// it ends at the last parenthesis.
 func parseStat(data []byte) (procStat, error) {
 	open, end := bytes.IndexByte(data, '('), bytes.LastIndexByte(data, ')')
 	if open < 0 || end < open {
@@ -157,8 +156,8 @@ func parseStat(data []byte) (procStat, error) {
 	return procStat{comm: string(data[open+1 : end]), parent: parent, start: start}, nil
 }
 
-// executable returns the base name of a process's executable. Kernel threads
-// have none and answer fs.ErrNotExist, like processes that are gone.
+// executable returns the base name of a process's executable. It returns fs.ErrNotExist for kernel
+// threads and exited processes.
 func (p procFS) executable(ctx context.Context, pid int) (string, error) {
 	one := process.Process{Pid: int32(pid)}
 	link, err := one.ExeWithContext(ctx)
@@ -195,7 +194,7 @@ func inodeIn(link, prefix string) (uint64, bool) {
 	return id, err == nil
 }
 
-// slots returns how many descriptors a process has room for.
+// slots returns the size of a process's file descriptor table.
 func (p procFS) slots(pid int) (int, error) {
 	data, err := os.ReadFile(p.path(pid, "status"))
 	if err != nil {
@@ -210,9 +209,8 @@ func (p procFS) slots(pid int) (int, error) {
 	return n, nil
 }
 
-// sockets calls visit for open sockets of a process, in the order of their
-// descriptors, until that returns false, and returns how many descriptors it read.
-// It stops after limit of them; complete says that no more were wanted.
+// sockets calls visit for a process's sockets in descriptor order, until visit returns false. It returns
+// the number of descriptors read. complete is false if it stopped at the limit.
 func (p procFS) sockets(pid, limit int, visit func(inode uint64) bool) (read int, complete bool, err error) {
 	dir, err := os.Open(p.path(pid, "fd"))
 	if err != nil {
@@ -242,7 +240,7 @@ func (p procFS) sockets(pid, limit int, visit func(inode uint64) bool) (read int
 	return read, false, nil
 }
 
-// self returns the agent's own pid as this procfs counts, 0 if it is not in it.
+// self returns the agent's PID in this procfs, or 0 if the agent is not visible there.
 func (p procFS) self() int {
 	link, err := os.Readlink(p.root + "/self")
 	if err != nil {
@@ -255,9 +253,8 @@ func (p procFS) self() int {
 	return pid
 }
 
-// vanished reports whether an error means that the process, or its cgroup, has
-// ended: files of a process that is gone answer ESRCH once opened, files of a
-// cgroup that is gone ENODEV.
+// vanished reports whether an error means that a process has exited or its cgroup was removed. Files
+// that are already open return ESRCH for a process and ENODEV for a cgroup.
 func vanished(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ESRCH) || errors.Is(err, unix.ENODEV)
 }

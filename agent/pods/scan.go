@@ -10,29 +10,28 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// scanner looks for servers. It remembers between scans only what saves work.
+// scanner finds servers. The state that it keeps between scans is only a cache.
 type scanner struct {
 	opts Options
 	proc procFS
 	// byExecutable is the table of engines by base name of the executable.
 	byExecutable map[string]state.Engine
 
-	// first says of a process, by the text of its /proc/PID/cgroup, that it is looked at
-	// before others; nil for none.
+	// first reports whether to inspect a process before others, given the contents of its
+	// /proc/PID/cgroup. It may be nil.
 	first func(cgroup string) bool
 
 	mu sync.Mutex
-	// known holds what processes of known engines listened on when they were last looked
-	// at, and looks counts how often any was.
+	// known caches the listening sockets of database processes, by PID. looks counts all inspections.
 	known map[int]known
 	looks int
-	// budget is how many descriptors the next scan reads to find that out, laterBudget
-	// the scans after it.
+	// budget is the number of file descriptors that the next scan may read. laterBudget applies to
+	// subsequent scans.
 	budget, laterBudget int
 	sweep               sweep
 }
 
-// server is a process of a known engine that listens.
+// server is a listening process of a known engine.
 type server struct {
 	pid        int
 	executable string
@@ -50,7 +49,7 @@ type userProcess struct {
 	executable string
 }
 
-// view is what one scan saw.
+// view contains the data of one scan.
 type view struct {
 	*scanner
 	ctx       context.Context
@@ -58,7 +57,7 @@ type view struct {
 	hostNetNS uint64
 	processes []userProcess
 	servers   []server
-	// mains has the processes of servers.
+	// mains contains the main PID of each server.
 	mains     map[int]bool
 	listening map[uint64]*listeners
 	// local are the listening unix sockets of each network namespace, ascending.

@@ -9,16 +9,16 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// search is what is looked for among the cgroups of one pod.
+// search contains the criteria for finding a server in one pod's cgroups.
 type search struct {
 	declared state.Declared
 	engine   engine
-	// uid is the one in the pod's cgroup path.
+	// uid is the UID in the pod's cgroup path.
 	uid string
-	// container restricts the search to the container of that name; "" does not.
+	// container, if set, restricts the search to the container with that name.
 	container string
-	// nameless is the name of a container that nothing tells the name of, where
-	// it is the only one found; "" means that it cannot be known.
+	// nameless is the name to assume if only one container matches and its name is unknown. It may be
+	// empty.
 	nameless string
 	last     Seen
 }
@@ -34,7 +34,7 @@ func (k *Kubernetes) searchFor(d state.Declared, uid string) (search, error) {
 	}
 	s := search{declared: d, engine: e, uid: uid, container: d.Container, last: k.Seen()[d.PodUID]}
 	if d.Container == "" {
-		// It was chosen as the only one before, too.
+		// The previous container was also chosen because it was the only match.
 		s.nameless = s.last.Container
 	}
 	return s, nil
@@ -76,14 +76,13 @@ func (k *Kubernetes) search(v *view, s search) (placedServer, error) {
 	return s.only(chosen)
 }
 
-// identify fills in the name and the whole id of the container in which a
-// server was found. The name is in no cgroup path: it comes from the mounts the
-// kubelet gave the container, else from where the server was seen last.
+// identify sets the name and full ID of a server's container. The cgroup path does not contain the name,
+// so it comes from the kubelet's mounts or from the last known container.
 func (s search) identify(v *view, p placedServer, spec Spec, alone bool) placedServer {
 	lastRuntime, lastID := splitID(s.last.ContainerID)
 	runtime, id := splitID(p.id)
 	if runtime == "" {
-		// It is the same as before.
+		// Assume that the runtime has not changed.
 		p.id = lastRuntime + id
 	}
 	if p.container = containerInSources(spec.MountSources, s.uid); p.container == "" {
@@ -108,7 +107,7 @@ func splitID(s string) (runtime, id string) {
 	return "", s
 }
 
-// only returns the one server there is.
+// only returns the single chosen server. It fails if there are none or several.
 func (s search) only(chosen []placedServer) (placedServer, error) {
 	switch len(chosen) {
 	case 1:

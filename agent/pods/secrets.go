@@ -9,18 +9,16 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Secrets reads secrets of the API server, each by its name when it is needed.
-// It lists and watches none and keeps none.
+// Secrets gets secrets from the API server by name, on demand. It does not list, watch or cache them.
 type Secrets struct {
 	of func(namespace string) SecretClient
 }
 
-// NewSecrets returns one that asks through a client for each namespace, such as
-// Client.Secrets.
+// NewSecrets takes a function that returns the client for a namespace, such as Client.Secrets.
 func NewSecrets(of func(namespace string) SecretClient) *Secrets { return &Secrets{of} }
 
-// Get returns the keys of one secret; the caller owns and overwrites them. An
-// error holds no value of any.
+// Get returns a secret's data, which the caller must overwrite after use. Errors never contain secret
+// values.
 func (s *Secrets) Get(ctx context.Context, namespace, name string) (map[string][]byte, error) {
 	secret, err := s.of(namespace).Get(ctx, name, metav1.GetOptions{})
 	switch {

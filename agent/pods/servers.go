@@ -10,31 +10,30 @@ import (
 )
 
 const (
-	// maxDescriptors bounds what is read of one process's descriptors. A server opens
-	// those on which it listens before all clients, and the kernel gives the lowest number.
+	// maxDescriptors limits how many file descriptors are read per process. Listening sockets have low
+	// numbers, because a server opens them before it accepts clients.
 	maxDescriptors = 1 << 16
-	// firstBudget bounds the descriptors that a scanner's first scan reads to find out who
-	// listens, laterBudget those of each scan after it. The agent's loop waits for that,
-	// and any pod can have programs that are called like a server. One that has all there can be
-	// has its turn behind others.
+	// firstBudget limits the file descriptors that the first scan reads, and laterBudget those of each
+	// later scan. Scans block the agent's main loop, and any pod can run a program with a server's name.
+	// Processes with many descriptors are inspected last.
 	firstBudget = 1 << 20
 	laterBudget = 2 * maxDescriptors
 )
 
-// known is what a process of a known engine listens on, right as long as the process and
-// the listening sockets of its network namespace are the same.
+// known caches the listening sockets of a database process. It is valid until the process or the
+// listeners in its network namespace change.
 type known struct {
 	start  uint64
 	netns  uint64
-	inodes []uint64 // of all TCP listeners in the namespace
-	locals []uint64 // of its listening unix sockets
-	// sockets are the process's own TCP listeners. Where it has none, local says that it
-	// has a listening unix socket.
+	inodes []uint64 // all TCP listeners in the namespace
+	locals []uint64 // all unix listeners in the namespace
+	// sockets are the process's own TCP listeners. If there are none, local shows whether it listens on
+	// a unix socket.
 	sockets []uint64
 	local   bool
-	// cut says that it has more descriptors than were read.
+	// cut is true if the process has more descriptors than were read.
 	cut bool
-	// looked is which look of the scanner's this was, 0 for none.
+	// looked is the sequence number of the last inspection, or 0.
 	looked int
 }
 
@@ -45,13 +44,12 @@ type candidate struct {
 	userProcess
 	start, netns uint64
 	known        known
-	// rank is lower for who is looked at first, and slots how many descriptors it has
-	// room for.
+	// Candidates with a lower rank are inspected first. slots is the size of the descriptor table.
 	rank, slots int
 }
 
-// findServers looks at the processes of known engines. A server's children run
-// its executable too; the first process is the one whose parent does not.
+// findServers inspects the processes of known engines. A server's children run the same executable, so
+// the main process is the one whose parent does not.
 func (v *view) findServers() error {
 	engineOf := make(map[int]state.Engine)
 	for _, p := range v.processes {
@@ -98,8 +96,8 @@ func (v *view) failed(c *candidate, err error) {
 	}
 }
 
-// isCurrent reports whether a candidate need not be looked at: what is known of it still
-// holds, or it is something else with the same executable.
+// isCurrent reports whether a candidate needs no inspection, because its cache entry is valid or it is a
+// Sentinel.
 func (v *view) isCurrent(c *candidate) (bool, error) {
 	if v.byExecutable[c.executable].Wire() == state.WireRedis {
 		args, err := v.proc.args(c.pid)
@@ -129,9 +127,9 @@ func (v *view) isCurrent(c *candidate) (bool, error) {
 	return err == nil && slices.Equal(c.known.locals, locals), err
 }
 
-// lookAt looks at candidates for as long as the budget lasts: at those without a known
-// server first, of these at declared pods, and then at who has waited for longest. A server
-// whose turn does not come stays as it was.
+// lookAt inspects candidates within the budget. New candidates in declared pods go first, then other new
+// candidates, then known servers. In each group, the longest waiting candidate goes first. A skipped
+// server keeps its cached state.
 func (v *view) lookAt(pending []*candidate) error {
 	for _, c := range pending {
 		if err := v.judge(c); err != nil {
@@ -176,7 +174,7 @@ func (v *view) lookAt(pending []*candidate) error {
 	return nil
 }
 
-// judge finds out when a candidate's turn is.
+// judge sets a candidate's rank and descriptor table size.
 func (v *view) judge(c *candidate) error {
 	slots, err := v.proc.slots(c.pid)
 	if err != nil {
@@ -197,8 +195,8 @@ func (v *view) judge(c *candidate) error {
 	return nil
 }
 
-// look finds out what a candidate listens on, and returns how many descriptors it read. It
-// reads no more of them once all sockets that listen in the network namespace are found.
+// look finds a candidate's listening sockets and returns how many descriptors it read. It stops early
+// once it has found all listeners of the network namespace.
 func (v *view) look(c *candidate) (read int, err error) {
 	all, err := v.listenersIn(c.netns, c.pid)
 	if err != nil {
@@ -229,7 +227,7 @@ func (v *view) look(c *candidate) (read int, err error) {
 	return read, nil
 }
 
-// accept remembers a candidate, and makes a server of one that listens.
+// accept caches a candidate and, if it is listening, adds it to the servers.
 func (v *view) accept(c *candidate) {
 	if c.known.looked == 0 {
 		return

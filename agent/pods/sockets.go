@@ -16,7 +16,7 @@ const (
 	tcpListen = "0A"
 	// acceptsConnections is __SO_ACCEPTCON of include/uapi/linux/net.h.
 	acceptsConnections = 0x10000
-	// lineBuffer holds one page, what one read of a socket table returns.
+	// lineBuffer is one page, which is the size of one read from a socket table.
 	lineBuffer = 4096
 )
 
@@ -28,9 +28,8 @@ type listeners struct {
 	inodes []uint64
 }
 
-// tcpListeners returns the listening TCP sockets of a process's network namespace.
-// The kernel is asked for them; where it does not answer, as on a tree that is not
-// its own, they are read from the text of /proc.
+// tcpListeners returns the listening TCP sockets in a process's network namespace. It uses sock_diag and
+// falls back to parsing /proc, for example with a fake procfs.
 func (p procFS) tcpListeners(pid int) (*listeners, error) {
 	l := &listeners{ports: make(map[uint64]uint16)}
 	visit := func(inode uint64, port uint16) { l.ports[inode] = port }
@@ -47,7 +46,7 @@ func (p procFS) tcpListeners(pid int) (*listeners, error) {
 	return l, nil
 }
 
-// readListeners reads what /proc has of the listening TCP sockets.
+// readListeners reads the listening TCP sockets from /proc.
 func (p procFS) readListeners(pid int, visit func(inode uint64, port uint16)) error {
 	for _, name := range []string{"net/tcp", "net/tcp6"} {
 		f, err := os.Open(p.path(pid, name))
@@ -103,8 +102,8 @@ func parseListeners(r io.Reader, visit func(inode uint64, port uint16)) error {
 	return lines.Err()
 }
 
-// maxUnixTable bounds what is read of a table of unix sockets, in bytes: more than a
-// hundred thousand of them, which any pod can have.
+// maxUnixTable limits how many bytes of /proc/net/unix are read. That covers more than 100,000 sockets,
+// but any pod can create that many.
 const maxUnixTable = 8 << 20
 
 // unixListeners reads the listening unix sockets of a process's network
@@ -132,8 +131,7 @@ func parseUnixListeners(r io.Reader, visit func(inode uint64)) error {
 			continue // column names
 		}
 		fields := bytes.Fields(lines.Bytes())
-		// A path may hold a line break and so spoil the line after it: what does
-		// not begin like a socket is left alone.
+		// A path may contain a newline, so skip lines that do not start like a socket entry.
 		if len(fields) < 7 || !bytes.HasSuffix(fields[0], []byte(":")) {
 			continue
 		}

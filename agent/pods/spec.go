@@ -1,6 +1,7 @@
 package pods
 
-// Spec is what discovery uses of a container's OCI runtime spec. The zero value means that it is unknown.
+// Spec contains the fields of a container's OCI runtime spec that discovery uses. The zero value means
+// unknown.
 type Spec struct {
 	// CgroupPath is the container's cgroup below the root of the hierarchy.
 	CgroupPath string

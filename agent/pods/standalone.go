@@ -17,8 +17,8 @@ func NewStandalone(o Options) *Standalone {
 	return &Standalone{scanner: newScanner(o)}
 }
 
-// Instances scans the node. An error means that nothing could be found out; a
-// single server that cannot be described is left out and named in Unresolved.
+// Instances scans the node. It returns an error only if the whole scan fails. A server that cannot be
+// inspected is omitted and reported in Unresolved.
 func (s *Standalone) Instances(ctx context.Context) (Result, error) {
 	s.scanner.mu.Lock()
 	defer s.scanner.mu.Unlock()
@@ -57,8 +57,8 @@ func (s *Standalone) Instances(ctx context.Context) (Result, error) {
 	return out, nil
 }
 
-// withPort adds what tells servers in one cgroup apart: the lowest port, 0 for
-// a server that listens on unix sockets only.
+// withPort appends the lowest port to an ID, to distinguish servers in one cgroup. The port is 0 if the
+// server has only unix sockets.
 func withPort(id string, ports []uint16) string {
 	port := 0
 	if len(ports) > 0 {
@@ -67,8 +67,8 @@ func withPort(id string, ports []uint16) string {
 	return id + ":" + strconv.Itoa(port)
 }
 
-// separate adds the process to ids that are still the same: servers in one
-// cgroup may listen on the same port in different network namespaces.
+// separate appends the PID to duplicate IDs. Servers in one cgroup may listen on the same port in
+// different network namespaces.
 func separate(instances []state.Instance) {
 	count := make(map[string]int)
 	for _, in := range instances {

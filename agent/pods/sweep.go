@@ -1,28 +1,27 @@
 package pods
 
 const (
-	// firstSweep bounds the descriptors read by a scanner's first scan, which
-	// has every listener of the node to find the owner of.
+	// firstSweep limits the descriptors read by the first scan, which must find the owner of every
+	// listener on the node.
 	firstSweep = 1 << 16
-	// laterSweep bounds the descriptors read by each scan after it.
+	// laterSweep limits the descriptors read by each later scan.
 	laterSweep = 1 << 12
 )
 
-// sweep is the search for the owners of listening sockets that belong to no
-// known server. It goes through the processes in the order of their pids, reads
-// a bounded number of descriptors per scan and goes on there in the next one.
+// sweep is the incremental search for the owners of listening sockets that belong to no known server. It
+// visits processes in PID order. Each scan reads a limited number of descriptors, and the next scan
+// resumes from there.
 type sweep struct {
-	// limit bounds the next scan, later those after it.
+	// limit is the descriptor budget of the next scan. later applies to subsequent scans.
 	limit, later int
-	// owners holds the process that was found to hold a socket.
+	// owners maps socket inodes to PIDs.
 	owners map[uint64]int
-	// next is the first process the next scan looks at.
+	// next is the PID at which the next scan resumes.
 	next int
 }
 
-// unknownListeners returns the number of processes, other than the agent, that
-// hold a listening TCP socket no known server holds. Of the processes that
-// share a socket, as workers do with the one they were forked from, one counts.
+// unknownListeners counts the processes, except the agent, that have a listening TCP socket that belongs
+// to no known server. Processes that share a socket, such as forked workers, count once.
 func (v *view) unknownListeners() int {
 	netns := v.networkNamespaces()
 	pending := v.unownedSockets()
@@ -54,8 +53,8 @@ func (v *view) networkNamespaces() map[int]uint64 {
 	return out
 }
 
-// unownedSockets forgets the owners that are gone and returns the sockets whose
-// owner is not known, with their number by network namespace.
+// unownedSockets removes exited owners from the cache. It returns the sockets with an unknown owner, as
+// a map from inode to network namespace.
 func (v *view) unownedSockets() map[uint64]uint64 {
 	alive := make(map[int]bool, len(v.processes))
 	for _, p := range v.processes {
@@ -85,7 +84,7 @@ func (v *view) unownedSockets() map[uint64]uint64 {
 	return pending
 }
 
-// findOwners looks for the holders of the pending sockets.
+// findOwners finds the processes that own the pending sockets.
 func (v *view) findOwners(pending map[uint64]uint64, netns map[int]uint64, limit int) {
 	inNetNS := make(map[uint64]int)
 	for _, id := range pending {
@@ -107,8 +106,8 @@ func (v *view) findOwners(pending map[uint64]uint64, netns map[int]uint64, limit
 		if inNetNS[netns[p.pid]] == 0 {
 			continue
 		}
-		// One process is read to its end even where it has more descriptors
-		// than are left: it would else be begun again for ever.
+		// Finish this process even if that exceeds the budget. Otherwise every scan would restart at the
+		// same process.
 		read, _, err := v.proc.sockets(p.pid, maxDescriptors, func(inode uint64) bool {
 			if id, ok := pending[inode]; ok {
 				v.sweep.owners[inode] = p.pid
