@@ -15,56 +15,57 @@ import (
 )
 
 const (
-	// timeout is how long one request may take, serverTimeout when the server is
-	// to give it up by itself, so that its answer comes first.
+	// timeout limits one request. serverTimeout is the statement timeout on the server. It is shorter,
+	// so that the server's error arrives first.
 	timeout       = 2 * time.Second
 	serverTimeout = 1900 * time.Millisecond
 	lockTimeout   = time.Second
-	// maxTimeouts in a row close the connection. Once maxHung connections were
-	// closed over a request that was not answered, the next one is waited for: for
-	// shortPatience at first, in the end for longPatience.
+	// The worker closes the connection after maxTimeouts consecutive timeouts. After closing maxHung
+	// connections with unanswered requests, it keeps the next one open and waits. That wait grows from
+	// shortPatience to longPatience.
 	maxTimeouts   = 3
 	maxHung       = 2
 	shortPatience = 4 * time.Minute
 	longPatience  = time.Hour
-	// maxBackoff is the longest pause between attempts, authPause the least
-	// between two looks at a secret that is missing or was refused.
+	// maxBackoff is the longest pause between attempts. authPause is the shortest pause before the
+	// worker rereads a missing or rejected secret.
 	maxBackoff = time.Minute
 	authPause  = 30 * time.Second
 )
 
-// Target is one instance that is to be probed.
+// Target is an instance to probe.
 type Target struct {
 	ID string
-	// Namespace is where the secret is; empty outside Kubernetes.
+	// Namespace contains the secret. It is empty outside Kubernetes.
 	Namespace string
 	Engine    state.Engine
-	// PID is the server's first process, PIDs are all of the instance's.
+	// PID is the server's main process. PIDs lists all processes of the instance.
 	PID   int
 	PIDs  []int
 	Ports []uint16
 	Spec  state.ProbeSpec
 	// TCP is set by the prober if the unix socket rejects password logins.
 	TCP bool `json:",omitempty"`
-	// awaitSocket keeps a login on a unix socket that is slow or busy. The account may not be valid over TCP.
+	// awaitSocket prevents the fallback to TCP when the unix socket is slow or busy. The account may not
+	// be valid over TCP.
 	awaitSocket bool
 }
 
-// Login is what to log in with.
+// Login contains the credentials for a server.
 type Login struct {
 	Username string
 	Password []byte `json:"-"`
 	// CA is a PEM bundle for state.TLSVerifyCA.
 	CA []byte
-	// asked is how the server is to be asked, where there is no password. If that was refused, other
-	// settings are one more attempt.
+	// asked contains the probe's settings for a login without a password. It is part of the fingerprint,
+	// so changing the settings allows another attempt after a rejection.
 	asked string
 }
 
 // wipe overwrites the password.
 func (l *Login) wipe() { clear(l.Password) }
 
-// login reads what to log in to a target with.
+// login returns the credentials for a target.
 func (p *Prober) login(ctx context.Context, t Target) (*Login, error) {
 	switch {
 	case t.Spec.SocketUser == "":
@@ -75,8 +76,8 @@ func (p *Prober) login(ctx context.Context, t Target) (*Login, error) {
 	return &Login{Username: t.Spec.SocketUser, asked: fmt.Sprint(t.Spec)}, nil
 }
 
-// Secrets reads logins. The caller owns the result and overwrites it. An error
-// is shown to people: it says which key or name is missing and holds no value.
+// Secrets reads credentials. The caller must wipe the result after use. Errors are shown to users, so
+// they may name a missing key or secret but must not contain its values.
 type Secrets interface {
 	Login(ctx context.Context, t Target) (*Login, error)
 }
@@ -90,7 +91,7 @@ type Prober struct {
 	secrets Secrets
 	dial    Dial
 	engines map[state.Engine]engine
-	// jitter returns a share (0 to 1) at random.
+	// jitter returns a random number between 0 and 1.
 	jitter   func() float64
 	refusals *refusals
 	// changed wakes Run after Set.
@@ -101,7 +102,7 @@ type Prober struct {
 	workers map[string]*worker
 }
 
-// New returns a prober that reads logins from secrets and connects by dial.
+// New returns a prober that reads credentials from secrets and connects with dial.
 func New(secrets Secrets, dial Dial) *Prober {
 	return &Prober{
 		secrets: secrets, dial: dial, engines: engines(), jitter: mathrand.Float64, refusals: newRefusals(),
@@ -109,12 +110,12 @@ func New(secrets Secrets, dial Dial) *Prober {
 	}
 }
 
-// Restore takes over which logins an earlier agent saw refused, from what that
-// one gave to save; data is nil where there is none. From then on save is called
-// with what the next agent is to have whenever that changes: fingerprints of
-// secrets and their key, never a password. save may block, and no login goes on
-// meanwhile. Restore is for before Run. After an error nothing is taken over, and
-// save is called all the same.
+// Restore loads the rejected logins that a previous agent saved. data is nil if nothing was saved. Call
+// Restore before Run.
+//
+// The prober calls save whenever this state changes, even if Restore returned an error and loaded
+// nothing. The state contains fingerprints of secrets and their HMAC key, but no passwords. While save
+// blocks, all logins wait.
 func (p *Prober) Restore(data []byte, save func([]byte)) error {
 	p.refusals.save = save
 	return p.refusals.restore(data)
@@ -130,9 +131,8 @@ func Able(e state.Engine) bool {
 	return ok
 }
 
-// Set replaces what is to be probed. A target that is already probed keeps its
-// connection unless its server or how it is asked has changed. One of an engine
-// that cannot be probed has a result that says so, and is left alone.
+// Set replaces the targets. An existing target keeps its connection unless its server or probe settings
+// have changed. A target with an unsupported engine is not contacted, and its result reports the reason.
 func (p *Prober) Set(targets []Target) {
 	p.mu.Lock()
 	p.targets = make(map[string]Target, len(targets))
@@ -146,9 +146,8 @@ func (p *Prober) Set(targets []Target) {
 	}
 }
 
-// Soon has an instance be asked now, and not at the end of a pause that has grown long: what
-// kept its server from answering is over. A request that is in flight is waited for as ever, and a
-// login that was refused stays one that is not tried yet.
+// Soon resets an instance's backoff and probes it immediately. Call it when the cause of an outage, such
+// as a fault, has ended. It does not interrupt a request in flight or retry a rejected login early.
 func (p *Prober) Soon(id string) {
 	w := p.workerOf(id)
 	if w == nil {
@@ -160,7 +159,7 @@ func (p *Prober) Soon(id string) {
 	}
 }
 
-// Results returns what is known now, by instance id. The caller owns it.
+// Results returns a copy of the latest results, by instance ID.
 func (p *Prober) Results() map[string]*state.Active {
 	p.mu.Lock()
 	workers := maps.Clone(p.workers)
@@ -179,7 +178,7 @@ func (p *Prober) Results() map[string]*state.Active {
 	return out
 }
 
-// able says whether a target is one that can be probed.
+// able reports whether the target's engine can be probed.
 func (p *Prober) able(t Target) bool {
 	_, ok := p.engines[t.Engine]
 	return ok
@@ -205,7 +204,7 @@ func (p *Prober) Run(ctx context.Context) error {
 	}
 }
 
-// follow ends and begins workers so that there is one for each target.
+// follow starts and stops workers so that each target has one.
 func (p *Prober) follow(ctx context.Context) {
 	p.mu.Lock()
 	targets := maps.Clone(p.targets)
@@ -222,7 +221,7 @@ func (p *Prober) follow(ctx context.Context) {
 		w.cancel()
 	}
 	for _, w := range gone {
-		// So that there are never two connections to one instance.
+		// Wait, so that an instance never has two probe connections.
 		<-w.done
 	}
 	p.mu.Lock()

@@ -23,9 +23,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// Dialer connects to a server where its process is found in /proc: over its own
-// unix socket where it has one and neither TLS nor TCP is asked for, else over TCP in its
-// network namespace. As a SocketUser it takes the unix socket alone.
+// Dialer returns a Dial that locates servers through /proc. It prefers the server's unix socket, unless
+// the target requires TLS or TCP. Otherwise it connects over TCP in the server's network namespace. A
+// SocketUser can use only the unix socket.
 func Dialer(procRoot string) Dial {
 	return dialer(&peek.Files{}, procRoot)
 }
@@ -48,7 +48,7 @@ func dialer(files *peek.Files, procRoot string) Dial {
 	}
 }
 
-// dialTCP connects to where the server listens.
+// dialTCP connects to the server's listening address from inside its network namespace.
 func dialTCP(ctx context.Context, procRoot string, t Target) (net.Conn, error) {
 	proc := filepath.Join(procRoot, strconv.Itoa(t.PID))
 	addrs, err := listens(proc, t.Ports)
@@ -87,8 +87,8 @@ func dialTCP(ctx context.Context, procRoot string, t Target) (net.Conn, error) {
 	return conn, err
 }
 
-// Address returns where clients in a server's network namespace reach it, by the
-// process that listens.
+// Address returns the address at which clients in the same network namespace can reach the server
+// process.
 func Address(procRoot string, pid int, ports []uint16) (netip.AddrPort, error) {
 	addrs, err := listens(filepath.Join(procRoot, strconv.Itoa(pid)), ports)
 	if err != nil {
@@ -97,11 +97,10 @@ func Address(procRoot string, pid int, ports []uint16) (netip.AddrPort, error) {
 	return addrs[0], nil
 }
 
-// listens returns where to reach the lowest of a server's ports: engines with
-// several have the one for clients there. Loopback is taken where it will do,
-// since MySQL never blocks it. The tables are those of the network namespace, in
-// which others may listen on the same port at another address: only sockets that
-// the process holds count. A second address is for where IPv6 is switched off.
+// listens returns the addresses for the server's lowest port, which is the client port if there are
+// several. It prefers loopback, because MySQL never blocks that host. Other processes in the network
+// namespace may listen on the same port at another address, so only the server's own sockets count. A
+// second address, if any, is the fallback for when IPv6 is disabled.
 func listens(proc string, ports []uint16) ([]netip.AddrPort, error) {
 	if len(ports) == 0 {
 		return nil, &Failure{Reason: ReasonGone, Detail: "the server listens on no TCP port and its unix socket cannot be used"}
@@ -135,7 +134,7 @@ func listens(proc string, ports []uint16) ([]netip.AddrPort, error) {
 			}
 		}
 	}
-	// The kernel prefers who listens at the very address to who does at any.
+	// The kernel prefers a listener on the exact address to a wildcard listener.
 	found = slices.DeleteFunc(found, func(a netip.Addr) bool { return others[a] })
 	if len(found) == 0 {
 		return nil, &Failure{Reason: ReasonGone, Detail: fmt.Sprintf("the server no longer listens on port %d, or another process receives its connections", port)}
@@ -144,8 +143,8 @@ func listens(proc string, ports []uint16) ([]netip.AddrPort, error) {
 		found[0] = found[i]
 	}
 	sure, local := netip.AddrPortFrom(found[0], port), netip.AddrFrom4([4]byte{127, 0, 0, 1})
-	// Who listens at any address of IPv6 may take IPv4, too, which the tables do not tell: so
-	// it is no first choice, for a stranger could listen there the next moment and be told the password.
+	// An IPv6 wildcard listener may also accept IPv4, but /proc does not show whether it does. IPv4 is
+	// only the fallback, because another process could start listening there and receive the password.
 	if any6 && found[0].Is6() && !others[local] && !others[netip.AddrFrom16(local.As16())] && !others[netip.IPv4Unspecified()] {
 		return []netip.AddrPort{sure, netip.AddrPortFrom(local, port)}, nil
 	}
@@ -158,7 +157,7 @@ type listener struct {
 	inode uint64
 }
 
-// reached returns an address at which it can be reached from here.
+// reached returns the address to dial. It maps a wildcard address to loopback.
 func (l listener) reached() netip.Addr {
 	switch l.addr {
 	case netip.IPv4Unspecified():
@@ -169,8 +168,8 @@ func (l listener) reached() netip.Addr {
 	return l.addr
 }
 
-// listening returns what a table of /proc/net/tcp form has as listening on port.
-// Listening sockets stand before all others (tcp_get_idx in net/ipv4/tcp_ipv4.c).
+// listening parses /proc/net/tcp or tcp6 and returns the listeners on a port. The kernel lists listening
+// sockets first (tcp_get_idx in net/ipv4/tcp_ipv4.c).
 func listening(r io.Reader, port uint16) ([]listener, error) {
 	var out []listener
 	lines := bufio.NewScanner(r)
@@ -187,7 +186,7 @@ func listening(r io.Reader, port uint16) ([]listener, error) {
 		if !ok || err != nil || uint16(n) != port || len(f) < 10 {
 			continue
 		}
-		// get_tcp4_sock prints the inode behind queues, timers, user and timeouts.
+		// get_tcp4_sock prints the inode after the queues, timers, UID and timeouts.
 		inode, err := strconv.ParseUint(f[9], 10, 64)
 		if a, ok := kernelAddr(host); ok && err == nil {
 			out = append(out, listener{a, inode})

@@ -1,77 +1,73 @@
-// Package active asks database servers how they are: with a login of their own,
-// only where a policy or a file says so, and with as little as can be told by.
+// Package active probes the health, role and replication lag of database servers. It logs in with a
+// dedicated account and runs a few cheap queries. A policy or a logins file must enable the probe.
 //
-// It probes and reports. It decides nothing, and nothing in the agent acts upon
-// what it finds: results go to people and to Prometheus (state.Active), and a
-// test in package agent holds that. A server that lies here changes a metric.
+// The results (state.Active) are only reported to users and Prometheus. The agent does not act on them,
+// which a test in package agent verifies. A server that returns false data therefore cannot control the
+// agent.
 //
-// # What one instance gets
+// # Connections and timeouts
 //
-// One goroutine (worker.go), at most one connection, and on it at most one
-// request in flight. A request that is not answered within two seconds counts as
-// a timeout and stays the one in flight: nothing is sent behind it. After the
-// third timeout in a row the connection is closed. A server's thread that waits for
-// another does not see that, so this is done twice; the next connection is kept
-// and its answer waited for, for four minutes at first and for an hour in the end,
-// or until the server is another process. Heartbeats that hang are as far apart.
-// So a server that hangs has few sessions of ours hanging with it and not one more
-// every minute, and its recovery is seen at once. Failures wait
-// longer each time, up to a minute; periods jitter by a tenth. When a fault on the
-// instance ends, the next turn comes at once. The server is told to give up a little
-// before two seconds itself (statement_timeout and its like).
+// Each instance has one goroutine (worker.go), at most one connection, and at most one request in
+// flight. A request times out after two seconds, but it stays in flight and blocks further requests. The
+// server has a slightly shorter timeout, such as statement_timeout.
 //
-// Before each login to PostgreSQL, Redis and MongoDB a connection is opened, answered by
-// a first word without login, and closed (probe "connect"). Not so to MySQL and what
-// speaks its protocol: it counts connections that do not log in, and blocks the host after
-// max_connect_errors of them.
+// The worker closes the connection after three consecutive timeouts. A blocked server thread does not
+// notice that, so the worker does it only twice. It then keeps the next connection open until the server
+// responds or restarts, for four minutes at first and up to an hour later. Hanging heartbeats use the
+// same intervals. As a result, sessions do not accumulate on a hung server, and the probe detects
+// recovery immediately.
+//
+// Failures back off exponentially, up to one minute. All periods have 10% jitter. When a fault on the
+// instance ends, the next probe runs immediately.
+//
+// Before each login to PostgreSQL, Redis or MongoDB, the "connect" probe checks that the server responds
+// on an unauthenticated connection. MySQL-compatible servers do not get this probe, because they block a
+// host after max_connect_errors connections without a login.
 //
 // # Accounts and secrets
 //
-// No account is to be locked for us, and servers count refusals in a row whatever
-// lies between. A secret that was refused is tried once more, ten minutes later;
-// then the probe stops and says so until the content of the secret is another
-// one, which gets one attempt unless it is let in. TiDB and OceanBase count the refusals
-// of all their servers together, so each of these is asked once and not twice. Where the
-// server says that it has locked the account, which it does whatever the password, it is
-// asked once an hour. Refusals are remembered when an
-// instance is gone for a while and when the agent restarts: of the secret a keyed
-// fingerprint (refusals.go). The password is read when a login begins and
-// overwritten when it is over; what a driver derives from it meanwhile, and what
-// the API client's buffers hold, is the garbage collector's.
-// Errors and notes are made of our words and of error codes, never of what a
-// server or driver wrote.
+// The probe must not cause an account lockout. Servers count consecutive failed logins, however far
+// apart they are. The probe therefore retries a rejected secret only once, after ten minutes. Then it
+// stops and reports that. Each change of the secret allows one more attempt. TiDB and OceanBase count
+// failures across all servers, so they get no retry. A locked account rejects every password, so the
+// probe retries it once an hour.
 //
-// A SocketUser has no secret: the server asks the kernel who connects to its unix socket, and
-// a thread of its own becomes that user for it (peer.go). A refusal counts as that of a secret
-// does, until the settings of the probe are others.
+// The record of failed logins survives the temporary absence of an instance and an agent restart. It
+// contains only a keyed fingerprint of the secret (refusals.go). The probe reads the password for each
+// login and overwrites it afterwards. Copies in the driver and the API client are left to the garbage
+// collector. Errors and notes contain fixed messages and error codes, never text from a server or
+// driver.
 //
-// # Logins that are lent
+// A SocketUser has no secret. The server uses peer authentication on its unix socket, so a dedicated
+// thread connects with that user's UID (peer.go). A rejection is handled like a rejected secret, until
+// the probe's settings change.
 //
-// A fault that needs a session (package load) gets the login of the instance's probe,
-// and so does the agent itself when a person has asked for another size of the server's
-// cache; and only while that was let in with the secret as it is: nobody else ever tries a
-// password. One that is refused all the same counts as the probe's. The login goes
-// through a pipe to the process that needs it, and nowhere else (lend.go).
+// # Shared credentials
 //
-// TiKV has no probe and no login. Its cache is read and sized at its status port, by plain HTTP
-// (status.go).
+// Faults that need a session (package load) and cache resizes use the probe's credentials. They get them
+// only after the probe has logged in with the current secret, so only the probe ever tries an unverified
+// password. If their login is still rejected, that counts as a failed login of the probe. A helper
+// process receives the credentials only through a pipe (lend.go).
 //
-// # Which server is spoken to
+// TiKV has no probe and no login. The agent reads and resizes its cache over plain HTTP on the status
+// port (status.go).
 //
-// The listening unix socket that the server's process holds (socket.go), opened
-// below its own root directory so that no link in a container leads out of it,
-// and accepted only when the other end is one of the instance's processes. Where
-// there is none, or TLS is asked for, the port the server listens on, dialled
-// in its network namespace, at an address where the listening socket is one that
-// the server's process holds: others may listen on the same port. TCP is also used once
-// PostgreSQL has rejected the socket without asking for a password (fallback.go).
+// # Finding the server
 //
-// # Bytes from outside
+// The probe prefers a listening unix socket of the server process (socket.go). It resolves the path
+// inside the server's root directory, so that a symlink cannot escape the container. It also verifies
+// that the peer is a process of the instance.
 //
-// A server may send anything. A reply of more than one MiB ends the connection,
-// a driver that panics is a failed probe, and the reply of Redis is read by a
-// reader of our own (resp.go), because the common client allocates what the
-// server says it will send.
+// If there is no socket or TLS is required, the probe connects over TCP in the server's network
+// namespace. It uses only addresses on which the server itself listens, because other processes may use
+// the same port. It also switches to TCP if PostgreSQL rejects the socket without asking for a password
+// (fallback.go).
+//
+// # Untrusted replies
+//
+// A reply larger than 1 MiB closes the connection, and a driver panic only fails the probe. Redis
+// replies have a custom parser (resp.go), because the common client library allocates whatever size the
+// server announces.
 //
 // # Adding an engine
 //

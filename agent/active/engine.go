@@ -14,23 +14,22 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// engine is how servers of one engine are spoken to.
+// engine describes how to probe the servers of one engine.
 type engine struct {
-	// greet has the server say a first word without login; nil where the server
-	// holds that against the client.
+	// greet checks that the server responds, without logging in. It is nil if the server would count
+	// that as a connection error.
 	greet func(conn net.Conn, t Target) error
-	// login logs in over conn. It blocks until the connection is closed where
-	// the server does not answer.
+	// login logs in over conn. If the server does not respond, it blocks until conn is closed.
 	login func(conn net.Conn, t Target, l *Login) (session, error)
-	// writes says that there is a heartbeat for it, which its primary gets.
+	// writes is true if the engine supports heartbeats.
 	writes bool
-	// alike says that each of its servers takes writes, whoever leads what is stored. They
-	// have their accounts, and what was refused to them, in common.
+	// alike is true if all servers accept writes, regardless of their role. They also share accounts and
+	// failed-login counters.
 	alike bool
 }
 
-// beats says whether a server is one to write the heartbeat to. A primary that replicates
-// from elsewhere is not: what it writes itself its source does not have.
+// beats reports whether the probe may write heartbeats to a server. A primary that replicates from
+// another source is excluded, because the write would make it diverge from that source.
 func (e engine) beats(a *state.Active) bool {
 	if e.alike {
 		return e.writes && (a.ReadOnly == nil || !*a.ReadOnly)
@@ -38,17 +37,17 @@ func (e engine) beats(a *state.Active) bool {
 	return e.writes && a.Role == state.RolePrimary && a.Replicating == nil
 }
 
-// session is one login. Its methods block until the connection is closed where
-// the server does not answer.
+// session is an authenticated connection. If the server does not respond, its methods block until the
+// connection is closed.
 type session interface {
 	Read() (reading, error)
 	// Write writes the heartbeat row of the instance id.
 	Write(id string) error
-	// Close says goodbye to the server.
+	// Close logs out.
 	Close()
 }
 
-// reading is what one read found.
+// reading is the result of one read probe.
 type reading struct {
 	role         string
 	readOnly     *bool
@@ -57,8 +56,8 @@ type reading struct {
 	replicating  *bool
 	multiPrimary bool
 	heartbeatAge *time.Duration
-	// partial is why a part of it could not be read, note what would take to
-	// read more, or why it does not replicate.
+	// partial is the error that prevented a complete result. note tells the user how to fix that, or why
+	// the server is not replicating.
 	partial *Failure
 	note    string
 }
@@ -91,44 +90,44 @@ func engines() map[state.Engine]engine {
 	return all
 }
 
-// Reasons for a failure, the values of a label.
+// Failure reasons. They are used as metric label values.
 const (
-	// ReasonTimeout: no answer in time, or the server gave the statement up.
+	// ReasonTimeout means that the request timed out in the client or the server.
 	ReasonTimeout = "timeout"
-	// ReasonGone: nobody listens, or the connection ended.
+	// ReasonGone means that the server is not listening or the connection was closed.
 	ReasonGone = "gone"
-	// ReasonAuth: the login was refused.
+	// ReasonAuth means that the server rejected the login.
 	ReasonAuth = "auth"
-	// ReasonSecret: there is no secret to log in with, or no way to log in without one.
+	// ReasonSecret means that the secret is missing or unusable, or that a socket login is not possible.
 	ReasonSecret = "secret"
-	// ReasonDenied: a privilege is missing.
+	// ReasonDenied means that the account lacks a privilege.
 	ReasonDenied = "denied"
-	// ReasonSchema: the heartbeat table is missing or another one.
+	// ReasonSchema means that the heartbeat table is missing or has a different definition.
 	ReasonSchema = "schema"
-	// ReasonStarting: the server starts, recovers or shuts down.
+	// ReasonStarting means that the server is starting, recovering or shutting down.
 	ReasonStarting = "starting"
-	// ReasonBusy: it takes no more connections.
+	// ReasonBusy means that the server accepts no more connections.
 	ReasonBusy = "busy"
-	// ReasonTLS: no TLS, or a certificate that the CA did not sign.
+	// ReasonTLS means that TLS is unavailable or the CA did not sign the server's certificate.
 	ReasonTLS = "tls"
-	// ReasonReadOnly: it takes no writes.
+	// ReasonReadOnly means that the server rejects writes.
 	ReasonReadOnly = "read_only"
-	// ReasonProtocol: what it sent is not of its protocol, or too much.
+	// ReasonProtocol means that the reply was malformed or too large.
 	ReasonProtocol = "protocol"
-	// ReasonEngine: servers of that engine cannot be probed.
+	// ReasonEngine means that the engine cannot be probed.
 	ReasonEngine = "engine"
 	// ReasonError is any other error of the server.
 	ReasonError = "error"
 )
 
-// Failure is why a probe failed.
+// Failure describes why a probe failed.
 type Failure struct {
 	Reason string
-	// Detail is in our own words, with an error code where the server gave one.
+	// Detail is a message from the agent. It may include the server's error code, but not its text.
 	Detail string
-	// Answered says that the server answered with it and the connection is good.
+	// Answered is true if the server returned the error and the connection is still usable.
 	Answered bool
-	// Locked says that the server has locked the account over refused logins.
+	// Locked is true if the server has locked the account after failed logins.
 	Locked bool
 	// ByRule is set if the server rejected the login before it asked for a password.
 	ByRule bool
@@ -136,10 +135,10 @@ type Failure struct {
 
 func (f *Failure) Error() string { return f.Reason + ": " + f.Detail }
 
-// errTooMuch is the end of a reply that is longer than a probe's may be.
+// errTooMuch is returned when a reply exceeds the size limit.
 var errTooMuch = errors.New("reply too long")
 
-// transportFailure names what went wrong below the protocol.
+// transportFailure classifies a connection-level error.
 func transportFailure(err error) *Failure {
 	var timedOut net.Error
 	switch {
@@ -166,7 +165,7 @@ func transportFailure(err error) *Failure {
 type call struct {
 	kind string
 	done chan struct{}
-	// out and took are there once done is closed.
+	// out and took are valid after done is closed.
 	out  outcome
 	took time.Duration
 }
@@ -177,8 +176,7 @@ type outcome struct {
 	err     error
 }
 
-// start runs f beside the caller. A driver that panics over what a server sent
-// is a failed probe.
+// start runs f in a new goroutine. If the driver panics on a reply, the call fails with ReasonProtocol.
 func start(kind string, f func() outcome) *call {
 	c := &call{kind: kind, done: make(chan struct{})}
 	began := time.Now()
@@ -195,10 +193,10 @@ func start(kind string, f func() outcome) *call {
 	return c
 }
 
-// maxReply bounds what a server may send for one request.
+// maxReply is the maximum size of one reply, in bytes.
 const maxReply = 1 << 20
 
-// guarded is a connection over which a server can send only so much.
+// guarded is a connection that limits how many bytes can be read.
 type guarded struct {
 	net.Conn
 	left atomic.Int64
@@ -224,7 +222,7 @@ func (g *guarded) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// goodbye gives f a moment to take its leave.
+// goodbye runs the logout function f with a short deadline.
 func (g *guarded) goodbye(f func()) {
 	defer func() { _ = recover() }() // the connection is closed next in any case
 	if g.SetDeadline(time.Now().Add(200*time.Millisecond)) == nil {
@@ -232,7 +230,7 @@ func (g *guarded) goodbye(f func()) {
 	}
 }
 
-// unixSocket says whether a connection is to a unix socket.
+// unixSocket reports whether c is a unix socket connection.
 func unixSocket(c net.Conn) bool {
 	a := c.RemoteAddr()
 	return a != nil && a.Network() == "unix"

@@ -57,7 +57,7 @@ func (r *refusals) usesTCP(id string) bool {
 	return ok
 }
 
-// setTCP stores the choice of transport, for the next agent as well.
+// setTCP saves the choice of transport, so that it survives an agent restart.
 func (r *refusals) setTCP(id string, tcp bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -11,25 +11,25 @@ import (
 	"time"
 )
 
-// MaxLoan is the most that Send writes, in bytes: what a pipe takes with nobody at its
-// other end.
+// MaxLoan is the maximum number of bytes that Send writes. It fits in a pipe's buffer, so Send does not
+// need a reader.
 const MaxLoan = 60 << 10
 
-// Loan is a server with the login that its probe has: for a session that is not the
-// probe's own, in a process of its own. Whoever has one calls Wipe in the end.
+// Loan contains a probe's target and credentials, so that other code or another process can open its own
+// session. Call Wipe after use.
 type Loan struct {
-	// ProcRoot is where the host's proc file system is.
+	// ProcRoot is the mount point of the host's procfs.
 	ProcRoot string
 	Target   Target
 	Login    Login
-	// secret is the fingerprint of what the login was read from. Send leaves it out.
+	// secret is the fingerprint of the credentials. Send omits it.
 	secret string
 }
 
 // Wipe overwrites the password.
 func (l *Loan) Wipe() { l.Login.wipe() }
 
-// Asks says whether the server that is process pid is one to be probed.
+// Asks reports whether the server with this PID has an active probe.
 func (p *Prober) Asks(pid int) bool {
 	_, ok := p.served(pid)
 	return ok
@@ -47,9 +47,9 @@ func (p *Prober) served(pid int) (Target, bool) {
 	return Target{}, false
 }
 
-// Lend returns the login of the server that is process pid, if its probe was let in
-// with it: nobody else is to be the one who tries a password. Where that was refused the error
-// is a *Failure. It reads the secret and blocks for at most two seconds.
+// Lend returns the credentials for the server with this PID. The probe must have logged in with them
+// first, so that callers never try an unverified password. If the server rejected them, the error is a
+// *Failure. Lend reads the secret and blocks for at most two seconds.
 func (p *Prober) Lend(ctx context.Context, pid int) (*Loan, error) {
 	t, ok := p.served(pid)
 	if !ok {
@@ -70,8 +70,8 @@ func (p *Prober) Lend(ctx context.Context, pid int) (*Loan, error) {
 	return l, nil
 }
 
-// tried says whether a secret is the one that let an instance's probe in last. Where it
-// is not, the probe is to log in with it at its next turn.
+// tried returns an error unless the probe's last successful login used this secret. If the secret is
+// new, it schedules a login for the next probe.
 func (p *Prober) tried(id, secret string) error {
 	if wait, stopped := p.refusals.judge(id, secret); stopped || wait > 0 {
 		return &Failure{Reason: ReasonAuth, Detail: fmt.Sprintf("the login of instance %q was rejected, and only the active probe retries it: correct the secret or the account", id)}
@@ -89,8 +89,8 @@ func (p *Prober) tried(id, secret string) error {
 	return nil
 }
 
-// Refused remembers that a login was refused to whom it was lent, and whether the server
-// has locked the account. The loan may be wiped by then.
+// Refused records that the server rejected the loan's credentials, and whether it has locked the
+// account. It may be called after Wipe.
 func (p *Prober) Refused(l *Loan, locked bool) {
 	if w := p.workerOf(l.Target.ID); w != nil {
 		w.doubt()
@@ -98,21 +98,21 @@ func (p *Prober) Refused(l *Loan, locked bool) {
 	p.refused(l.Target, l.secret, locked)
 }
 
-// refused remembers a refusal. Servers that are all alike count those of all together: if each
-// were asked a second time, they would lock the account.
+// refused records a failed login. Multi-primary engines get no retry: they count failures across all
+// servers, so one retry per server would lock the account.
 func (p *Prober) refused(t Target, secret string, locked bool) {
 	p.refusals.refuse(t.ID, secret, p.engines[t.Engine].alike, locked)
 }
 
-// workerOf returns what probes an instance, nil where nothing does.
+// workerOf returns an instance's worker, or nil.
 func (p *Prober) workerOf(id string) *worker {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.workers[id]
 }
 
-// Send writes the loan for Receive. The password follows in plain behind the rest, so
-// that no encoder keeps a copy of it.
+// Send encodes the loan for Receive. It writes the raw password after the JSON, so that no encoder keeps
+// a copy of it.
 func (l *Loan) Send(w io.Writer) error {
 	head, err := json.Marshal(l)
 	if err != nil {
@@ -129,7 +129,7 @@ func (l *Loan) Send(w io.Writer) error {
 	return nil
 }
 
-// Receive reads to the end what Send wrote.
+// Receive reads r until EOF and decodes the output of Send.
 func Receive(r io.Reader) (*Loan, error) {
 	all := make([]byte, MaxLoan)
 	defer clear(all)
@@ -146,28 +146,27 @@ func Receive(r io.Reader) (*Loan, error) {
 	return l, nil
 }
 
-// asker is a session that can be asked anything.
+// asker is a session that can run arbitrary statements.
 type asker interface {
-	// Close says goodbye to the server.
+	// Close logs out.
 	Close()
-	// ask returns the rows of the answer as texts. NULL is the empty text.
+	// ask runs a statement and returns its rows as strings. NULL becomes "".
 	ask(words ...string) ([][]string, error)
 }
 
 var _, _, _, _, _, _ asker = (*postgres)(nil), (*mysqlSession)(nil), (*redis)(nil), (*mongodb)(nil), oceanBase{}, tidb{}
 
-// Session is a login on a connection of its own. One goroutine may use it.
+// Session is a dedicated connection to a server. It is not safe for concurrent use.
 type Session struct {
 	conn *guarded
 	asker
 }
 
-// letIn is how long a server may take to let somebody in.
+// letIn limits the duration of a login.
 const letIn = 20 * time.Second
 
-// Open connects and logs in. It tries once, and blocks for as long as the server takes
-// to let us in, up to 20 seconds or until ctx ends, which the session outlives. Errors of
-// the server are a *Failure.
+// Open connects and logs in, without retrying. It blocks for up to 20 seconds or until ctx ends. ctx
+// does not affect the returned session. Server errors are of type *Failure.
 func (l *Loan) Open(ctx context.Context) (*Session, error) {
 	t := l.Target
 	t.awaitSocket = true
@@ -180,7 +179,7 @@ func (l *Loan) Open(ctx context.Context) (*Session, error) {
 	})
 }
 
-// open connects, and has begin say the first words.
+// open connects and calls begin to perform the handshake.
 func open(ctx context.Context, dial Dial, t Target, begin func(*guarded) (asker, error)) (*Session, error) {
 	dialling, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -189,7 +188,7 @@ func open(ctx context.Context, dial Dial, t Target, begin func(*guarded) (asker,
 		return nil, asFailure(err)
 	}
 	conn := guard(c)
-	stop := context.AfterFunc(ctx, func() { _ = conn.Close() }) // which ends the login, whatever it waits for
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() }) // closing interrupts the login
 	var s asker
 	if err = conn.SetDeadline(time.Now().Add(letIn)); err == nil {
 		s, err = begin(conn)
@@ -201,17 +200,18 @@ func open(ctx context.Context, dial Dial, t Target, begin func(*guarded) (asker,
 		err = net.ErrClosed
 	}
 	if err != nil {
-		_ = conn.Close() // the first error is the one to tell
+		_ = conn.Close() // report the original error
 		return nil, asFailure(err)
 	}
 	return &Session{conn, s}, nil
 }
 
-// Ask has the server carry out one statement, or one command of Redis in words, and
-// returns the rows of its answer as texts. Further words of SQL stand for its parameters.
-// A command of MongoDB is extended JSON, for the database admin, and further words are
-// the paths of what is wanted from its answer, such as "wiredTiger/cache/bytes read into cache".
-// It blocks until the server has answered; errors are a *Failure.
+// Ask runs one statement or command and returns the result rows as strings. It blocks until the server
+// responds. Errors are of type *Failure.
+//
+// For SQL, words are the statement and its parameters. For Redis, they are the command and its
+// arguments. For MongoDB, the first word is a command for the admin database in extended JSON. The other
+// words are paths of reply fields, such as "wiredTiger/cache/bytes read into cache".
 func (s *Session) Ask(words ...string) ([][]string, error) {
 	s.conn.allow(maxReply)
 	rows, err := s.ask(words...)
@@ -221,7 +221,7 @@ func (s *Session) Ask(words ...string) ([][]string, error) {
 	return rows, nil
 }
 
-// Within gives the server so long to answer all that it is asked from now on.
+// Within sets one deadline, counted from now, for all subsequent requests.
 func (s *Session) Within(limit time.Duration) error {
 	if err := s.conn.SetDeadline(time.Now().Add(limit)); err != nil {
 		return transportFailure(err)
@@ -229,13 +229,13 @@ func (s *Session) Within(limit time.Duration) error {
 	return nil
 }
 
-// Abort ends the connection at once, from any goroutine: a question under way fails.
+// Abort closes the connection immediately, which fails any request in flight. Any goroutine may call it.
 func (s *Session) Abort() error { return s.conn.Close() }
 
-// Close ends the session, and with it whatever it holds in the server.
+// Close ends the session, which releases its locks and other resources on the server.
 func (s *Session) Close() error {
 	s.conn.goodbye(s.asker.Close)
-	if err := s.conn.Close(); err != nil && !errors.Is(err, net.ErrClosed) { // a driver closes what it was given
+	if err := s.conn.Close(); err != nil && !errors.Is(err, net.ErrClosed) { // the driver may have closed it already
 		return fmt.Errorf("close the session: %w", err)
 	}
 	return nil
@@ -268,7 +268,7 @@ func (s *mysqlSession) ask(words ...string) ([][]string, error) {
 	return rows, err
 }
 
-// ask implements asker. A list is one row.
+// ask implements asker. It returns an array reply as one row.
 func (s *redis) ask(words ...string) ([][]string, error) {
 	v, err := s.r.do(words...)
 	if err != nil {
@@ -284,7 +284,7 @@ func (s *redis) ask(words ...string) ([][]string, error) {
 	return [][]string{row}, nil
 }
 
-// settled notes that the secret read last has let the probe in.
+// settled records a successful login with the current secret.
 func (w *worker) settled() {
 	w.prober.refusals.accept(w.target.ID)
 	w.mu.Lock()
@@ -292,13 +292,13 @@ func (w *worker) settled() {
 	w.proven = w.secret
 }
 
-// refuse remembers that the server refused the secret read last.
+// refuse records that the server rejected the current secret.
 func (w *worker) refuse(f *Failure) {
 	w.doubt()
 	w.prober.refused(w.target, w.secret, f.Locked)
 }
 
-// doubt has nobody log in before the probe itself was let in again.
+// doubt makes Lend fail until the probe has logged in again.
 func (w *worker) doubt() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

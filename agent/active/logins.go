@@ -23,8 +23,7 @@ const (
 	KeyCA       = "ca.crt"
 )
 
-// LoginOf takes a login out of a secret's keys, which it overwrites: what the
-// login does not hold is not needed any more.
+// LoginOf copies the credentials from a secret's data, and then overwrites all values in data.
 func LoginOf(data map[string][]byte, tls string) (*Login, error) {
 	l := &Login{
 		Username: string(data[KeyUsername]),
@@ -47,17 +46,15 @@ func LoginOf(data map[string][]byte, tls string) (*Login, error) {
 	return l, nil
 }
 
-// maxFile bounds a file of logins.
+// maxFile is the maximum size of a logins file, in bytes.
 const maxFile = 1 << 20
 
-// File holds the logins of instances outside Kubernetes: a JSON object with an
-// entry for each instance id, {"username", "password", "ca", "read", "write",
-// "writePeriod", "database", "tls"}, of which all but username and password may
-// be left out; "socketUser" stands in the place of these two. It is read anew whenever
-// it is needed.
+// File provides the credentials of instances outside Kubernetes. The file is reread on every use. It is
+// a JSON object with one entry per instance ID. An entry requires either "username" and "password", or
+// "socketUser". The optional keys are "ca", "read", "write", "writePeriod", "database" and "tls".
 type File struct{ Path string }
 
-// entry is one instance's in a File.
+// entry contains the settings of one instance in a File.
 type entry struct {
 	Username    string `json:"username"`
 	Password    hidden `json:"password"`
@@ -73,11 +70,11 @@ type entry struct {
 // wipe overwrites the password.
 func (e *entry) wipe() { clear(e.Password) }
 
-// hidden is a text of JSON as bytes that can be overwritten.
+// hidden is a JSON string that is stored as bytes, so that it can be overwritten.
 type hidden []byte
 
-// UnmarshalJSON implements json.Unmarshaler. A text without escapes is copied
-// once, into h; what others need on the way is the garbage collector's.
+// UnmarshalJSON implements json.Unmarshaler. A string without escapes is copied only into h. Other
+// strings leave temporary copies to the garbage collector.
 func (h *hidden) UnmarshalJSON(b []byte) error {
 	if len(b) >= 2 && b[0] == '"' && !bytes.ContainsRune(b, '\\') {
 		*h = slices.Clone(b[1 : len(b)-1])
@@ -91,7 +88,7 @@ func (h *hidden) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// Specs returns how each instance of the file is to be probed.
+// Specs returns the probe settings in the file, by instance ID.
 func (f File) Specs() (map[string]state.ProbeSpec, error) {
 	all, err := f.read()
 	if err != nil {
@@ -155,8 +152,8 @@ func (f File) Login(_ context.Context, t Target) (*Login, error) {
 	return l, nil
 }
 
-// read returns the entries of the file, which nobody but its owner may read. The
-// caller wipes them.
+// read returns the file's entries, which the caller must wipe. Only the file's owner may have access to
+// it.
 func (f File) read() (map[string]*entry, error) {
 	file, err := os.OpenFile(f.Path, os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
 	if err != nil {
@@ -181,7 +178,7 @@ func (f File) read() (map[string]*entry, error) {
 	return parseLogins(data)
 }
 
-// parseLogins reads a file's content. Its errors tell where, never what.
+// parseLogins parses a logins file. Its errors report a location but never a value.
 func parseLogins(data []byte) (map[string]*entry, error) {
 	all := map[string]*entry{}
 	if err := json.Unmarshal(data, &all); err != nil {
@@ -199,7 +196,7 @@ func parseLogins(data []byte) (map[string]*entry, error) {
 	return all, nil
 }
 
-// CheckSpec returns what is wrong with how an instance is to be probed.
+// CheckSpec validates probe settings.
 func CheckSpec(s state.ProbeSpec) error {
 	switch {
 	case s.Secret == "" && s.SocketUser == "":

@@ -20,7 +20,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// greetMongoDB asks a server what it is, which takes no login.
+// greetMongoDB sends the hello command, which requires no login.
 func greetMongoDB(conn net.Conn, t Target) error {
 	if t.Spec.TLS == state.TLSVerifyCA {
 		return greetTLS(conn)
@@ -29,15 +29,14 @@ func greetMongoDB(conn net.Conn, t Target) error {
 	return err
 }
 
-// loginMongoDB logs in to MongoDB. The database of the probe is the one that has the
-// account.
+// loginMongoDB logs in to MongoDB. It uses the probe's database as the authentication database.
 func loginMongoDB(conn net.Conn, t Target, l *Login) (session, error) {
 	conn, err := secured(conn, t, l)
 	if err != nil {
 		return nil, err
 	}
 	s, db := &mongodb{conn: conn}, cmp.Or(t.Spec.Database, "admin")
-	// Who we are, the server takes with the first hello alone.
+	// The server accepts client metadata only in the first hello.
 	client := bson.D{{Key: "application", Value: bson.D{{Key: "name", Value: "mooring"}}}, {Key: "driver", Value: bson.D{{Key: "name", Value: "mooring"}, {Key: "version", Value: "1"}}}, {Key: "os", Value: bson.D{{Key: "type", Value: "Linux"}}}}
 	h, err := s.hello(bson.E{Key: "client", Value: client}, bson.E{Key: "saslSupportedMechs", Value: db + "." + l.Username})
 	if err != nil {
@@ -46,9 +45,9 @@ func loginMongoDB(conn net.Conn, t Target, l *Login) (session, error) {
 	is := func(name string) bool { v, _ := h.Lookup(name).BooleanOK(); return v }
 	switch router, _ := h.Lookup("msg").StringValueOK(); {
 	case is("arbiterOnly"):
-		return s, nil // it has no accounts, and tells what it is without
+		return s, nil // an arbiter has no accounts and reports its state without a login
 	case !is("isWritablePrimary") && !is("ismaster") && !is("secondary") && router == "":
-		// It may not have the accounts yet, and would refuse the right password.
+		// The member may not have replicated the accounts yet, and would reject a correct password.
 		return nil, &Failure{Reason: ReasonStarting, Detail: "the server is neither primary nor secondary yet"}
 	}
 	var can []string
@@ -65,22 +64,21 @@ func loginMongoDB(conn net.Conn, t Target, l *Login) (session, error) {
 	return s, s.authenticate(db, l, can)
 }
 
-// mongodb is a session with MongoDB. It has no heartbeat: a primary writes one of its own
-// every ten seconds.
+// mongodb is a session with MongoDB. It needs no heartbeat, because a primary writes its own every ten
+// seconds.
 type mongodb struct {
 	conn net.Conn
 	last uint32
 }
 
-// mongoMessage is the opcode of messages since MongoDB 3.6 (src/mongo/rpc/op_msg.h), and
-// mongoFront what stands before their one document: length, number, number of the question,
-// opcode, flags and the kind of section.
+// mongoMessage is the OP_MSG opcode of MongoDB 3.6 and later (src/mongo/rpc/op_msg.h). mongoFront is the
+// size of the fields before the document: length, requestID, responseTo, opcode, flags and section kind.
 const (
 	mongoMessage = 2013
 	mongoFront   = 21
 )
 
-// do has the server carry out one command and returns its answer.
+// do runs one command and returns the reply.
 func (s *mongodb) do(db string, command ...bson.E) (bson.Raw, error) {
 	asked, err := bson.Marshal(append(bson.D(command), bson.E{Key: "$db", Value: db}))
 	if err != nil {
@@ -116,7 +114,7 @@ func (s *mongodb) do(db string, command ...bson.E) (bson.Raw, error) {
 	return answer, nil
 }
 
-// mongoFailure names a failure by its number (src/mongo/base/error_codes.yml).
+// mongoFailure classifies an error by its code (src/mongo/base/error_codes.yml).
 func mongoFailure(answer bson.Raw) error {
 	code, ok := answer.Lookup("code").AsInt64OK()
 	if !ok {
@@ -138,10 +136,10 @@ func mongoFailure(answer bson.Raw) error {
 	return f
 }
 
-// noCommand is CommandNotFound: servers before 4.4.2 know hello by another name.
+// noCommand is CommandNotFound. Servers before 4.4.2 have isMaster instead of hello.
 const noCommand = "error 59"
 
-// hello asks the server what it is.
+// hello queries the server's role and capabilities.
 func (s *mongodb) hello(more ...bson.E) (bson.Raw, error) {
 	more = append(more, bson.E{Key: "maxTimeMS", Value: serverTimeout.Milliseconds()})
 	h, err := s.do("admin", slices.Concat([]bson.E{{Key: "hello", Value: 1}}, more)...)
@@ -152,7 +150,7 @@ func (s *mongodb) hello(more ...bson.E) (bson.Raw, error) {
 	return h, err
 }
 
-// authenticate proves that we know the password without sending it.
+// authenticate logs in with SCRAM, which does not send the password.
 func (s *mongodb) authenticate(db string, l *Login, can []string) error {
 	name, password, prepare := "SCRAM-SHA-256", borrowed(l.Password), scram.SHA256.NewClient
 	if !slices.Contains(can, name) && slices.Contains(can, "SCRAM-SHA-1") {
@@ -194,8 +192,8 @@ func (s *mongodb) authenticate(db string, l *Login, can []string) error {
 	}
 }
 
-// affordable says whether what a server asks for in a login can be calculated soon: it chooses
-// how often a hash is taken (i=, RFC 5802), which is 15,000 times unless somebody set more.
+// affordable reports whether the SCRAM iteration count is within the limit. The server chooses the count
+// (i= in RFC 5802). The default is 15,000.
 func affordable(payload []byte) bool {
 	for part := range strings.SplitSeq(string(payload), ",") {
 		if text, ok := strings.CutPrefix(part, "i="); ok {
@@ -231,8 +229,7 @@ func (s *mongodb) Read() (reading, error) {
 	return r, nil
 }
 
-// roleOf reads an answer to hello. One of a router, a member without data or one that is
-// not ready has no role.
+// roleOf parses a hello reply. Routers, arbiters and members that are not ready have no role.
 func roleOf(h bson.Raw) reading {
 	is := func(name string) bool { v, _ := h.Lookup(name).BooleanOK(); return v }
 	if kind, _ := h.Lookup("msg").StringValueOK(); kind == "isdbgrid" {
@@ -250,8 +247,8 @@ func roleOf(h bson.Raw) reading {
 	return r
 }
 
-// behindPrimary returns how much older the last change is that a member has than the last
-// one of its primary; nil while it knows of none.
+// behindPrimary returns the time between the last operations that the primary and this member applied.
+// It returns nil if either is unknown.
 func behindPrimary(status bson.Raw) *time.Duration {
 	const primary = 1
 	var own, source time.Time
@@ -265,7 +262,7 @@ func behindPrimary(status bson.Raw) *time.Duration {
 		if !ok {
 			return nil
 		}
-		// In milliseconds, or before MongoDB 5 in seconds.
+		// The precision is milliseconds, or seconds before MongoDB 5.
 		at, ok := m.Lookup("lastAppliedWallTime").TimeOK()
 		if !ok {
 			at, _ = m.Lookup("optimeDate").TimeOK()
@@ -292,8 +289,8 @@ func (s *mongodb) Write(string) error {
 // Close implements session.
 func (s *mongodb) Close() {}
 
-// ask implements asker. The command is extended JSON, for the database admin. The row has
-// what the answer holds at the paths that follow, with / between their names.
+// ask implements asker. The first word is a command for the admin database in extended JSON. The other
+// words are slash-separated paths of the reply fields to return.
 func (s *mongodb) ask(words ...string) ([][]string, error) {
 	var command bson.D
 	if err := bson.UnmarshalExtJSON([]byte(words[0]), false, &command); err != nil {

@@ -16,13 +16,13 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// loginMySQL logs in to MySQL, MariaDB, Percona Server and what else replicates as they do.
+// loginMySQL logs in to MySQL, MariaDB and other engines that use MySQL replication.
 func loginMySQL(conn net.Conn, t Target, l *Login) (session, error) {
 	cfg := mysql.NewConfig()
 	cfg.User, cfg.Passwd, cfg.DBName = l.Username, borrowed(l.Password), t.Spec.Database
 	cfg.Net, cfg.Addr, cfg.DialFunc = "tcp", "127.0.0.1:3306", once(conn)
 	if c, ok := conn.(*guarded); ok && unixSocket(c.Conn) {
-		// Over a unix socket caching_sha2_password needs no key of the server's.
+		// Over a unix socket, caching_sha2_password does not need the server's public key.
 		cfg.Net, cfg.Addr = "unix", "/"
 	}
 	cfg.Logger = &mysql.NopLogger{}
@@ -54,18 +54,18 @@ func loginMySQL(conn net.Conn, t Target, l *Login) (session, error) {
 // mysqlSession is a session with MySQL or MariaDB.
 type mysqlSession struct {
 	conn driver.Conn
-	// heartbeat says that replicas are to have a heartbeat row.
+	// heartbeat is true if replicas should have a heartbeat row.
 	heartbeat bool
-	// maria says that it is MariaDB, which has no groups.
+	// maria is true for MariaDB, which has no Group Replication.
 	maria bool
-	// old says that the server knows SHOW SLAVE STATUS only.
+	// old is true if the server supports only SHOW SLAVE STATUS.
 	old bool
 	// noGalera is true once the server has reported that it is not a Galera node.
 	noGalera bool
 }
 
-// prepare has the server commit each statement, and give up by itself what takes too long. Servers without
-// these variables have none of their own; the client's timeout holds.
+// prepare enables autocommit and server-side timeouts. If a server lacks these variables, only the
+// client's timeout applies.
 func (s *mysqlSession) prepare() error {
 	rows, err := s.query("/* mooring */ SELECT VERSION()")
 	if err != nil {
@@ -81,7 +81,7 @@ func (s *mysqlSession) prepare() error {
 	return s.set("autocommit=1", limit, "lock_wait_timeout=1", "innodb_lock_wait_timeout=1")
 }
 
-// set sets variables of the session, of which the server may not have all.
+// set sets session variables and ignores those that the server rejects.
 func (s *mysqlSession) set(all ...string) error {
 	for _, one := range all {
 		err := s.exec("/* mooring */ SET SESSION " + one)
@@ -127,7 +127,7 @@ func (s *mysqlSession) Read() (reading, error) {
 	return r, nil
 }
 
-// refuses reads a variable that says whether the server refuses writes.
+// refuses reads a global read-only flag, such as read_only.
 func (s *mysqlSession) refuses(variable string) (*bool, error) {
 	rows, err := s.query("/* mooring */ SELECT @@GLOBAL." + variable + " AS ro")
 	if err != nil {
@@ -136,12 +136,12 @@ func (s *mysqlSession) refuses(variable string) (*bool, error) {
 	if len(rows) != 1 {
 		return nil, &Failure{Reason: ReasonProtocol, Detail: "no value of " + variable}
 	}
-	// MariaDB 12 has words for what it refuses beside the numbers.
+	// MariaDB 12 reports names, such as OFF, in addition to numbers.
 	ro := rows[0]["ro"] != "0" && rows[0]["ro"] != "OFF"
 	return &ro, nil
 }
 
-// replication finds whether r is of a replica, and how far behind.
+// replication sets the role and the replication lag in r.
 func (s *mysqlSession) replication(r *reading) error {
 	if detached, err := s.galera(r); detached || err != nil {
 		return err
@@ -175,17 +175,17 @@ func (s *mysqlSession) replication(r *reading) error {
 	return nil
 }
 
-// mysqlMember is one row for a member of a group (group replication). Its delay is the age of
-// what it applies now, or 0; outside is 1 where it applies changes from outside its group,
-// 0 where it should, and empty for others.
+// mysqlMember returns one row for a Group Replication member. The column "behind" is the age of the
+// transaction being applied, or 0. The column "outside" describes replication from outside the group: 1
+// if it is running, 0 if it is stopped, and NULL if it is not configured.
 const mysqlMember = `/* mooring */ SELECT MEMBER_STATE AS state, MEMBER_ROLE AS role, (SELECT COALESCE(MAX(TIMESTAMPDIFF(MICROSECOND, APPLYING_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP, NOW(6))), 0) / 1000000
 FROM performance_schema.replication_applier_status_by_worker WHERE CHANNEL_NAME = 'group_replication_applier' AND APPLYING_TRANSACTION <> '') AS behind,
 (SELECT MIN(SERVICE_STATE = 'ON') FROM performance_schema.replication_applier_status_by_worker WHERE LEFT(CHANNEL_NAME, 18) <> 'group_replication_') AS outside
 FROM performance_schema.replication_group_members WHERE MEMBER_ID = @@GLOBAL.server_uuid`
 
-// group says whether the server belongs to a group that tells its role. SHOW REPLICA STATUS
-// says nothing of that, and a member that was started alone takes writes: it has no role, so
-// that nothing is written which its group does not have.
+// group adds the Group Replication state to r and reports whether that determines the role. SHOW REPLICA
+// STATUS does not show this state. A member that started without joining its group is writable. It gets
+// no role, so that heartbeats cannot make it diverge from the group.
 func (s *mysqlSession) group(r *reading) (bool, error) {
 	if s.maria {
 		return false, nil
@@ -214,7 +214,7 @@ func (s *mysqlSession) group(r *reading) (bool, error) {
 	switch member["state"] + " " + member["role"] {
 	case "ONLINE PRIMARY":
 		r.role = state.RolePrimary
-		// A primary that takes no writes may replicate another group.
+		// A read-only primary may be replicating from another group.
 		if outside := member["outside"]; outside != "" {
 			r.replicating = new(outside == "1")
 		}
@@ -229,8 +229,8 @@ func (s *mysqlSession) group(r *reading) (bool, error) {
 	return true, nil
 }
 
-// status returns a row for each channel of replication. MySQL says REPLICA from
-// 8.0.22 on and nothing else from 8.4 on. MariaDB tells of channels with a name only when asked for all.
+// status returns one row per replication channel. MySQL accepts the keyword REPLICA since 8.0.22 and
+// requires it since 8.4. MariaDB lists named channels only with the keyword ALL.
 func (s *mysqlSession) status() ([]map[string]string, error) {
 	if s.maria {
 		return s.query("SHOW /* mooring */ ALL SLAVES STATUS")
@@ -246,8 +246,7 @@ func (s *mysqlSession) status() ([]map[string]string, error) {
 	return s.query("SHOW /* mooring */ SLAVE STATUS")
 }
 
-// column returns a column of SHOW REPLICA STATUS by its name now, or by the one
-// it had before.
+// column returns a column of SHOW REPLICA STATUS by its current or legacy name.
 func column(row map[string]string, name string) string {
 	if v, ok := row[name]; ok {
 		return v
@@ -255,8 +254,8 @@ func column(row map[string]string, name string) string {
 	return row[strings.NewReplacer("Source", "Master", "Replica", "Slave").Replace(name)]
 }
 
-// replicates says whether a server with these channels is a replica. One that
-// takes writes and whose channels are all stopped may have been promoted.
+// replicates reports whether a server with these channels is a replica. A writable server whose channels
+// are all stopped may have been promoted.
 func replicates(channels []map[string]string, readOnly bool) bool {
 	for _, c := range channels {
 		if readOnly || column(c, "Replica_IO_Running") != "No" || column(c, "Replica_SQL_Running") != "No" {
@@ -266,8 +265,8 @@ func replicates(channels []map[string]string, readOnly bool) bool {
 	return false
 }
 
-// replicating says whether all channels receive and apply, and what does not; nil where
-// the server does not tell. The channels of a group are its own business.
+// replicating reports whether the I/O and SQL threads of all channels are running, and describes those
+// that are not. It returns nil if the state is unknown. It ignores Group Replication channels.
 func replicating(channels []map[string]string) (*bool, string) {
 	var runs *bool
 	var stopped []string
@@ -295,8 +294,8 @@ func replicating(channels []map[string]string) (*bool, string) {
 	return runs, strings.Join(stopped, "; ")
 }
 
-// behind returns the greatest delay of the channels. The bytes are known only
-// where the source's binary log that is read is the one that is applied.
+// behind returns the highest lag of all channels. The lag in bytes is known only while the I/O and SQL
+// threads are in the same binary log file of the source.
 func behind(channels []map[string]string) (lag *time.Duration, bytes *int64) {
 	for _, c := range channels {
 		if l := secondsOf([]byte(column(c, "Seconds_Behind_Source"))); l != nil && (lag == nil || *l > *lag) {
@@ -325,7 +324,7 @@ func (s *mysqlSession) Close() {
 	_ = s.conn.Close()
 }
 
-// query returns the rows of a statement by column. NULL is the empty text.
+// query returns each result row as a map by column name. NULL becomes "".
 func (s *mysqlSession) query(sql string) ([]map[string]string, error) {
 	names, rows, err := s.rows(sql)
 	var out []map[string]string
@@ -399,7 +398,7 @@ func textOf(v driver.Value) string {
 	return fmt.Sprint(v)
 }
 
-// mysqlFailure names a failure by its error number (mysqld_error.h).
+// mysqlFailure classifies an error by its number (mysqld_error.h).
 func mysqlFailure(err error, loggedIn bool) error {
 	var my *mysql.MySQLError
 	if !errors.As(err, &my) {
@@ -416,12 +415,13 @@ func mysqlFailure(err error, loggedIn bool) error {
 	f := &Failure{Reason: ReasonError, Detail: fmt.Sprintf("error %d", my.Number), Answered: loggedIn}
 	switch my.Number {
 	case 1045, 1698, 1862, 1820, 3118, 4151, 1251, 1524:
-		// Wrong password, no such account, expired, locked, another plug-in; without
-		// mysql_native_password, as MySQL is since 8.4, no such account is the last.
+		// The password is incorrect, or the account is unknown, expired, locked or uses another plugin.
+		// An unknown account can cause 1524 if mysql_native_password is disabled, as it is since MySQL
+		// 8.4.
 		f.Reason = ReasonAuth
 	case 3955, 4150:
-		// MySQL's FAILED_LOGIN_ATTEMPTS and MariaDB's max_password_errors were
-		// reached, by whomever.
+		// Failed logins from any client reached FAILED_LOGIN_ATTEMPTS (MySQL) or max_password_errors
+		// (MariaDB).
 		f.Reason, f.Locked = ReasonAuth, true
 	case 1044, 1130, 1142, 1143, 1227, 1370:
 		f.Reason = ReasonDenied
@@ -433,7 +433,7 @@ func mysqlFailure(err error, loggedIn bool) error {
 		f.Reason = ReasonStarting
 	case 1040, 1203, 1226, 1129:
 		f.Reason = ReasonBusy
-	case 1205, 1969, 3024, 1317, 4012: // the last is OceanBase's
+	case 1205, 1969, 3024, 1317, 4012: // 4012 is from OceanBase
 		f.Reason = ReasonTimeout
 	case 1290, 1836, 1792:
 		f.Reason = ReasonReadOnly

@@ -12,7 +12,7 @@ import (
 // oceanBase is a session with OceanBase, which speaks MySQL's protocol.
 type oceanBase struct {
 	*mysqlSession
-	// one says that the login is to one tenant with an application, and not to sys.
+	// one is true for a login to a user tenant, and false for the sys tenant.
 	one bool
 }
 
@@ -30,10 +30,9 @@ func loginOceanBase(conn net.Conn, t Target, l *Login) (session, error) {
 }
 
 const (
-	// logStreams is a row for each log stream that the server has of tenants with
-	// applications, whose numbers are even and above 1000: those that the login may see, which
-	// are its own tenant's, or all with the tenant sys. The view is of this server alone, so the
-	// answer waits for no other one. An SCN is nanoseconds since 1970.
+	// logStreams lists the server's log streams of user tenants, whose IDs are even and above 1000. The
+	// sys tenant sees all streams, and other tenants see only their own. The view is local, so the query
+	// does not wait for other servers. An SCN is Unix time in nanoseconds.
 	logStreams = "/* mooring */ SELECT LS_ID AS id, ROLE AS role, ACCESS_MODE AS mode, UNIX_TIMESTAMP(NOW(6)) - END_SCN / 1000000000 AS age " +
 		"FROM oceanbase.V$OB_LOG_STAT WHERE TENANT_ID > 1000 AND MOD(TENANT_ID, 2) = 0"
 	noteStreams = "the role cannot be read: this requires OceanBase 4 and SELECT on oceanbase.V$OB_LOG_STAT"
@@ -58,14 +57,15 @@ func (s oceanBase) Read() (reading, error) {
 	return r, nil
 }
 
-// firstStream is the log stream that each tenant has from the beginning, and once.
+// firstStream is the ID of the initial log stream. Each tenant has exactly one.
 const firstStream = "1"
 
-// ofStreams reads a server's role out of its log streams of a tenant. Each has its own leader; the
-// server is the primary if it leads all that it has and the first among them, as with a primary
-// zone, and a replica if it leads none. Those of a standby tenant take what the primary tenant
-// sends (RAW_WRITE), and their leader is a replica of it. The delay is that of the stream furthest
-// behind: an idle one has a new entry ten times a second.
+// ofStreams derives a server's role from a tenant's log streams, each of which has its own leader. The
+// server is the primary if it leads all its streams, including the first, as in a primary zone. It is a
+// replica if it leads none. Streams of a standby tenant (RAW_WRITE) replicate the primary tenant, so
+// their leader also counts as a replica.
+//
+// The lag is the highest of all streams. An idle stream still gets ten entries per second.
 func ofStreams(streams []map[string]string) reading {
 	var r reading
 	leads, first, writable := 0, false, false

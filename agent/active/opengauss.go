@@ -21,13 +21,13 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// gaussVersion is 3.51, openGauss' own version of the protocol (PG_PROTOCOL_LATEST in
-// src/include/libpq/pqcomm.h). To a client of 3.0 it does not say how often to hash.
+// gaussVersion is the openGauss protocol version 3.51 (PG_PROTOCOL_LATEST in
+// src/include/libpq/pqcomm.h). With version 3.0, the server does not send the hash iteration count.
 const gaussVersion = 3<<16 | 51
 
 const (
-	// gaussRead is postgresRead with the names of PostgreSQL 9.2. Who is no superuser sees of the
-	// receiver that there is one.
+	// gaussRead is postgresRead with the function names of PostgreSQL 9.2. An account that is not a
+	// superuser can see only whether a WAL receiver exists.
 	gaussRead = `/* mooring */ SELECT r, current_setting('transaction_read_only') = 'on',
 CASE WHEN r AND w.receiver_pid IS NOT NULL THEN d::bigint END,
 CASE WHEN r AND w.receiver_pid IS NOT NULL AND d <= 0 THEN 0
@@ -38,8 +38,8 @@ LEFT JOIN pg_stat_get_wal_receiver() w ON true`
 ON DUPLICATE KEY UPDATE ts = clock_timestamp(), seq = heartbeat.seq + 1`
 )
 
-// loginOpenGauss logs in to openGauss. Its sha256 is not PostgreSQL's, and the driver does not
-// know it: the driver is given a connection that was let in.
+// loginOpenGauss logs in to openGauss. The PostgreSQL driver does not support its sha256 method, so this
+// function authenticates first and then passes the connection to the driver.
 func loginOpenGauss(conn net.Conn, t Target, l *Login) (session, error) {
 	cfg, err := driverConfig(t)
 	if err != nil {
@@ -73,7 +73,7 @@ func loginOpenGauss(conn net.Conn, t Target, l *Login) (session, error) {
 	return newPostgres(pg, t), nil
 }
 
-// enterGauss answers what the server asks until it is ready for statements.
+// enterGauss answers authentication requests until the server sends ReadyForQuery.
 func enterGauss(conn net.Conn, l *Login) error {
 	for {
 		kind, body, err := hear(conn)
@@ -100,15 +100,15 @@ func enterGauss(conn net.Conn, l *Login) error {
 			return postgresFailure(pgconn.ErrorResponseToPgError(&refusal), false)
 		case 'Z':
 			return nil
-		case 'S', 'K', 'N': // its settings, the key to cancel with, notices
+		case 'S', 'K', 'N': // ParameterStatus, BackendKeyData, NoticeResponse
 		default:
 			return errProtocol
 		}
 	}
 }
 
-// gaussAnswer returns what to say to a request for authentication (sendAuthRequest in
-// src/common/backend/libpq/auth.cpp), "" for nothing.
+// gaussAnswer returns the response to an authentication request, or "" if none is needed
+// (sendAuthRequest in src/common/backend/libpq/auth.cpp).
 func gaussAnswer(asked []byte, l *Login) (string, error) {
 	const (
 		letIn, byMD5, bySHA256 = 0, 5, 10
@@ -126,7 +126,7 @@ func gaussAnswer(asked []byte, l *Login) (string, error) {
 		outer := md5.Sum(append(hex.AppendEncode(nil, inner[:]), rest...))
 		return "md5" + hex.EncodeToString(outer[:]), nil
 	case kind == bySHA256 && len(rest) == 80 && binary.BigEndian.Uint32(rest) == storedSHA256:
-		// 64 digits of salt and 8 of a token, both hexadecimal, and how often to hash.
+		// The request has a salt (64 hex digits), a token (8 hex digits) and the iteration count.
 		salt, err1 := hex.DecodeString(string(rest[4:68]))
 		token, err2 := hex.DecodeString(string(rest[68:76]))
 		if times := binary.BigEndian.Uint32(rest[76:]); err1 == nil && err2 == nil && times > 0 && times <= maxHashes {
@@ -137,8 +137,8 @@ func gaussAnswer(asked []byte, l *Login) (string, error) {
 	return "", &Failure{Reason: ReasonAuth, Detail: fmt.Sprintf("the account uses an unsupported authentication method (%d): use sha256 or md5", kind)}
 }
 
-// gaussProof shows that one has a password, of which the server keeps a hash (RFC 5802, and
-// crypt_verify in src/common/backend/libpq/crypt.cpp).
+// gaussProof computes the client proof for a password (RFC 5802, and crypt_verify in
+// src/common/backend/libpq/crypt.cpp).
 func gaussProof(password, salt, token []byte, times int) (string, error) {
 	salted, err := pbkdf2.Key(sha1.New, borrowed(password), salt, times, sha256.Size)
 	if err != nil {
@@ -167,7 +167,7 @@ func tell(conn net.Conn, m pgproto3.FrontendMessage) error {
 	return err
 }
 
-// hear reads one message, of those that are short.
+// hear reads one message of at most 64 KiB.
 func hear(conn net.Conn) (kind byte, body []byte, err error) {
 	var head [5]byte
 	if _, err := io.ReadFull(conn, head[:]); err != nil {

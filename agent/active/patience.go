@@ -8,8 +8,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// late notes that the request in flight was not answered in time. It stays the
-// one in flight until there were too many of these.
+// late records a timeout. The request stays in flight until afterTimeout closes the connection.
 func (w *worker) late() time.Duration {
 	kind := w.call.kind
 	w.failed(kind, timeout, &Failure{Reason: ReasonTimeout, Detail: "no response within 2s"})
@@ -42,8 +41,8 @@ func (w *worker) afterTimeout(kind string) time.Duration {
 	return w.backoff()
 }
 
-// patience is how long a request is waited for, or no other is made, after so
-// many connections were closed over one.
+// patience returns how long to wait for a hung read, or before the next heartbeat. hung is the number of
+// connections that were closed with an unanswered request.
 func patience(hung int) time.Duration {
 	if hung < maxHung {
 		return 0
@@ -51,8 +50,8 @@ func patience(hung int) time.Duration {
 	return min(shortPatience<<min(hung-maxHung, 10), longPatience)
 }
 
-// readPatience is that with the login or read in flight. A login is given some in
-// any case: a server that is slow to refuse would count one that we do not.
+// readPatience returns how long to wait for the login or read in flight. A login gets at least
+// shortPatience. Otherwise a slow server could count a failed login that the probe never sees.
 func (w *worker) readPatience() time.Duration {
 	p := patience(w.hungReads)
 	if !w.let.Load() {
@@ -61,7 +60,7 @@ func (w *worker) readPatience() time.Duration {
 	return p
 }
 
-// tellHung notes that a connection without an answer is kept.
+// tellHung adds a note to the result when the worker keeps an unresponsive connection open.
 func (w *worker) tellHung() {
 	if w.hungReads < maxHung {
 		return
@@ -78,13 +77,13 @@ func (w *worker) postponeWrite() {
 	w.writeFails++
 }
 
-// forgetWrite forgets how the newest heartbeat fared where there is to be no other: a failure
-// would stay the newest for good. Its failures stay counted. It is called with mu held.
+// forgetWrite removes the last heartbeat result when heartbeats stop, so that an old failure is not
+// reported forever. The failure counters remain. The caller must hold mu.
 func (w *worker) forgetWrite() {
 	w.active.Probes = slices.DeleteFunc(w.active.Probes, func(p state.ActiveProbe) bool { return p.Kind == state.ProbeWrite })
 }
 
-// backoff returns how long to wait after one more failure in a row.
+// backoff counts a consecutive failure and returns the delay before the next attempt.
 func (w *worker) backoff() time.Duration {
 	w.fails++
 	return max(w.target.Spec.Read, longer(w.target.Spec.Read, w.fails))

@@ -17,15 +17,15 @@ import (
 	"github.com/mooring-dev/mooring/agent/peek"
 )
 
-// Who logs in as a ProbeSpec.SocketUser has no password: the server asks the kernel who is at the
-// other end of its unix socket. That is the effective user of the thread which connects, by the
-// numbers of the server's own user namespace (SO_PEERCRED in unix(7)).
+// A ProbeSpec.SocketUser logs in without a password, by peer authentication on the unix socket. The
+// server sees the effective UID of the connecting thread, mapped into the server's user namespace
+// (SO_PEERCRED in unix(7)).
 
-// maxUsers bounds the file of a server's users.
+// maxUsers is the maximum size of a container's /etc/passwd, in bytes.
 const maxUsers = 1 << 20
 
-// dialPeer connects as the target's SocketUser. What is in the way of that is a failure of the
-// login, unless it is that nobody listens: it says nothing of the server.
+// dialPeer connects as the target's SocketUser. Unless the server is not accepting connections, errors
+// are reported as login failures, because they do not show that the server is down.
 func dialPeer(ctx context.Context, files *peek.Files, procRoot string, t Target) (net.Conn, error) {
 	numbers, err := os.ReadFile(filepath.Join(procRoot, strconv.Itoa(t.PID), "uid_map"))
 	if err != nil {
@@ -44,22 +44,22 @@ func dialPeer(ctx context.Context, files *peek.Files, procRoot string, t Target)
 		return conn, err
 	}
 	if errors.Is(err, os.ErrNotExist) {
-		// There is no such socket. Only a server that clients reach all the same is up.
+		// The socket does not exist. The server counts as up only if it listens on TCP.
 		if _, nowhere := listens(filepath.Join(procRoot, strconv.Itoa(t.PID)), t.Ports); nowhere != nil {
 			return nil, nowhere
 		}
 	}
 	var errno syscall.Errno
 	if errors.As(err, &errno) {
-		err = errno // the rest differs each time
+		err = errno // the rest of the message varies between attempts
 	}
 	return nil, &Failure{Reason: ReasonSecret, Detail: "cannot log in over the unix socket: " + err.Error()}
 }
 
-// userID finds somebody in a file of users; who is not there is root.
+// userID looks up a user's UID in the contents of /etc/passwd. It returns 0 (root) for an unknown user.
 func userID(passwd, name string) int {
 	for line := range strings.Lines(passwd) {
-		f := strings.Split(line, ":") // name, password, number, ...
+		f := strings.Split(line, ":") // name, password, UID, ...
 		if len(f) < 3 || f[0] != name {
 			continue
 		}
@@ -70,8 +70,8 @@ func userID(passwd, name string) int {
 	return 0
 }
 
-// outside returns what a number inside a user namespace is here, by its uid_map
-// (user_namespaces(7)).
+// outside translates a UID from a user namespace to the agent's namespace (uid_map in
+// user_namespaces(7)).
 func outside(uidMap string, id int) (int, error) {
 	for line := range strings.Lines(uidMap) {
 		var in, out, n int
@@ -82,15 +82,15 @@ func outside(uidMap string, id int) (int, error) {
 	return 0, fmt.Errorf("user %d is not mapped in the server's user namespace", id)
 }
 
-// connectAs has a user connect. Unless the agent is that one, a thread of its own does, which may do
-// no more than the user from then on.
+// connectAs calls connect with the effective UID id. If that is not the agent's UID, it uses a dedicated
+// thread, which drops its privileges and is then discarded.
 func connectAs(id int, connect func() (net.Conn, error)) (conn net.Conn, err error) {
 	if id == os.Geteuid() {
 		return connect()
 	}
 	osthread.Discard(func() {
 		const same = ^uintptr(0)
-		// The bare system call is for one thread, syscall.Setresuid for all.
+		// The raw system call affects only this thread. syscall.Setresuid would affect all threads.
 		if _, _, errno := unix.RawSyscall(unix.SYS_SETRESUID, same, uintptr(id), same); errno != 0 {
 			err = fmt.Errorf("the agent needs the capability SETUID to connect as user %d (%s)", id, errno.Error())
 			return

@@ -16,15 +16,14 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// greetPostgres asks whether the server speaks TLS, which takes no login and
-// leaves no line in its log (ProcessStartupPacket in
-// src/backend/postmaster/postmaster.c says nothing of an end after it).
+// greetPostgres sends an SSLRequest, which requires no login. The server does not log a disconnect after
+// this request (ProcessStartupPacket in src/backend/postmaster/postmaster.c).
 func greetPostgres(conn net.Conn, _ Target) error {
 	_, err := offersTLS(conn)
 	return err
 }
 
-// offersTLS says whether the next thing that the server expects is a TLS handshake.
+// offersTLS sends an SSLRequest and reports whether the server now expects a TLS handshake.
 func offersTLS(conn net.Conn) (bool, error) {
 	// SSLRequest: length 8, code 1234 5679.
 	if _, err := conn.Write([]byte{0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f}); err != nil {
@@ -40,9 +39,8 @@ func offersTLS(conn net.Conn) (bool, error) {
 	return answer[0] == 'S', nil
 }
 
-// driverConfig is the driver's for PostgreSQL. The settings that come from the
-// environment are all given here, so that nothing of the agent's own leads to
-// another server or account.
+// driverConfig returns the PostgreSQL driver's configuration. The settings are explicit, so that the
+// agent's environment variables cannot select another server or account.
 func driverConfig(t Target) (*pgconn.Config, error) {
 	cfg, err := pgconn.ParseConfig("host=127.0.0.1 port=5432 user=mooring dbname=postgres sslmode=disable passfile=/dev/null connect_timeout=0 target_session_attrs=any")
 	if err != nil {
@@ -86,9 +84,9 @@ func newPostgres(pg *pgconn.PgConn, t Target) *postgres {
 	return &postgres{pg: pg, dialect: dialectOf(t.Engine), heartbeat: t.Spec.Write == state.WriteReplicated}
 }
 
-// dialect is what is said to one engine of PostgreSQL's protocol.
+// dialect contains the queries and defaults of a PostgreSQL-compatible engine.
 type dialect struct {
-	// database is the one to log in to where the policy names none.
+	// database is used if the policy specifies none.
 	database    string
 	read, write string
 	// socket is the prefix of the name of the server's unix socket.
@@ -100,7 +98,7 @@ const postgresSocket = ".s.PGSQL."
 func dialectOf(e state.Engine) dialect {
 	switch e.Traits().Dialect {
 	case state.KingbaseES:
-		// Its names are those of PostgreSQL 12 with another beginning.
+		// KingbaseES uses the names of PostgreSQL 12 with a different prefix.
 		return dialect{"test", strings.ReplaceAll(postgresRead, "pg_", "sys_"), postgresWrite, ".s.KINGBASE."}
 	case state.OpenGauss:
 		return dialect{"postgres", gaussRead, gaussWrite, postgresSocket}
@@ -108,21 +106,21 @@ func dialectOf(e state.Engine) dialect {
 	return dialect{"postgres", postgresRead, postgresWrite, postgresSocket}
 }
 
-// postgres is a session with PostgreSQL or a relative.
+// postgres is a session with PostgreSQL or a compatible engine.
 type postgres struct {
 	pg *pgconn.PgConn
 	dialect
-	// heartbeat says that replicas are to have a heartbeat row.
+	// heartbeat is true if replicas should have a heartbeat row.
 	heartbeat bool
 }
 
-// postgresRead is one row: whether it is a replica, whether it takes writes, how
-// many bytes and seconds it is behind. What a replica does not have yet is what
-// its WAL receiver was told of and what it has not replayed; without
-// pg_read_all_stats the receiver's word is hidden and what it has received
-// stands for it. With no receiver the bytes are unknown, and the seconds are the
-// age of the last transaction replayed, which is never too little. KingbaseES has
-// no greatest of NULL and a value.
+// postgresRead returns one row: whether the server is a replica, whether it is read-only, and its lag in
+// bytes and seconds.
+//
+// The lag is the distance from the replayed position to the latest position known to the WAL receiver.
+// Without pg_read_all_stats that position is hidden, so the query uses the received position. Without a
+// receiver, the bytes are unknown, and the seconds are the age of the last replayed transaction, which
+// is an upper bound. KingbaseES needs coalesce because its greatest does not ignore NULL.
 const postgresRead = `/* mooring */ SELECT r, current_setting('transaction_read_only') = 'on',
 CASE WHEN r AND pid IS NOT NULL THEN pg_wal_lsn_diff(told, done)::bigint END,
 CASE WHEN r AND pid IS NOT NULL AND told <= done THEN 0
@@ -145,7 +143,7 @@ func (s *postgres) Read() (reading, error) {
 	readOnly := string(row[1]) == "t"
 	r := reading{role: state.RolePrimary, readOnly: &readOnly, lagBytes: bytesOf(row[2]), lag: secondsOf(row[3])}
 	if r.lagBytes != nil {
-		*r.lagBytes = max(0, *r.lagBytes) // it may replay what it had before the receiver began
+		*r.lagBytes = max(0, *r.lagBytes) // replay can be ahead of a receiver that has just started
 	}
 	if string(row[0]) != "t" {
 		return r, nil
@@ -166,7 +164,7 @@ func (s *postgres) Read() (reading, error) {
 	return r, nil
 }
 
-// noteHeartbeat says why there is no age of a heartbeat.
+// noteHeartbeat explains why the heartbeat age is unknown.
 const noteHeartbeat = "the heartbeat table mooring.heartbeat cannot be read: create it and grant SELECT, as shown in deploy/probes"
 
 // row runs a statement that returns one row of n columns.
@@ -198,8 +196,7 @@ func (s *postgres) Close() {
 	_ = s.pg.Close(ctx)
 }
 
-// postgresFailure names a failure by its SQLSTATE
-// (src/backend/utils/errcodes.txt).
+// postgresFailure classifies an error by its SQLSTATE (src/backend/utils/errcodes.txt).
 func postgresFailure(err error, answered bool) error {
 	var pg *pgconn.PgError
 	if !errors.As(err, &pg) {
@@ -226,7 +223,7 @@ func postgresFailure(err error, answered bool) error {
 	return f
 }
 
-// sqlstate returns a code only if it is one: the server could send anything.
+// sqlstate replaces a malformed code with a placeholder, because the server is not trusted.
 func sqlstate(code string) string {
 	if len(code) != 5 {
 		return "?????"

@@ -11,8 +11,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// greetRedis sends a PING, which needs no login to be refused. A server that
-// speaks TLS alone is greeted by the handshake.
+// greetRedis sends PING without logging in. An authentication error counts as a response. With TLS, it
+// performs only the handshake.
 func greetRedis(conn net.Conn, t Target) error {
 	if t.Spec.TLS == state.TLSVerifyCA {
 		return greetTLS(conn)
@@ -25,8 +25,8 @@ func greetRedis(conn net.Conn, t Target) error {
 	return err
 }
 
-// loginRedis logs in to Redis and Valkey. An empty username is the way of
-// servers before 6, which have passwords only.
+// loginRedis logs in to Redis or Valkey. An empty username selects the password-only AUTH of servers
+// before Redis 6.
 func loginRedis(conn net.Conn, t Target, l *Login) (session, error) {
 	conn, err := secured(conn, t, l)
 	if err != nil {
@@ -48,12 +48,12 @@ func loginRedis(conn net.Conn, t Target, l *Login) (session, error) {
 	return s, nil
 }
 
-// redis is a session with Redis. It has no heartbeat: that would be a key among
-// the users' own.
+// redis is a session with Redis. It has no heartbeat, because that would add a key to the application's
+// keyspace.
 type redis struct{ r *resp }
 
-// Read implements session. ROLE tells the role and, on a primary, how far its
-// replicas are; INFO replication the rest.
+// Read implements session. ROLE returns the role and, on a primary, the replicas' offsets. INFO
+// replication returns the state of a replica.
 func (s *redis) Read() (reading, error) {
 	role, err := s.r.do("ROLE")
 	if err != nil {
@@ -115,9 +115,9 @@ func (r *reading) fromROLE(v value) error {
 	return nil
 }
 
-// fromINFO reads a replica's own account: what it has read of the primary's
-// stream and applied, and for how long it has had no link. While it has one,
-// Redis does not tell how old what it applies is.
+// fromINFO parses a replica's INFO replication. The lag in bytes is the data received but not yet
+// applied. The lag in seconds is how long the link has been down. Redis reports no lag in seconds while
+// the link is up.
 func (r *reading) fromINFO(text []byte) {
 	all := map[string]string{}
 	for line := range bytes.Lines(text) {
@@ -146,10 +146,10 @@ func (s *redis) Write(string) error {
 	return &Failure{Reason: ReasonError, Detail: "heartbeats are not supported for Redis", Answered: true}
 }
 
-// Close implements session. Redis minds nothing about connections that end.
+// Close implements session. Redis needs no logout.
 func (s *redis) Close() {}
 
-// redisFailure names an error by its first word.
+// redisFailure classifies an error by its first word.
 func redisFailure(line []byte) error {
 	word, _, _ := strings.Cut(string(line), " ")
 	f := &Failure{Reason: ReasonError, Detail: "error", Answered: true}

@@ -17,44 +17,43 @@ import (
 )
 
 const (
-	// maxRefusals in a row end all attempts with a secret: one less than the three
-	// after which servers are told to lock an account (FAILED_LOGIN_ATTEMPTS).
+	// maxRefusals is the number of consecutive failed logins after which the probe stops using a secret.
+	// Servers are commonly configured to lock an account after three (FAILED_LOGIN_ATTEMPTS).
 	maxRefusals = 2
-	// confirmAfter is how long after the first refusal the same secret is tried
-	// again at the earliest: the account may have been made, or have reached a
-	// replica, only after the secret.
+	// confirmAfter is the minimum delay before the probe retries a rejected secret. The account may have
+	// been created or replicated later than the secret.
 	confirmAfter = 10 * time.Minute
-	// lockedPause is how long after a server said that it has locked the account it is asked
-	// again: it refuses the right password as well, and does not count who comes meanwhile.
+	// lockedPause is the retry interval for a locked account. The server rejects even the correct
+	// password, and does not count attempts during the lockout.
 	lockedPause = time.Hour
-	// maxRemembered bounds the instances whose refused logins are remembered.
+	// maxRemembered is the maximum number of instances whose failed logins are stored.
 	maxRemembered = 4096
 )
 
-// refusals remembers which logins were refused, for the next agent as well.
+// refusals tracks failed logins across agent restarts.
 type refusals struct {
 	mu sync.Mutex
-	// key keeps the fingerprints of secrets from being worth anything.
+	// key is the HMAC key. Without it, a fingerprint reveals nothing about a secret.
 	key [32]byte
 	by  map[string]refusal // by instance
 	// tcp has the instances that are probed over TCP, and since when.
 	tcp map[string]time.Time
-	// save is given what the next agent is to have; nil keeps nothing.
+	// save persists the state. It may be nil.
 	save func([]byte)
 }
 
-// refusal is what is remembered of one instance.
+// refusal describes the failed logins of one instance.
 type refusal struct {
-	// Secret is the fingerprint of what was refused last, at At. Count is how many
-	// logins in a row were, whatever the secret.
+	// Secret is the fingerprint of the last rejected secret, and At is the time of that rejection. Count
+	// is the number of consecutive failures with any secret.
 	Secret string    `json:"secret"`
 	Count  int       `json:"count"`
 	At     time.Time `json:"at"`
-	// Locked says that the account was locked by then, which says nothing of the secret.
+	// Locked is true if the account was locked. In that case, the secret may be correct.
 	Locked bool `json:"locked,omitempty"`
 }
 
-// keptRefusals is the form in which they are kept.
+// keptRefusals is the stored format.
 type keptRefusals struct {
 	Key     []byte               `json:"key"`
 	Refused map[string]refusal   `json:"refused"`
@@ -63,12 +62,12 @@ type keptRefusals struct {
 
 func newRefusals() *refusals {
 	r := &refusals{by: map[string]refusal{}, tcp: map[string]time.Time{}}
-	// It never returns an error: a machine without randomness ends here.
+	// rand.Read never returns an error. It crashes the program instead.
 	_, _ = rand.Read(r.key[:])
 	return r
 }
 
-// restore takes over what an earlier agent kept; no data is nothing kept.
+// restore loads the state that a previous agent saved. data may be empty.
 func (r *refusals) restore(data []byte) error {
 	if len(data) == 0 {
 		return nil
@@ -87,7 +86,7 @@ func (r *refusals) restore(data []byte) error {
 	now := time.Now()
 	for id, f := range k.Refused {
 		if f.At.After(now) {
-			f.At = now // the clock was set back; to wait anew is the safe reading
+			f.At = now // the clock was set back, so restart the wait to be safe
 		}
 		r.by[id] = f
 	}
@@ -95,7 +94,7 @@ func (r *refusals) restore(data []byte) error {
 	return nil
 }
 
-// fingerprint tells one content of a secret from another.
+// fingerprint returns a keyed hash that identifies the credentials.
 func (r *refusals) fingerprint(l *Login) string {
 	h := hmac.New(sha256.New, r.key[:])
 	for _, part := range [][]byte{[]byte(l.Username), l.Password, l.CA} {
@@ -107,8 +106,8 @@ func (r *refusals) fingerprint(l *Login) string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// judge says whether a login with that secret may be tried: now, after a while,
-// or not any more. Where the account is locked it is stopped for a while.
+// judge returns how long to wait before logging in with a secret, and whether attempts have stopped. For
+// a locked account, they stop only until the wait ends.
 func (r *refusals) judge(id, secret string) (wait time.Duration, stopped bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -125,8 +124,8 @@ func (r *refusals) judge(id, secret string) (wait time.Duration, stopped bool) {
 	return max(0, confirmAfter-time.Since(f.At)), false
 }
 
-// refuse remembers a refusal. With last, or where the account is locked already, it counts
-// as the one that confirms the first. It blocks until that is kept.
+// refuse records a failed login and blocks until it is saved. If last or locked is set, the failure also
+// uses up the retry.
 func (r *refusals) refuse(id, secret string, last, locked bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -141,7 +140,7 @@ func (r *refusals) refuse(id, secret string, last, locked bool) {
 	r.keep()
 }
 
-// accept forgets the refusals of an instance that has let us in.
+// accept clears an instance's failures after a successful login.
 func (r *refusals) accept(id string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -151,7 +150,7 @@ func (r *refusals) accept(id string) {
 	}
 }
 
-// bound forgets the oldest beyond maxRemembered. It is called with mu held.
+// bound evicts the oldest entries above maxRemembered. The caller must hold mu.
 func (r *refusals) bound() {
 	for len(r.by) > maxRemembered {
 		delete(r.by, slices.MinFunc(slices.Collect(maps.Keys(r.by)), func(a, b string) int {
@@ -160,25 +159,23 @@ func (r *refusals) bound() {
 	}
 }
 
-// keep is called with mu held, so that an older state never follows a newer one.
+// keep saves the state. The caller must hold mu, so that an older state never overwrites a newer one.
 func (r *refusals) keep() {
 	if r.save == nil {
 		return
 	}
 	if data, err := json.Marshal(keptRefusals{Key: r.key[:], Refused: r.by, TCP: r.tcp}); err == nil {
-		r.save(data) // texts, numbers and times of this age are always JSON
+		r.save(data) // encoding cannot fail for strings, numbers and current times
 	}
 }
 
-// refused says whether the secret was refused so that it cannot be tried yet, or
-// not any more.
+// refused returns the retry delay for the current secret, and whether attempts have stopped.
 func (w *worker) refused() (wait time.Duration, stopped bool) {
 	return w.prober.refusals.judge(w.target.ID, w.secret)
 }
 
-// unable notes that no login can be tried, for the reason f or because it was
-// refused. Whether the server is up is then what the connection
-// without login has found, if there is one.
+// unable records that the worker cannot log in, because of f or, if f is nil, an earlier rejection. The
+// server is reported as up if it answered the connect probe (greeted), and otherwise as unknown.
 func (w *worker) unable(f *Failure, greeted bool) {
 	if f != nil {
 		w.failed(state.ProbeRead, 0, f)
@@ -197,7 +194,7 @@ func (w *worker) unable(f *Failure, greeted bool) {
 		until = "the probe's settings change"
 	}
 	switch {
-	case f != nil: // what was refused is another matter
+	case f != nil: // f is the cause, so do not report earlier rejections
 	case stopped && wait > 0:
 		w.active.Stopped = "the server locked the account after failed logins: the probe retries once an hour, and when " + until
 	case stopped:
@@ -207,7 +204,7 @@ func (w *worker) unable(f *Failure, greeted bool) {
 	}
 }
 
-// missed takes note of a refusal that came as the connection was closed.
+// missed records a login rejection that arrived while the connection was closing.
 func (w *worker) missed(c *call) {
 	var f *Failure
 	if w.session == nil && c.out.session == nil && errors.As(c.out.err, &f) && f.Reason == ReasonAuth && !w.switchesToTCP(f) {

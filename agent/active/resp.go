@@ -15,12 +15,11 @@ const (
 	maxDepth = 4
 )
 
-// errProtocol is what is not of the protocol.
+// errProtocol reports a malformed reply.
 var errProtocol = &Failure{Reason: ReasonProtocol, Detail: "the server's reply violates the protocol"}
 
-// resp speaks version 2 of Redis' protocol. The usual client allocates what a
-// server says it is going to send, before it comes; this one reads only what a
-// probe has a use for.
+// resp is a minimal RESP2 client that limits reply sizes. The common client library allocates whatever
+// size the server announces, before the data arrives.
 type resp struct {
 	w io.Writer
 	r *bufio.Reader
@@ -28,20 +27,20 @@ type resp struct {
 
 func newRESP(c net.Conn) *resp { return &resp{w: c, r: bufio.NewReader(c)} }
 
-// value is text (also of a number; nil for a null) or a list.
+// value is a string, a number or an array. Numbers are stored as text. For a null, text is nil.
 type value struct {
 	text []byte
 	list []value
 }
 
-// do sends one command and returns its reply. An error of the server is a
-// Failure that says Answered. The command is overwritten once it is sent.
+// do sends one command and returns its reply. A server error is a Failure with Answered set. The send
+// buffer is overwritten after use.
 func (r *resp) do(args ...string) (value, error) {
 	n := 16
 	for _, a := range args {
 		n += len(a) + 24
 	}
-	// Never grown, so that a password is in it once.
+	// The buffer must not grow, because that would leave a copy of the password in memory.
 	b := make([]byte, 0, n)
 	b = append(strconv.AppendInt(append(b, '*'), int64(len(args)), 10), "\r\n"...)
 	for _, a := range args {
@@ -56,7 +55,6 @@ func (r *resp) do(args ...string) (value, error) {
 	return r.read(0)
 }
 
-// read reads one value.
 func (r *resp) read(depth int) (value, error) {
 	line, err := r.r.ReadSlice('\n')
 	if err == bufio.ErrBufferFull {

@@ -25,12 +25,12 @@ import (
 const (
 	// acceptsConnections is __SO_ACCEPTCON of include/uapi/linux/net.h.
 	acceptsConnections = 0x10000
-	// maxDescriptors bounds the descriptors of a server that are looked at.
+	// maxDescriptors limits how many of a server's file descriptors are inspected.
 	maxDescriptors = 1 << 16
 )
 
-// socketPatience is how long the file system that holds a server's socket is waited for, and how
-// long other sockets are tried, unless the target has awaitSocket. That leaves time for TCP.
+// socketPatience limits both the wait for a socket's file system and the time spent trying further
+// sockets. This leaves time to fall back to TCP. It does not apply if the target sets awaitSocket.
 const socketPatience = timeout / 4
 
 // maxSlowSockets is the number of consecutive timeouts after which the socket's volume is
@@ -45,7 +45,7 @@ func (p *Prober) socketHangs(id string) bool {
 	return w != nil && w.slowSockets.Load() >= maxSlowSockets
 }
 
-// temporaryFailure explains an error of dialUnix that a retry may not repeat. It returns nil for others.
+// temporaryFailure converts a transient error of dialUnix to a Failure. It returns nil for other errors.
 func temporaryFailure(ctx context.Context, err error) *Failure {
 	if errors.Is(err, unix.EAGAIN) {
 		return &Failure{Reason: ReasonTimeout, Detail: "the listen queue of the unix socket is full"}
@@ -56,8 +56,8 @@ func temporaryFailure(ctx context.Context, err error) *Failure {
 	return nil
 }
 
-// dialUnix connects to the first of the server's own unix sockets that will do, as a user of
-// this machine. The server chose where they are: on a volume that does not answer, it may be.
+// dialUnix connects to the server's first usable unix socket, with the host UID user. The server chooses
+// the socket's path, which may be on an unresponsive volume.
 func dialUnix(ctx context.Context, files *peek.Files, procRoot string, t Target, user int) (net.Conn, error) {
 	began, limit := time.Now(), socketPatience
 	if t.awaitSocket {
@@ -91,8 +91,8 @@ func dialUnix(ctx context.Context, files *peek.Files, procRoot string, t Target,
 	return nil, fmt.Errorf("connect to unix socket: %w", err)
 }
 
-// ownSockets returns the paths, as the server named them, of the listening unix
-// sockets that its process holds and that speak the engine's protocol.
+// ownSockets returns the server's listening unix sockets for the client protocol. The paths are as seen
+// by the server.
 func ownSockets(proc string, t Target) ([]string, error) {
 	f, err := os.Open(filepath.Join(proc, "net/unix"))
 	if err != nil {
@@ -117,8 +117,7 @@ func ownSockets(proc string, t Target) ([]string, error) {
 	return out, nil
 }
 
-// speaks tells by its name whether a server's socket is for clients of the
-// engine's own protocol.
+// speaks reports whether a socket's file name indicates the engine's client protocol.
 func speaks(t Target, base string) bool {
 	switch t.Engine.Wire() {
 	case state.WirePostgreSQL:
@@ -183,10 +182,9 @@ func socketsOf(dir string) (map[uint64]bool, error) {
 	return out, nil
 }
 
-// connectBelow connects to a socket by its path inside the process's own root,
-// or below its working directory. A link in there leads nowhere outside of it
-// (RESOLVE_IN_ROOT, from Linux 5.6), and the socket is reached through its
-// descriptor, so that its path may be longer than the 108 bytes of sun_path.
+// connectBelow connects to a socket path inside the process's root or working directory. Symlinks cannot
+// escape that directory (RESOLVE_IN_ROOT, Linux 5.6 and later). It connects through a file descriptor,
+// so the path may exceed the 108 bytes of sun_path.
 func connectBelow(ctx context.Context, proc, p string, user int) (net.Conn, error) {
 	base, how := "root", uint64(unix.RESOLVE_IN_ROOT)
 	if !path.IsAbs(p) {
@@ -215,8 +213,8 @@ func connectBelow(ctx context.Context, proc, p string, user int) (net.Conn, erro
 	})
 }
 
-// isPeer accepts a connection only if a process of the instance listens at its
-// other end: the path could have been taken by another one meanwhile.
+// isPeer returns an error unless the peer is a process of the instance. Another process could have
+// replaced the socket file.
 func isPeer(c net.Conn, t Target) error {
 	raw, err := c.(*net.UnixConn).SyscallConn()
 	if err != nil {

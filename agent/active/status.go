@@ -17,18 +17,18 @@ import (
 )
 
 const (
-	// usualStatusPort is TiKV's unless it is told another.
+	// usualStatusPort is the default status port of TiKV.
 	usualStatusPort = "20180"
-	// maxMetrics bounds a page of which only some lines are kept.
+	// maxMetrics is the size limit for a response that is filtered by line, such as /metrics.
 	maxMetrics = 64 << 20
 )
 
-// HasStatusPort says whether servers of an engine are asked by HTTP, and without a login.
+// HasStatusPort reports whether the agent queries an engine over HTTP, without a login.
 func HasStatusPort(e state.Engine) bool { return e == state.TiKV }
 
-// OpenStatus is Loan.Open for a server with a status port. What its session is asked is a method,
-// a path and a third word: for POST the body, for GET what the lines that are wanted begin with,
-// "" for all. The answer is one row, of the status code and the body.
+// OpenStatus is like Loan.Open for a server with a status port. The session's Ask takes an HTTP method,
+// a path and a third argument. For POST, that is the body. For GET, it is the prefix of the lines to
+// return, or "" for all. The result is one row with the status code and the body.
 func OpenStatus(ctx context.Context, procRoot string, t Target) (*Session, error) {
 	port, err := statusPortOf(procRoot, t)
 	if err != nil {
@@ -40,14 +40,14 @@ func OpenStatus(ctx context.Context, procRoot string, t Target) (*Session, error
 		s := &statusPort{conn, bufio.NewReader(conn)}
 		_, err := s.ask(http.MethodGet, "/status", "")
 		if err != nil && transportFailure(err).Reason != ReasonTimeout {
-			// One that wants TLS hangs up on anything else.
+			// A server that requires TLS closes plaintext connections.
 			return nil, &Failure{Reason: ReasonTLS, Detail: fmt.Sprintf("status port %d does not answer plain HTTP, and the agent has no client certificate for TLS", port)}
 		}
 		return s, err
 	})
 }
 
-// statusPortOf returns the port that a server's command line names, or the usual one.
+// statusPortOf returns the status port from the server's command line, or the default.
 func statusPortOf(procRoot string, t Target) (uint16, error) {
 	line, err := peek.Head(filepath.Join(procRoot, strconv.Itoa(t.PID), "cmdline"), 64<<10)
 	if err != nil {
@@ -67,8 +67,8 @@ func statusPortOf(procRoot string, t Target) (uint16, error) {
 	return uint16(port), nil
 }
 
-// statusPort speaks HTTP on the one connection that it has, so that neither a redirect nor a
-// proxy leads to anybody else.
+// statusPort is an HTTP client on one fixed connection, so redirects and proxies cannot send it to
+// another host.
 type statusPort struct {
 	conn *guarded
 	in   *bufio.Reader
@@ -108,5 +108,5 @@ func (s *statusPort) ask(words ...string) ([][]string, error) {
 	return [][]string{{strconv.Itoa(reply.StatusCode), kept.String()}}, lines.Err()
 }
 
-// Close implements asker. HTTP has no goodbye.
+// Close implements asker. HTTP needs no logout.
 func (*statusPort) Close() {}

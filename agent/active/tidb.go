@@ -5,8 +5,8 @@ import (
 	"net"
 )
 
-// tidb is a session with a server of TiDB. It has neither a role nor a delay: each takes
-// reads and writes, and what they store replicates behind them.
+// tidb is a session with a TiDB server. It reports no role or lag, because every server accepts writes
+// and the storage layer replicates the data.
 type tidb struct{ *mysqlSession }
 
 func loginTiDB(conn net.Conn, t Target, l *Login) (session, error) {

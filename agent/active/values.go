@@ -15,9 +15,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// borrowed returns b as a string without a copy, for drivers that take a
-// password as one. Whoever overwrites b overwrites the string: it must not be
-// used any more by then.
+// borrowed converts b to a string without copying, for drivers that take the password as a string. The
+// string must not be used after b is overwritten.
 func borrowed(b []byte) string {
 	return unsafe.String(unsafe.SliceData(b), len(b))
 }
@@ -35,8 +34,8 @@ func once(conn net.Conn) func(context.Context, string, string) (net.Conn, error)
 	}
 }
 
-// tlsConfig accepts servers whose certificate the CA has signed, whatever their
-// name: the connection is to a process that is known already.
+// tlsConfig accepts any server certificate that the CA has signed. It does not check the host name,
+// because the dialer has already identified the server process.
 func tlsConfig(ca []byte) (*tls.Config, error) {
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(ca) {
@@ -62,16 +61,16 @@ func tlsConfig(ca []byte) (*tls.Config, error) {
 	}, nil
 }
 
-// greetTLS greets a server that speaks TLS alone. Whose certificate it is, the login looks
-// at.
+// greetTLS checks that a server completes a TLS handshake. The certificate is verified later, during the
+// login.
 func greetTLS(conn net.Conn) error {
 	return handshake(tls.Client(conn, &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12}))
 }
 
-// maxHashes is how often a server may have a password hashed for one login.
+// maxHashes is the highest password hash iteration count that a server may request.
 const maxHashes = 1_000_000
 
-// secured returns the connection to log in over: inside TLS where that is asked for.
+// secured wraps conn in TLS if the target requires it.
 func secured(conn net.Conn, t Target, l *Login) (net.Conn, error) {
 	if t.Spec.TLS != state.TLSVerifyCA {
 		return conn, nil
@@ -96,7 +95,7 @@ var (
 	errUntrusted     = errors.New("certificate not signed by the CA")
 )
 
-// tlsOrTransport names what went wrong below SQL.
+// tlsOrTransport classifies a TLS or connection error.
 func tlsOrTransport(err error) error {
 	var record tls.RecordHeaderError
 	var alert tls.AlertError
@@ -109,7 +108,7 @@ func tlsOrTransport(err error) error {
 	return transportFailure(err)
 }
 
-// bytesOf reads a number of bytes; nil where there is none.
+// bytesOf parses a byte count. It returns nil if text is not an integer.
 func bytesOf(text []byte) *int64 {
 	n, err := strconv.ParseInt(string(text), 10, 64)
 	if text == nil || err != nil {
@@ -118,8 +117,8 @@ func bytesOf(text []byte) *int64 {
 	return &n
 }
 
-// secondsOf reads seconds with decimals; nil where there are none. A clock that
-// is ahead makes an age negative: that is no age.
+// secondsOf parses fractional seconds. It returns nil if text is invalid. Negative values, which clock
+// skew can cause, become 0.
 func secondsOf(text []byte) *time.Duration {
 	s, err := strconv.ParseFloat(string(text), 64)
 	if text == nil || err != nil || math.IsNaN(s) || s > float64(math.MaxInt64/int64(time.Second)) {

@@ -14,57 +14,56 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// worker probes one instance. Its goroutine alone uses what mu does not guard.
+// worker probes one instance. Only its own goroutine uses the fields that mu does not guard.
 type worker struct {
 	prober *Prober
 	cancel context.CancelFunc
 	done   chan struct{}
-	// soon ends the pause before the next turn.
+	// soon triggers the next probe immediately.
 	soon chan struct{}
 
-	// target is the one that is probed now; session is logged in to it, over
-	// conn. Both are nil between logins. call is the request in flight.
+	// target is the current target. conn and session are nil while the worker is disconnected. call is
+	// the request in flight.
 	target  Target
 	conn    *guarded
 	session session
 	call    *call
-	// began is when the request in flight was sent, secret the fingerprint of what
-	// was read of the secret last.
+	// began is when the request in flight was sent. secret is the fingerprint of the most recently read
+	// secret.
 	began  time.Time
 	secret string
-	// let says that the newest login was answered and we were let in.
+	// let is true once the latest login has succeeded.
 	let *atomic.Bool
-	// timeouts and fails are those in a row.
+	// timeouts and fails count consecutive timeouts and failures.
 	timeouts, fails int
 	// slowSockets counts the logins that ended with errSlowSocket since the socket last worked.
 	slowSockets atomic.Int32
-	// hungReads and hungWrites are the connections to this process that were
-	// closed over a request without an answer, since the last that had one. The
-	// server may still be at them: a thread that waits does not see its client go.
+	// hungReads and hungWrites count the connections that were closed with an unanswered request, since
+	// this server process last answered. Those sessions may still exist, because a blocked server thread
+	// does not notice a disconnect.
 	hungReads, hungWrites int
-	// writeAt is when the next heartbeat is due, writeFails those that failed in
-	// a row.
+	// writeAt is when the next heartbeat is due. writeFails counts consecutive failed heartbeats.
 	writeAt    time.Time
 	writeFails int
 
 	mu     sync.Mutex
 	wanted Target
-	// proven is the fingerprint of the secret that let us in last. anew says that somebody
-	// waits for a login with the one that there is now.
+	// proven is the fingerprint of the secret of the last successful login. anew requests a new login,
+	// because a caller of Lend needs the current secret to be verified.
 	proven   string
 	anew     bool
 	active   state.Active
 	failures map[string]map[string]uint64
 }
 
-// retarget has the next turn go to t.
+// retarget sets the target for the next probe.
 func (w *worker) retarget(t Target) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.wanted = t
 }
 
-// result returns a copy of what is known.
+// result returns a copy of the latest result.
 func (w *worker) result() *state.Active {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -76,8 +75,8 @@ func (w *worker) result() *state.Active {
 	return &a
 }
 
-// run takes turns until ctx ends. The first comes at a random moment of the
-// first period, so that the instances of a node do not come all at once.
+// run probes periodically until ctx ends. A random initial delay spreads the probes of a node's
+// instances over the period.
 func (w *worker) run(ctx context.Context) {
 	defer close(w.done)
 	defer w.drop()
@@ -97,8 +96,7 @@ func (w *worker) run(ctx context.Context) {
 	}
 }
 
-// turn is one period: it looks after the request in flight, or makes one. It
-// returns how long to wait for the next.
+// turn waits for the request in flight or sends a new one. It returns the delay until the next call.
 func (w *worker) turn(ctx context.Context) time.Duration {
 	w.mu.Lock()
 	next, anew := w.wanted, w.anew
@@ -133,7 +131,7 @@ func (w *worker) turn(ctx context.Context) time.Duration {
 	return w.await(ctx)
 }
 
-// changed says whether the connection to one target is of no use for the other.
+// changed reports whether switching from target a to b requires a new connection.
 func changed(a, b Target) bool {
 	return a.PID != b.PID || a.Engine != b.Engine || a.Namespace != b.Namespace || a.Spec != b.Spec
 }
@@ -196,7 +194,7 @@ func (w *worker) login(ctx context.Context) time.Duration {
 	return w.await(ctx)
 }
 
-// open dials within the time of a request.
+// open connects to the server within the request timeout.
 func (w *worker) open(ctx context.Context, t Target) (*guarded, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -208,10 +206,10 @@ func (w *worker) open(ctx context.Context, t Target) (*guarded, error) {
 	return guard(conn), nil
 }
 
-// connect is the probe without login.
+// connect runs the connect probe, which does not log in.
 func (w *worker) connect(ctx context.Context, e engine) *Failure {
 	began, t := time.Now(), w.target
-	t.Spec.SocketUser = "" // anybody is greeted
+	t.Spec.SocketUser = "" // this probe needs no specific user
 	err := func() error {
 		conn, err := w.open(ctx, t)
 		if err != nil {
@@ -251,14 +249,14 @@ func (w *worker) credentials(ctx context.Context) (*Login, *Failure) {
 	return l, nil
 }
 
-// begin puts a request in flight.
+// begin starts a request in the background.
 func (w *worker) begin(kind string, f func() outcome) {
 	w.conn.allow(maxReply)
 	w.began = time.Now()
 	w.call = start(kind, f)
 }
 
-// await gives the request in flight its time.
+// await waits for the request in flight, up to the timeout, and handles its result.
 func (w *worker) await(ctx context.Context) time.Duration {
 	t := time.NewTimer(timeout)
 	defer t.Stop()
@@ -293,7 +291,7 @@ func (w *worker) await(ctx context.Context) time.Duration {
 	return w.await(ctx)
 }
 
-// readFailed notes a failed login or read.
+// readFailed records a failed login or read.
 func (w *worker) readFailed(c *call) time.Duration {
 	f := asFailure(c.out.err)
 	if w.switchesToTCP(f) {
@@ -307,8 +305,8 @@ func (w *worker) readFailed(c *call) time.Duration {
 	}
 	switch f.Reason {
 	case ReasonAuth:
-		// A session that has lost its rights says nothing of the secret: the next
-		// login does.
+		// An authentication error in an existing session does not show that the secret is invalid. The
+		// next login checks that.
 		if login {
 			w.refuse(f)
 		}
@@ -337,7 +335,7 @@ func (w *worker) readFailed(c *call) time.Duration {
 	return w.backoff()
 }
 
-// answered notes what a read has found.
+// answered records the result of a successful read.
 func (w *worker) answered(c *call) {
 	w.fails, w.timeouts, w.hungReads = 0, 0, 0
 	w.succeeded(c.kind, c.took)
@@ -358,7 +356,7 @@ func (w *worker) answered(c *call) {
 	a.MultiPrimary = r.multiPrimary
 	a.HeartbeatAge, a.HeartbeatPeriod = r.heartbeatAge, 0
 	if r.heartbeatAge != nil {
-		read := max(w.target.Spec.Read, 1) // one is written behind a read
+		read := max(w.target.Spec.Read, 1) // heartbeats are written only after a read
 		a.HeartbeatPeriod = (w.target.Spec.WritePeriod + read - 1) / read * read
 	}
 	if !w.prober.engines[w.target.Engine].beats(a) {
@@ -370,7 +368,7 @@ func (w *worker) writeDue() bool {
 	return w.target.Spec.Write == state.WriteReplicated && w.prober.engines[w.target.Engine].beats(&w.active) && !time.Now().Before(w.writeAt)
 }
 
-// wrote notes how a heartbeat fared.
+// wrote records the result of a heartbeat.
 func (w *worker) wrote(c *call) {
 	if c.out.err == nil {
 		w.timeouts, w.writeFails, w.hungWrites = 0, 0, 0
@@ -386,8 +384,8 @@ func (w *worker) wrote(c *call) {
 	w.postponeWrite()
 }
 
-// drop ends the connection and waits for the request on it to be over. A
-// session with nothing in flight says goodbye.
+// drop closes the connection and waits for the request in flight to return. An idle session logs out
+// first.
 func (w *worker) drop() {
 	if w.conn == nil {
 		return
@@ -395,7 +393,7 @@ func (w *worker) drop() {
 	if w.session != nil && w.call == nil {
 		w.conn.goodbye(w.session.Close)
 	}
-	// Where that fails the connection is closed already.
+	// An error means that the connection is already closed.
 	_ = w.conn.Close()
 	if w.call != nil {
 		<-w.call.done
@@ -404,7 +402,7 @@ func (w *worker) drop() {
 	w.conn, w.session, w.call = nil, nil, nil
 }
 
-// down notes that the server does not answer.
+// down marks the server as down.
 func (w *worker) down() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -413,8 +411,8 @@ func (w *worker) down() {
 	w.active.Up = &up
 }
 
-// unasked notes that the server cannot be asked for want of TLS. One wrong CA would make all
-// servers of a policy look dead.
+// unasked records that a TLS failure prevents the probe. It does not mark the server as down, because
+// one incorrect CA would make all servers of a policy appear dead.
 func (w *worker) unasked(greeted bool) {
 	w.unable(nil, greeted)
 	w.mu.Lock()
@@ -422,7 +420,7 @@ func (w *worker) unasked(greeted bool) {
 	w.active.Note = "the server is not queried because TLS fails: check the probe's tls setting and the CA in its secret"
 }
 
-// forget clears what only an answer tells. It is called with mu held.
+// forget clears the fields that come from the server's response. The caller must hold mu.
 func (w *worker) forget() {
 	a := &w.active
 	a.Up, a.Role, a.ReadOnly, a.Lag, a.LagBytes, a.Replicating, a.HeartbeatAge, a.HeartbeatPeriod, a.Note = nil, "", nil, nil, nil, nil, nil, 0, ""
@@ -433,7 +431,7 @@ func (w *worker) succeeded(kind string, took time.Duration) { w.note(kind, took,
 
 func (w *worker) failed(kind string, took time.Duration, f *Failure) { w.note(kind, took, f) }
 
-// note keeps how a probe fared.
+// note records the duration and error of a probe.
 func (w *worker) note(kind string, took time.Duration, f *Failure) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -454,7 +452,7 @@ func (w *worker) note(kind string, took time.Duration, f *Failure) {
 	w.failures[kind][f.Reason]++
 }
 
-// asFailure returns err in our own words.
+// asFailure converts err to a Failure, which contains no text from the server or driver.
 func asFailure(err error) *Failure {
 	var f *Failure
 	if errors.As(err, &f) {
