@@ -11,55 +11,55 @@ import (
 
 // Server is a session with a server.
 type Server interface {
-	// Ask has it carry out one statement, or one command of Redis in words, and returns the
-	// rows of its answer; a list of Redis' is one row. TiKV is asked by a method of HTTP, a
-	// path, and the body or what the lines that are wanted begin with; its row is status and body.
+	// Ask runs one statement or Redis command and returns the result rows. A Redis array is one row. For
+	// TiKV, the arguments are an HTTP method, a path, and either the request body or a prefix that
+	// filters the response lines. The row then contains the status code and the body.
 	Ask(words ...string) ([][]string, error)
-	// Within gives it so long to answer what it is asked from then on.
+	// Within sets one deadline, counted from now, for all subsequent requests.
 	Within(limit time.Duration) error
 }
 
-// Cache is the cache of a server as it is now.
+// Cache is the current state of a server's cache.
 type Cache struct {
-	// Bytes is the size that was set, UsedBytes what of it is taken.
+	// Bytes is the configured size. UsedBytes is the part that is in use.
 	Bytes, UsedBytes int64
-	// TouchedBytes is what of it the server has ever used, where it is told apart from all else
-	// that the server has; 0 where it is not.
+	// TouchedBytes is the part of the cache that the server has ever used. It is 0 if the cache cannot
+	// be distinguished from the server's other memory.
 	TouchedBytes int64
-	// Unit is what sizes are multiples of; at least 1.
+	// Unit is the granularity of sizes. It is at least 1.
 	Unit int64
-	// MaxBytes is the most that the server takes without a restart; 0 is any size.
+	// MaxBytes is the largest size that needs no restart. 0 means no limit.
 	MaxBytes int64
-	// Changing says that the server is still on its way to another size.
+	// Changing is true while a resize is in progress.
 	Changing bool
-	// GaveUp is what the server said when it gave up a change, however long ago.
+	// GaveUp is the server's message about a failed resize. It may be from an old attempt.
 	GaveUp string
-	// Held says why it cannot be made smaller now; empty where it can. That passes.
+	// Held is the reason why the cache temporarily cannot shrink, or "".
 	Held string
-	// Keeps says why it does not let go of anything; empty where it does. With less than
-	// UsedBytes such a server would refuse writes, or have no less.
+	// Keeps is the reason why the server cannot evict data, or "". With a size below UsedBytes, such a
+	// server would reject writes or keep using the memory.
 	Keeps string
 }
 
 const (
-	// answer is how long a server has for a question.
+	// answer limits the time for reading a server's settings.
 	answer = 10 * time.Second
-	// pace is how often a change under way is looked at.
+	// pace is the interval between checks of a resize in progress.
 	pace = 250 * time.Millisecond
-	// begins is how long a server may take to begin with one.
+	// begins is how long a server may take to start a resize.
 	begins = 5 * time.Second
 )
 
-// ErrHeld is wrapped where a cache cannot be made smaller for the moment, see Cache.Held.
+// ErrHeld means that a cache temporarily cannot shrink. See Cache.Held.
 var ErrHeld = errors.New("the cache cannot shrink now")
 
-// errNotNow is of a server that may take a size when it is asked again.
+// errNotNow means that the server may accept the size on a retry.
 var errNotNow = errors.New("not now")
 
-// lever is how the cache of one engine is read and set.
+// lever contains the functions that read and resize one kind of cache.
 type lever struct {
 	read func(s Server) (Cache, error)
-	// set asks for a size, and returns when the server has taken it on or done it.
+	// set requests a size. It returns when the server has accepted or completed the resize.
 	set func(s Server, bytes int64) error
 }
 
@@ -74,8 +74,7 @@ func levers() map[state.Engine]lever {
 	}
 }
 
-// Able says why the cache of an engine cannot be sized while it serves; nil where it
-// can.
+// Able returns an error if the engine's cache cannot be resized online.
 func Able(e state.Engine) error {
 	if _, ok := levers()[e.Traits().Cache]; ok {
 		return nil
@@ -89,8 +88,8 @@ func Able(e state.Engine) error {
 	return fmt.Errorf("the cache of %s cannot be resized online", e)
 }
 
-// CheckLimit refuses a memory limit that a setting of the server's is in the way of which is not the
-// instance's own, and so cannot follow. Of most engines it asks nothing.
+// CheckLimit rejects a memory limit that conflicts with a cluster-wide setting, which the agent cannot
+// adjust for one instance. Only TiDB has such a setting.
 func CheckLimit(s Server, e state.Engine, limit int64) error {
 	if e != state.TiDB {
 		return nil
@@ -117,24 +116,23 @@ func Read(s Server, e state.Engine) (Cache, error) {
 	return c, nil
 }
 
-// Full is what a server will have in use once its cache has a size and is full, by what it has
-// in use now.
+// Full estimates the server's memory usage with a full cache of the given size. inUse is its current
+// usage.
 func (c Cache) Full(inUse, size int64) int64 {
 	if touched := c.TouchedBytes; touched > 0 {
-		if touched > inUse { // pages that came again and again were counted each time
+		if touched > inUse { // pages that were loaded repeatedly were counted each time
 			touched = c.UsedBytes
 		}
 		return max(0, inUse-touched) + size
 	}
-	// An allocator may still have what was let go of, and fill the cache with that.
+	// The allocator may still have freed memory, which it can reuse for the cache.
 	return max(inUse-max(0, min(c.UsedBytes, c.Bytes)-size), size)
 }
 
-// Fit returns the size that a wish comes to: whole units, rounded down, so that a cache
-// never takes more than it was given.
+// Fit rounds a size down to a multiple of Unit, so that the cache never exceeds the requested size.
 func (c Cache) Fit(bytes int64) int64 { return bytes / c.Unit * c.Unit }
 
-// Check refuses a size that the server would not take or not survive.
+// Check returns an error if the server would reject the size or could not operate with it.
 func (c Cache) Check(bytes int64) error {
 	switch to := c.Fit(bytes); {
 	case to <= 0:
@@ -149,9 +147,9 @@ func (c Cache) Check(bytes int64) error {
 	return nil
 }
 
-// Set gives a server's cache a size and waits until the server has it, or ctx ends. What
-// is in the way for a while, such as a change that was asked for before, is waited for. An
-// error after the beginning leaves the server on its way or where it was; Read tells.
+// Set resizes a server's cache and waits until the resize completes or ctx ends. It first waits for
+// temporary obstacles, such as an earlier resize. After an error, the resize may still be in progress.
+// Call Read to find out.
 func Set(ctx context.Context, s Server, e state.Engine, bytes int64) (Cache, error) {
 	c, err := Read(s, e)
 	for err == nil && (c.Changing || c.Held != "" && c.Fit(bytes) < c.Bytes) {
@@ -182,8 +180,8 @@ func Set(ctx context.Context, s Server, e state.Engine, bytes int64) (Cache, err
 	if err != nil {
 		return c, fmt.Errorf("set the cache to %dMi: %w", to>>20, err)
 	}
-	// Some say the new size at once, others when it is there, and a thread of the server's
-	// may need a moment to begin.
+	// Some servers report the new size immediately, others only when the resize completes. The server's
+	// background thread may also take a moment to start.
 	for asked := time.Now(); ; {
 		c, err = Read(s, e)
 		switch {
@@ -202,7 +200,7 @@ func Set(ctx context.Context, s Server, e state.Engine, bytes int64) (Cache, err
 	}
 }
 
-// rest waits for the pace; its error says what was waited for.
+// rest sleeps for one poll interval. If ctx ends first, it returns an error that starts with what.
 func rest(ctx context.Context, what string) error {
 	select {
 	case <-ctx.Done():

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// readInnoDB reads the size of the buffer pool. Until MariaDB 10.11.12, 11.4.6 and
-// 11.8.2, and in MySQL, it has whole chunks of each of its instances, and a thread of the
-// server's brings a new size about; since then it has whole MiB and SET waits for it.
+// readInnoDB reads the state of the buffer pool. In MySQL and older MariaDB, the size is a multiple of
+// the chunk size times the number of pool instances, and a background thread resizes it. Since MariaDB
+// 10.11.12, 11.4.6 and 11.8.2, the size is a multiple of 1 MiB, and SET waits for the resize.
 func readInnoDB(s Server) (Cache, error) {
 	v, err := named(s, "SHOW /* mooring */ GLOBAL VARIABLES LIKE 'innodb%'")
 	if err != nil {
@@ -27,15 +27,15 @@ func readInnoDB(s Server) (Cache, error) {
 	}
 	page := max(number(v, "innodb_page_size"), 4<<10)
 	c.UsedBytes = (number(st, "innodb_buffer_pool_pages_total") - number(st, "innodb_buffer_pool_pages_free")) * page
-	// Free pages that had data, as of a table that was dropped, are still in memory.
+	// Freed pages, such as those of a dropped table, still occupy memory.
 	came := (number(st, "innodb_pages_read") + number(st, "innodb_pages_created")) * page
 	c.TouchedBytes = min(max(came, c.UsedBytes), c.Bytes)
-	// What the thread says while it works ends in one of these; a server that was just
-	// asked may still say what it said before, hence the look at the pages.
+	// These status messages mark the end of a resize. The status may be stale just after a request, so
+	// the page count is checked too.
 	says := st["innodb_buffer_pool_resize_status"]
 	over := says == "" || strings.HasPrefix(says, "Completed") || strings.HasPrefix(says, "Size did not change")
 	if strings.Contains(says, "failed") || strings.Contains(says, "aborted") {
-		// That stays until the next change.
+		// The message remains until the next resize.
 		c.GaveUp = strings.Map(printable, says)
 		return c, nil
 	}
@@ -45,19 +45,19 @@ func readInnoDB(s Server) (Cache, error) {
 }
 
 func setInnoDB(s Server, bytes int64) error {
-	// MariaDB gives a statement of ours up after two seconds otherwise. MySQL does not know
-	// the variable, and has such a limit for SELECT alone.
+	// Otherwise MariaDB would cancel the statement after the session's two-second timeout. MySQL does
+	// not have this variable, and its timeout applies only to SELECT.
 	_, _ = s.Ask("SET /* mooring */ SESSION max_statement_time=0")
 	_, err := s.Ask("SET /* mooring */ GLOBAL innodb_buffer_pool_size=" + strconv.FormatInt(bytes, 10))
 	if err != nil && strings.HasSuffix(err.Error(), "error 1221") {
-		// MariaDB since 10.11.12 gives up to withdraw pages after a while, as when others read
-		// in the pool at the same time, and goes on from there when it is asked again.
+		// MariaDB 10.11.12 and later stops withdrawing pages after a timeout, for example under
+		// concurrent reads. A retry continues from that point.
 		return fmt.Errorf("%w: %w", errNotNow, err)
 	}
 	return err
 }
 
-// named reads the two columns of a SHOW, names in lower case.
+// named returns the result of a SHOW statement as a map with lowercase names.
 func named(s Server, sql string) (map[string]string, error) {
 	rows, err := s.Ask(sql)
 	if err != nil {
@@ -72,7 +72,7 @@ func named(s Server, sql string) (map[string]string, error) {
 	return out, nil
 }
 
-// number returns 0 for what is none.
+// number parses a value. It returns 0 if the value is missing, invalid or negative.
 func number(all map[string]string, name string) int64 {
 	n, err := strconv.ParseInt(all[name], 10, 64)
 	if err != nil || n < 0 {

@@ -7,13 +7,13 @@ import (
 	"strconv"
 )
 
-// oceanBase is what a server of OceanBase says of itself. Its memory_limit is all that it may
-// take: what tenants may have, and what the server keeps for itself beside that, by a rule of
-// its own where system_memory is 0. The names are those of OceanBase 4.
+// oceanBase contains the memory settings of an OceanBase 4 server. memory_limit covers the tenants'
+// capacity and the server's own reserve. If system_memory is 0, the server chooses the size of that
+// reserve.
 type oceanBase struct {
-	// address is how the cluster calls it, which narrows a setting to this server.
+	// address identifies the server in the cluster. It restricts a setting to this server.
 	address string
-	// capacity and assigned are what tenants may have and have been promised.
+	// capacity is the memory available to tenants, and assigned is the part allocated to them.
 	limit, capacity, assigned int64
 }
 
@@ -49,8 +49,8 @@ func readOceanBase(s Server) (Cache, error) {
 	}, nil
 }
 
-// setOceanBase sets the limit of this server alone; without SERVER it would be that of all
-// in the cluster.
+// setOceanBase sets the limit of one server. Without the SERVER clause, it would apply to the whole
+// cluster.
 func setOceanBase(s Server, bytes int64) error {
 	o, err := lookOceanBase(s)
 	if err != nil {

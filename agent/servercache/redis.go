@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// readRedis reads maxmemory. It is all that the server may hold, not a cache before
-// something else: what does not fit is evicted, or refused where the policy is noeviction.
+// readRedis reads maxmemory, which limits the whole dataset. Above it, the server evicts keys or, with
+// the noeviction policy, rejects writes.
 func readRedis(s Server) (Cache, error) {
 	pair, err := s.Ask("CONFIG", "GET", "maxmemory")
 	if err != nil {
@@ -35,7 +35,7 @@ func readRedis(s Server) (Cache, error) {
 	if c.Keeps, err = keeps(s, memory["maxmemory_policy"]); err != nil {
 		return c, err
 	}
-	// For what waits for replicas and for its log it lets go of nothing (getMaxmemoryState in src/evict.c).
+	// Replication and AOF buffers do not cause eviction (getMaxmemoryState in src/evict.c).
 	c.Changing = c.UsedBytes-number(memory, "mem_not_counted_for_evict") > c.Bytes && c.Keeps == ""
 	if saving["rdb_bgsave_in_progress"] == "1" || saving["aof_rewrite_in_progress"] == "1" {
 		c.Held = "a background save is running and needs additional memory until it finishes"
@@ -43,14 +43,14 @@ func readRedis(s Server) (Cache, error) {
 	return c, nil
 }
 
-// keeps says why a server does not let go of what it holds.
+// keeps returns the reason why the server cannot evict keys, or "".
 func keeps(s Server, policy string) (string, error) {
 	replication, err := info(s, "replication")
 	if err != nil {
 		return "", err
 	}
 	if replication["role"] == "slave" {
-		// Its name before Redis 5, and that of Valkey, answer too.
+		// This query also works with Valkey and with Redis before version 5.
 		own, err := s.Ask("CONFIG", "GET", "replica-ignore-maxmemory")
 		if err != nil {
 			return "", err
@@ -66,11 +66,11 @@ func keeps(s Server, policy string) (string, error) {
 }
 
 func setRedis(s Server, bytes int64) error {
-	// It evicts what is too much before it answers, a part of it at least.
+	// The server evicts at least part of the excess before it replies.
 	if _, err := s.Ask("CONFIG", "SET", "maxmemory", strconv.FormatInt(bytes, 10)); err != nil {
 		return err
 	}
-	// The allocator keeps what was freed until it is told. An account may not be allowed to.
+	// The allocator keeps freed memory until it is purged. The account may lack permission for that.
 	_, _ = s.Ask("MEMORY", "PURGE")
 	return nil
 }

@@ -7,9 +7,8 @@ import (
 	"strings"
 )
 
-// checkTiDB refuses a memory limit that is not above what a server of TiDB takes itself to have.
-// That is a share of the limit, unless somebody has given it in bytes. A server that does not say,
-// as before 6.4, is refused nothing.
+// checkTiDB rejects a memory limit that does not exceed a tidb_server_memory_limit given in bytes. It
+// accepts any limit if the setting is a percentage or is unavailable, as before TiDB 6.4.
 func checkTiDB(s Server, limit int64) error {
 	all, err := named(s, "SHOW /* mooring */ GLOBAL VARIABLES LIKE 'tidb_server_memory_limit'")
 	if err != nil {
@@ -18,7 +17,7 @@ func checkTiDB(s Server, limit int64) error {
 	text := all["tidb_server_memory_limit"]
 	digits := strings.TrimRight(text, "KMGTiB")
 	shift := map[string]int{"K": 10, "M": 20, "G": 30, "T": 40}[strings.TrimRight(text[len(digits):], "iB")]
-	n, err := strconv.ParseFloat(digits, 64) // a percentage is none
+	n, err := strconv.ParseFloat(digits, 64) // fails for a percentage
 	if err != nil || math.Ldexp(n, shift) < float64(limit) {
 		return nil
 	}

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// tikvSize is a size in TiKV's configuration: a number of bytes, or a text such as "3686MiB"
-// (ReadableSize in components/tikv_util/src/config.rs there). One that is not set is 0.
+// tikvSize is a size in TiKV's configuration: a number of bytes, or a string such as "3686MiB"
+// (ReadableSize in components/tikv_util/src/config.rs). An unset size is 0.
 type tikvSize int64
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -29,7 +29,7 @@ func (s *tikvSize) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// askTiKV returns the body of an answer, also of one that is an error.
+// askTiKV sends an HTTP request. It returns the response body even if the status is an error.
 func askTiKV(s Server, method, path, with string) (string, error) {
 	rows, err := s.Ask(method, path, with)
 	if err != nil {
@@ -42,7 +42,7 @@ func askTiKV(s Server, method, path, with string) (string, error) {
 	return body, err
 }
 
-// readTiKV reads the block cache that all stores of a server have in common.
+// readTiKV reads the state of the server's shared block cache.
 func readTiKV(s Server) (Cache, error) {
 	body, err := askTiKV(s, "GET", "/config", "")
 	if err != nil {
@@ -66,14 +66,15 @@ func readTiKV(s Server) (Cache, error) {
 	}
 	c := Cache{Bytes: int64(cache.Capacity), Unit: 1}
 	if config.Limit > 0 {
-		// That is set when it starts. With nine tenths of it in use (memory-usage-high-water) it takes
-		// itself to be short of memory, whatever its cgroup has, and may refuse messages of Raft.
+		// memory-usage-limit is fixed at startup. At 90% of it (memory-usage-high-water), TiKV may
+		// reject Raft messages, regardless of the cgroup limit.
 		c.MaxBytes = max(c.Bytes, int64(config.Limit)/10*9)
 	}
 	if body, err = askTiKV(s, "GET", "/metrics", "tikv_engine_block_cache_size_bytes{"); err != nil {
 		return Cache{}, err
 	}
-	// Each of its databases tells of the same cache, and none before its metrics are first collected.
+	// Each internal database reports the same shared cache. The metric is absent until TiKV first
+	// collects it.
 	for line := range strings.Lines(body) {
 		_, value, _ := strings.Cut(line, "} ")
 		used, err := strconv.ParseFloat(strings.TrimSpace(value), 64)
@@ -82,14 +83,14 @@ func readTiKV(s Server) (Cache, error) {
 		}
 		c.UsedBytes = max(c.UsedBytes, int64(used))
 	}
-	// What else it has in use is no room for the cache, also where that is empty.
+	// Use at least 1, so that Full never counts the server's other memory as reusable for the cache.
 	c.TouchedBytes = max(1, min(c.UsedBytes, c.Bytes))
 	return c, nil
 }
 
-// setTiKV sets the size until the server restarts. One that does not know of persist
-// (https://github.com/tikv/tikv/pull/15587) writes it into its configuration file, and has the size
-// all the same where it cannot, as in a pod (update_config in src/server/status_server/mod.rs there).
+// setTiKV sets the size until the server restarts. Versions without the persist parameter
+// (https://github.com/tikv/tikv/pull/15587) also write their configuration file. If that fails, as it
+// does in a pod, the size still applies (update_config in src/server/status_server/mod.rs).
 func setTiKV(s Server, bytes int64) error {
 	body, err := askTiKV(s, "POST", "/config?persist=false", fmt.Sprintf(`{"storage.block-cache.capacity": "%dB"}`, bytes))
 	if strings.HasPrefix(body, "config changed, but failed to persist") {

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// readWiredTiger reads the cache of MongoDB's storage engine. It may hold more than its size
-// for a while, which threads of the server's own let go.
+// readWiredTiger reads the state of MongoDB's cache. Usage may exceed the size until the eviction
+// threads catch up.
 func readWiredTiger(s Server) (Cache, error) {
 	rows, err := s.Ask(`{"serverStatus": 1, "repl": 0, "metrics": 0, "locks": 0}`,
 		"wiredTiger/cache/maximum bytes configured", "wiredTiger/cache/bytes currently in the cache")
@@ -26,20 +26,20 @@ func readWiredTiger(s Server) (Cache, error) {
 	if c.UsedBytes, err = strconv.ParseInt(rows[0][1], 10, 64); err != nil {
 		return Cache{}, errors.New("the WiredTiger cache usage is not a number")
 	}
-	// The allocator may still have more of it. Connections and queries have memory there, too, and
-	// to take that for room of the cache would be too little.
+	// The allocator may retain more freed cache memory, but connections and queries use the same
+	// allocator. Counting its memory as cache would underestimate the server's needs.
 	c.TouchedBytes = min(c.UsedBytes, c.Bytes)
 	return c, nil
 }
 
-// eager is the parameter by which the allocator returns freed memory at once. It would keep it
-// for a larger cache. MongoDB 8 takes it for nothing, and returns memory after minutes or not at
-// all, so that a smaller limit may be refused for what is still in use.
+// eager is the parameter that makes the allocator release freed memory immediately instead of keeping it
+// for reuse. MongoDB 8 ignores it and releases memory after minutes or never. A lower limit may then be
+// rejected because the memory is still in use.
 const eager = "tcmallocAggressiveMemoryDecommit"
 
-// setWiredTiger waits until a smaller cache is no fuller than it may be. What the allocator was
-// told for that is taken back. An attempt that is cut off, by its deadline or as the agent is
-// killed, leaves it so until the server restarts, which costs that some time and no data.
+// setWiredTiger sets the cache size. For a shrink, it temporarily enables aggressive decommit and waits
+// until usage fits the new size. If it times out or the agent is killed, that setting stays enabled
+// until the server restarts. This costs some performance but no data.
 func setWiredTiger(s Server, bytes int64) error {
 	size := fmt.Sprintf(`{"setParameter": 1, "wiredTigerEngineRuntimeConfig": "cache_size=%dM"}`, bytes>>20)
 	c, err := readWiredTiger(s)
@@ -50,7 +50,7 @@ func setWiredTiger(s Server, bytes int64) error {
 		_, err = s.Ask(size)
 		return err
 	}
-	// A server with another allocator does not know it, and one where it is on keeps it.
+	// Leave the parameter unchanged if it is already enabled or the server uses another allocator.
 	was, err := s.Ask(`{"getParameter": 1, "`+eager+`": 1}`, eager)
 	if err == nil && len(was) == 1 && len(was[0]) == 1 && was[0][0] == "0" {
 		if _, err := s.Ask(`{"setParameter": 1, "` + eager + `": 1}`); err == nil {
