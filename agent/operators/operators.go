@@ -47,7 +47,7 @@ type Operator struct {
 	OnResize ResizeEffect
 	// ResizeThrough says how to resize through the operator. It completes the sentence "To resize it, ...".
 	ResizeThrough string
-	// Template replaces ResizeThrough where one patch can do that.
+	// Template is used instead of ResizeThrough if a single patch can change the resources.
 	Template Template
 }
 
@@ -181,7 +181,7 @@ func Auxiliary(labels map[string]string) bool {
 // controller. The reference is nil if no operator in the table owns the pod.
 func ByOwner(pod metav1.Object) (Operator, *metav1.OwnerReference) {
 	for _, ref := range pod.GetOwnerReferences() {
-		// Of several rows with this owner, the labels select one. The last is the general one.
+		// If several rows have this owner, the labels select one. The last row is the fallback.
 		var found *Operator
 		for i := range table {
 			if !slices.ContainsFunc(table[i].Owners, func(o Owner) bool { return o.match(ref) }) {
@@ -199,8 +199,9 @@ func ByOwner(pod metav1.Object) (Operator, *metav1.OwnerReference) {
 	return Operator{}, nil
 }
 
-// OnResize returns what happens after a pod is resized in place, and the owner that causes it. It goes by
-// owners, not labels: a built-in workload never reacts, whichever operator created it.
+// OnResize returns what happens after a pod is resized in place, and the owner that causes it. It uses
+// owner references instead of labels, because a built-in workload never reacts, even if an operator
+// created it.
 func OnResize(pod metav1.Object) (ResizeEffect, Operator, *metav1.OwnerReference) {
 	if op, ref := ByOwner(pod); ref != nil {
 		return op.OnResize, op, ref
