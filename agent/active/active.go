@@ -22,11 +22,11 @@ const (
 	lockTimeout   = time.Second
 	// The worker closes the connection after maxTimeouts consecutive timeouts. After closing maxHung
 	// connections with unanswered requests, it keeps the next one open and waits. That wait grows from
-	// shortPatience to longPatience.
-	maxTimeouts   = 3
-	maxHung       = 2
-	shortPatience = 4 * time.Minute
-	longPatience  = time.Hour
+	// minHangWait to maxHangWait.
+	maxTimeouts = 3
+	maxHung     = 2
+	minHangWait = 4 * time.Minute
+	maxHangWait = time.Hour
 	// maxBackoff is the longest pause between attempts. authPause is the shortest pause before the
 	// worker rereads a missing or rejected secret.
 	maxBackoff = time.Minute
@@ -57,9 +57,9 @@ type Login struct {
 	Password []byte `json:"-"`
 	// CA is a PEM bundle for state.TLSVerifyCA.
 	CA []byte
-	// asked contains the probe's settings for a login without a password. It is part of the fingerprint,
+	// settings contains the probe's settings for a login without a password. It is part of the fingerprint,
 	// so changing the settings allows another attempt after a rejection.
-	asked string
+	settings string
 }
 
 // wipe overwrites the password.
@@ -73,7 +73,7 @@ func (p *Prober) login(ctx context.Context, t Target) (*Login, error) {
 	case !t.Engine.Traits().SocketLogin:
 		return nil, errors.New("socketUser is supported only for PostgreSQL, MySQL, MariaDB and Percona Server")
 	}
-	return &Login{Username: t.Spec.SocketUser, asked: fmt.Sprint(t.Spec)}, nil
+	return &Login{Username: t.Spec.SocketUser, settings: fmt.Sprint(t.Spec)}, nil
 }
 
 // Secrets reads credentials. The caller must wipe the result after use. Errors are shown to users, so
@@ -165,7 +165,7 @@ func (p *Prober) Results() map[string]*state.Active {
 	workers := maps.Clone(p.workers)
 	out := make(map[string]*state.Active, len(p.targets))
 	for id, t := range p.targets {
-		if !p.able(t) {
+		if !p.supports(t) {
 			out[id] = unknownEngine(t.Engine)
 		}
 	}
@@ -178,8 +178,8 @@ func (p *Prober) Results() map[string]*state.Active {
 	return out
 }
 
-// able reports whether the target's engine can be probed.
-func (p *Prober) able(t Target) bool {
+// supports reports whether the target's engine can be probed.
+func (p *Prober) supports(t Target) bool {
 	_, ok := p.engines[t.Engine]
 	return ok
 }
@@ -193,22 +193,22 @@ func unknownEngine(e state.Engine) *state.Active {
 // Run probes until ctx ends; then all connections are closed and it returns nil.
 func (p *Prober) Run(ctx context.Context) error {
 	for {
-		p.follow(ctx)
+		p.syncWorkers(ctx)
 		select {
 		case <-ctx.Done():
 			p.Set(nil)
-			p.follow(ctx)
+			p.syncWorkers(ctx)
 			return nil
 		case <-p.changed:
 		}
 	}
 }
 
-// follow starts and stops workers so that each target has one.
-func (p *Prober) follow(ctx context.Context) {
+// syncWorkers starts and stops workers so that each target has one.
+func (p *Prober) syncWorkers(ctx context.Context) {
 	p.mu.Lock()
 	targets := maps.Clone(p.targets)
-	maps.DeleteFunc(targets, func(_ string, t Target) bool { return !p.able(t) })
+	maps.DeleteFunc(targets, func(_ string, t Target) bool { return !p.supports(t) })
 	var gone []*worker
 	for id, w := range p.workers {
 		if _, ok := targets[id]; !ok {

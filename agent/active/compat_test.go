@@ -17,12 +17,12 @@ func TestCompatRefusedLogins(t *testing.T) {
 		r.save = func(data []byte) { compat.Write(t, dir, name, data) }
 		r.by["db/orders-0"] = refusal{Secret: r.fingerprint(login), Count: maxRefusals, At: compat.Time}
 		r.by["db/orders-1"] = *compat.Filled[refusal]()
-		r.keep()
+		r.persist()
 	}, func(t *testing.T, dir string) {
 		stored, r := compat.Read(t, dir, name), newRefusals()
 		require.NoError(t, r.restore(stored))
-		compat.Whole(t, stored, keptRefusals{Key: r.key[:], Refused: r.by})
-		_, stopped := r.judge("db/orders-0", r.fingerprint(login))
+		compat.Whole(t, stored, storedRefusals{Key: r.key[:], Refused: r.by})
+		_, stopped := r.retryDelay("db/orders-0", r.fingerprint(login))
 		require.True(t, stopped, "an upgrade must not retry a rejected password")
 	})
 }

@@ -51,7 +51,7 @@ func dialer(files *peek.Files, procRoot string) Dial {
 // dialTCP connects to the server's listening address from inside its network namespace.
 func dialTCP(ctx context.Context, procRoot string, t Target) (net.Conn, error) {
 	proc := filepath.Join(procRoot, strconv.Itoa(t.PID))
-	addrs, err := listens(proc, t.Ports)
+	addrs, err := listenAddresses(proc, t.Ports)
 	if err != nil {
 		return nil, err
 	}
@@ -90,18 +90,18 @@ func dialTCP(ctx context.Context, procRoot string, t Target) (net.Conn, error) {
 // Address returns the address at which clients in the same network namespace can reach the server
 // process.
 func Address(procRoot string, pid int, ports []uint16) (netip.AddrPort, error) {
-	addrs, err := listens(filepath.Join(procRoot, strconv.Itoa(pid)), ports)
+	addrs, err := listenAddresses(filepath.Join(procRoot, strconv.Itoa(pid)), ports)
 	if err != nil {
 		return netip.AddrPort{}, err
 	}
 	return addrs[0], nil
 }
 
-// listens returns the addresses for the server's lowest port, which is the client port if there are
+// listenAddresses returns the addresses for the server's lowest port, which is the client port if there are
 // several. It prefers loopback, because MySQL never blocks that host. Other processes in the network
 // namespace may listen on the same port at another address, so only the server's own sockets count. A
 // second address, if any, is the fallback for when IPv6 is disabled.
-func listens(proc string, ports []uint16) ([]netip.AddrPort, error) {
+func listenAddresses(proc string, ports []uint16) ([]netip.AddrPort, error) {
 	if len(ports) == 0 {
 		return nil, &Failure{Reason: ReasonGone, Detail: "the server listens on no TCP port and its unix socket cannot be used"}
 	}
@@ -121,14 +121,14 @@ func listens(proc string, ports []uint16) ([]netip.AddrPort, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read %s: %w", name, err)
 		}
-		all, err := listening(f, port)
+		all, err := parseListeners(f, port)
 		f.Close()
 		if err != nil {
 			return nil, fmt.Errorf("read %s: %w", name, err)
 		}
 		for _, l := range all {
 			if own[l.inode] {
-				found, any6 = append(found, l.reached()), any6 || l.addr == netip.IPv6Unspecified()
+				found, any6 = append(found, l.dialAddress()), any6 || l.addr == netip.IPv6Unspecified()
 			} else {
 				others[l.addr] = true
 			}
@@ -157,8 +157,8 @@ type listener struct {
 	inode uint64
 }
 
-// reached returns the address to dial. It maps a wildcard address to loopback.
-func (l listener) reached() netip.Addr {
+// dialAddress returns the address to dial. It maps a wildcard address to loopback.
+func (l listener) dialAddress() netip.Addr {
 	switch l.addr {
 	case netip.IPv4Unspecified():
 		return netip.AddrFrom4([4]byte{127, 0, 0, 1})
@@ -168,9 +168,9 @@ func (l listener) reached() netip.Addr {
 	return l.addr
 }
 
-// listening parses /proc/net/tcp or tcp6 and returns the listeners on a port. The kernel lists listening
+// parseListeners parses /proc/net/tcp or tcp6 and returns the listeners on a port. The kernel lists listening
 // sockets first (tcp_get_idx in net/ipv4/tcp_ipv4.c).
-func listening(r io.Reader, port uint16) ([]listener, error) {
+func parseListeners(r io.Reader, port uint16) ([]listener, error) {
 	var out []listener
 	lines := bufio.NewScanner(r)
 	for first := true; lines.Scan(); first = false {

@@ -33,7 +33,7 @@
 // probe retries it once an hour.
 //
 // The record of failed logins survives the temporary absence of an instance and an agent restart. It
-// contains only a keyed fingerprint of the secret (refusals.go). The probe reads the password for each
+// contains only a keyed fingerprint of the secret (failed_logins.go). The probe reads the password for each
 // login and overwrites it afterwards. Copies in the driver and the API client are left to the garbage
 // collector. Errors and notes contain fixed messages and error codes, never text from a server or
 // driver.
@@ -47,7 +47,7 @@
 // Faults that need a session (package load) and cache resizes use the probe's credentials. They get them
 // only after the probe has logged in with the current secret, so only the probe ever tries an unverified
 // password. If their login is still rejected, that counts as a failed login of the probe. A helper
-// process receives the credentials only through a pipe (lend.go).
+// process receives the credentials only through a pipe (shared_login.go).
 //
 // TiKV has no probe and no login. The agent reads and resizes its cache over plain HTTP on the status
 // port (status.go).

@@ -21,20 +21,20 @@ type engine struct {
 	greet func(conn net.Conn, t Target) error
 	// login logs in over conn. If the server does not respond, it blocks until conn is closed.
 	login func(conn net.Conn, t Target, l *Login) (session, error)
-	// writes is true if the engine supports heartbeats.
-	writes bool
-	// alike is true if all servers accept writes, regardless of their role. They also share accounts and
+	// heartbeat is true if the engine supports heartbeats.
+	heartbeat bool
+	// multiPrimary is true if all servers accept writes, regardless of their role. They also share accounts and
 	// failed-login counters.
-	alike bool
+	multiPrimary bool
 }
 
-// beats reports whether the probe may write heartbeats to a server. A primary that replicates from
+// acceptsHeartbeat reports whether the probe may write heartbeats to a server. A primary that replicates from
 // another source is excluded, because the write would make it diverge from that source.
-func (e engine) beats(a *state.Active) bool {
-	if e.alike {
-		return e.writes && (a.ReadOnly == nil || !*a.ReadOnly)
+func (e engine) acceptsHeartbeat(a *state.Active) bool {
+	if e.multiPrimary {
+		return e.heartbeat && (a.ReadOnly == nil || !*a.ReadOnly)
 	}
-	return e.writes && a.Role == state.RolePrimary && a.Replicating == nil
+	return e.heartbeat && a.Role == state.RolePrimary && a.Replicating == nil
 }
 
 // session is an authenticated connection. If the server does not respond, its methods block until the
@@ -84,7 +84,7 @@ func engines() map[state.Engine]engine {
 		case state.OceanBase:
 			e.login = loginOceanBase
 		}
-		e.writes, e.alike = traits.Heartbeat, traits.MultiPrimary
+		e.heartbeat, e.multiPrimary = traits.Heartbeat, traits.MultiPrimary
 		all[f.Engine] = e
 	}
 	return all
@@ -135,14 +135,14 @@ type Failure struct {
 
 func (f *Failure) Error() string { return f.Reason + ": " + f.Detail }
 
-// errTooMuch is returned when a reply exceeds the size limit.
-var errTooMuch = errors.New("reply too long")
+// errReplyTooLong is returned when a reply exceeds the size limit.
+var errReplyTooLong = errors.New("reply too long")
 
 // transportFailure classifies a connection-level error.
 func transportFailure(err error) *Failure {
 	var timedOut net.Error
 	switch {
-	case errors.Is(err, errTooMuch):
+	case errors.Is(err, errReplyTooLong):
 		return &Failure{Reason: ReasonProtocol, Detail: fmt.Sprintf("the reply exceeds %d bytes", maxReply)}
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded), errors.As(err, &timedOut) && timedOut.Timeout():
 		return &Failure{Reason: ReasonTimeout, Detail: "no response within 2s"}
@@ -196,34 +196,34 @@ func start(kind string, f func() outcome) *call {
 // maxReply is the maximum size of one reply, in bytes.
 const maxReply = 1 << 20
 
-// guarded is a connection that limits how many bytes can be read.
-type guarded struct {
+// limitedConn is a connection that limits how many bytes can be read.
+type limitedConn struct {
 	net.Conn
 	left atomic.Int64
 }
 
-func guard(c net.Conn) *guarded {
-	g := &guarded{Conn: c}
+func newLimitedConn(c net.Conn) *limitedConn {
+	g := &limitedConn{Conn: c}
 	g.allow(maxReply)
 	return g
 }
 
 // allow lets the server send n bytes from now on.
-func (g *guarded) allow(n int64) { g.left.Store(n) }
+func (g *limitedConn) allow(n int64) { g.left.Store(n) }
 
 // Read implements net.Conn.
-func (g *guarded) Read(b []byte) (int, error) {
+func (g *limitedConn) Read(b []byte) (int, error) {
 	left := g.left.Load()
 	if left <= 0 {
-		return 0, errTooMuch
+		return 0, errReplyTooLong
 	}
 	n, err := g.Conn.Read(b[:min(int64(len(b)), left)])
 	g.left.Add(-int64(n))
 	return n, err
 }
 
-// goodbye runs the logout function f with a short deadline.
-func (g *guarded) goodbye(f func()) {
+// logout runs the logout function f with a short deadline.
+func (g *limitedConn) logout(f func()) {
 	defer func() { _ = recover() }() // the connection is closed next in any case
 	if g.SetDeadline(time.Now().Add(200*time.Millisecond)) == nil {
 		f()

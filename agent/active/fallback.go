@@ -69,5 +69,5 @@ func (r *refusals) setTCP(id string, tcp bool) {
 		older := func(a, b string) int { return r.tcp[a].Compare(r.tcp[b]) }
 		delete(r.tcp, slices.MinFunc(slices.Collect(maps.Keys(r.tcp)), older))
 	}
-	r.keep()
+	r.persist()
 }

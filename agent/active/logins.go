@@ -56,26 +56,26 @@ type File struct{ Path string }
 
 // entry contains the settings of one instance in a File.
 type entry struct {
-	Username    string `json:"username"`
-	Password    hidden `json:"password"`
-	SocketUser  string `json:"socketUser"`
-	CA          string `json:"ca"`
-	Read        string `json:"read"`
-	Write       string `json:"write"`
-	WritePeriod string `json:"writePeriod"`
-	Database    string `json:"database"`
-	TLS         string `json:"tls"`
+	Username    string         `json:"username"`
+	Password    wipeableString `json:"password"`
+	SocketUser  string         `json:"socketUser"`
+	CA          string         `json:"ca"`
+	Read        string         `json:"read"`
+	Write       string         `json:"write"`
+	WritePeriod string         `json:"writePeriod"`
+	Database    string         `json:"database"`
+	TLS         string         `json:"tls"`
 }
 
 // wipe overwrites the password.
 func (e *entry) wipe() { clear(e.Password) }
 
-// hidden is a JSON string that is stored as bytes, so that it can be overwritten.
-type hidden []byte
+// wipeableString is a JSON string that is stored as bytes, so that it can be overwritten.
+type wipeableString []byte
 
 // UnmarshalJSON implements json.Unmarshaler. A string without escapes is copied only into h. Other
 // strings leave temporary copies to the garbage collector.
-func (h *hidden) UnmarshalJSON(b []byte) error {
+func (h *wipeableString) UnmarshalJSON(b []byte) error {
 	if len(b) >= 2 && b[0] == '"' && !bytes.ContainsRune(b, '\\') {
 		*h = slices.Clone(b[1 : len(b)-1])
 		return nil

@@ -31,7 +31,7 @@ func greetMongoDB(conn net.Conn, t Target) error {
 
 // loginMongoDB logs in to MongoDB. It uses the probe's database as the authentication database.
 func loginMongoDB(conn net.Conn, t Target, l *Login) (session, error) {
-	conn, err := secured(conn, t, l)
+	conn, err := withTLS(conn, t, l)
 	if err != nil {
 		return nil, err
 	}
@@ -71,11 +71,11 @@ type mongodb struct {
 	last uint32
 }
 
-// mongoMessage is the OP_MSG opcode of MongoDB 3.6 and later (src/mongo/rpc/op_msg.h). mongoFront is the
+// mongoMessage is the OP_MSG opcode of MongoDB 3.6 and later (src/mongo/rpc/op_msg.h). mongoHeaderSize is the
 // size of the fields before the document: length, requestID, responseTo, opcode, flags and section kind.
 const (
-	mongoMessage = 2013
-	mongoFront   = 21
+	mongoMessage    = 2013
+	mongoHeaderSize = 21
 )
 
 // do runs one command and returns the reply.
@@ -86,22 +86,22 @@ func (s *mongodb) do(db string, command ...bson.E) (bson.Raw, error) {
 	}
 	s.last++
 	order := binary.LittleEndian
-	message := make([]byte, mongoFront, mongoFront+len(asked))
-	order.PutUint32(message, uint32(mongoFront+len(asked)))
+	message := make([]byte, mongoHeaderSize, mongoHeaderSize+len(asked))
+	order.PutUint32(message, uint32(mongoHeaderSize+len(asked)))
 	order.PutUint32(message[4:], s.last)
 	order.PutUint32(message[12:], mongoMessage)
 	if _, err := s.conn.Write(append(message, asked...)); err != nil {
 		return nil, transportFailure(err)
 	}
-	var front [mongoFront]byte
+	var front [mongoHeaderSize]byte
 	if _, err := io.ReadFull(s.conn, front[:]); err != nil {
 		return nil, transportFailure(err)
 	}
 	size := order.Uint32(front[:])
-	if size < mongoFront || size > maxReply || order.Uint32(front[8:]) != s.last || order.Uint32(front[12:]) != mongoMessage || order.Uint32(front[16:]) != 0 || front[20] != 0 {
+	if size < mongoHeaderSize || size > maxReply || order.Uint32(front[8:]) != s.last || order.Uint32(front[12:]) != mongoMessage || order.Uint32(front[16:]) != 0 || front[20] != 0 {
 		return nil, errProtocol
 	}
-	answer := make(bson.Raw, size-mongoFront)
+	answer := make(bson.Raw, size-mongoHeaderSize)
 	if _, err := io.ReadFull(s.conn, answer); err != nil {
 		return nil, transportFailure(err)
 	}
@@ -152,7 +152,7 @@ func (s *mongodb) hello(more ...bson.E) (bson.Raw, error) {
 
 // authenticate logs in with SCRAM, which does not send the password.
 func (s *mongodb) authenticate(db string, l *Login, can []string) error {
-	name, password, prepare := "SCRAM-SHA-256", borrowed(l.Password), scram.SHA256.NewClient
+	name, password, prepare := "SCRAM-SHA-256", unsafeString(l.Password), scram.SHA256.NewClient
 	if !slices.Contains(can, name) && slices.Contains(can, "SCRAM-SHA-1") {
 		sum := md5.Sum([]byte(l.Username + ":mongo:" + password))
 		name, password, prepare = "SCRAM-SHA-1", hex.EncodeToString(sum[:]), scram.SHA1.NewClientUnprepped
@@ -164,14 +164,14 @@ func (s *mongodb) authenticate(db string, l *Login, can []string) error {
 	talk := client.NewConversation()
 	command, payload := []bson.E{{Key: "saslStart", Value: 1}, {Key: "mechanism", Value: name}}, []byte(nil)
 	for {
-		if !affordable(payload) {
+		if !iterationsWithinLimit(payload) {
 			return errProtocol
 		}
-		says, err := talk.Step(string(payload))
+		message, err := talk.Step(string(payload))
 		if err != nil {
 			return &Failure{Reason: ReasonAuth, Detail: "the server could not prove that it knows the password"}
 		}
-		answer, err := s.do(db, append(command, bson.E{Key: "payload", Value: []byte(says)})...)
+		answer, err := s.do(db, append(command, bson.E{Key: "payload", Value: []byte(message)})...)
 		if err != nil {
 			return err
 		}
@@ -192,13 +192,13 @@ func (s *mongodb) authenticate(db string, l *Login, can []string) error {
 	}
 }
 
-// affordable reports whether the SCRAM iteration count is within the limit. The server chooses the count
+// iterationsWithinLimit reports whether the SCRAM iteration count is within the limit. The server chooses the count
 // (i= in RFC 5802). The default is 15,000.
-func affordable(payload []byte) bool {
+func iterationsWithinLimit(payload []byte) bool {
 	for part := range strings.SplitSeq(string(payload), ",") {
 		if text, ok := strings.CutPrefix(part, "i="); ok {
 			n, err := strconv.Atoi(text)
-			return err == nil && n <= maxHashes
+			return err == nil && n <= maxHashIterations
 		}
 	}
 	return true
@@ -224,7 +224,7 @@ func (s *mongodb) Read() (reading, error) {
 	case err != nil:
 		return reading{}, err
 	default:
-		r.lag = behindPrimary(members)
+		r.lag = memberLag(members)
 	}
 	return r, nil
 }
@@ -247,9 +247,9 @@ func roleOf(h bson.Raw) reading {
 	return r
 }
 
-// behindPrimary returns the time between the last operations that the primary and this member applied.
+// memberLag returns the time between the last operations that the primary and this member applied.
 // It returns nil if either is unknown.
-func behindPrimary(status bson.Raw) *time.Duration {
+func memberLag(status bson.Raw) *time.Duration {
 	const primary = 1
 	var own, source time.Time
 	list, _ := status.Lookup("members").ArrayOK()

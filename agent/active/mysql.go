@@ -19,9 +19,9 @@ import (
 // loginMySQL logs in to MySQL, MariaDB and other engines that use MySQL replication.
 func loginMySQL(conn net.Conn, t Target, l *Login) (session, error) {
 	cfg := mysql.NewConfig()
-	cfg.User, cfg.Passwd, cfg.DBName = l.Username, borrowed(l.Password), t.Spec.Database
-	cfg.Net, cfg.Addr, cfg.DialFunc = "tcp", "127.0.0.1:3306", once(conn)
-	if c, ok := conn.(*guarded); ok && unixSocket(c.Conn) {
+	cfg.User, cfg.Passwd, cfg.DBName = l.Username, unsafeString(l.Password), t.Spec.Database
+	cfg.Net, cfg.Addr, cfg.DialFunc = "tcp", "127.0.0.1:3306", dialOnce(conn)
+	if c, ok := conn.(*limitedConn); ok && unixSocket(c.Conn) {
 		// Over a unix socket, caching_sha2_password does not need the server's public key.
 		cfg.Net, cfg.Addr = "unix", "/"
 	}
@@ -58,8 +58,8 @@ type mysqlSession struct {
 	heartbeat bool
 	// maria is true for MariaDB, which has no Group Replication.
 	maria bool
-	// old is true if the server supports only SHOW SLAVE STATUS.
-	old bool
+	// legacySyntax is true if the server supports only SHOW SLAVE STATUS.
+	legacySyntax bool
 	// noGalera is true once the server has reported that it is not a Galera node.
 	noGalera bool
 }
@@ -103,7 +103,7 @@ const (
 
 // Read implements session.
 func (s *mysqlSession) Read() (reading, error) {
-	readOnly, err := s.refuses("read_only")
+	readOnly, err := s.readOnlyFlag("read_only")
 	if err != nil {
 		return reading{}, err
 	}
@@ -127,8 +127,8 @@ func (s *mysqlSession) Read() (reading, error) {
 	return r, nil
 }
 
-// refuses reads a global read-only flag, such as read_only.
-func (s *mysqlSession) refuses(variable string) (*bool, error) {
+// readOnlyFlag reads a global read-only flag, such as read_only.
+func (s *mysqlSession) readOnlyFlag(variable string) (*bool, error) {
 	rows, err := s.query("/* mooring */ SELECT @@GLOBAL." + variable + " AS ro")
 	if err != nil {
 		return nil, err
@@ -159,9 +159,9 @@ func (s *mysqlSession) replication(r *reading) error {
 		}
 	case err != nil:
 		return err
-	case replicates(channels, *r.readOnly):
+	case isReplica(channels, *r.readOnly):
 		r.role = state.RoleReplica
-		r.lag, r.lagBytes = behind(channels)
+		r.lag, r.lagBytes = channelLag(channels)
 		r.replicating, r.note = replicating(channels)
 	case len(channels) > 0:
 		// A replica that was only stopped looks the same as one that was promoted, and a
@@ -235,13 +235,13 @@ func (s *mysqlSession) status() ([]map[string]string, error) {
 	if s.maria {
 		return s.query("SHOW /* mooring */ ALL SLAVES STATUS")
 	}
-	if !s.old {
+	if !s.legacySyntax {
 		rows, err := s.query("SHOW /* mooring */ REPLICA STATUS")
 		var f *Failure
 		if !errors.As(err, &f) || f.Detail != "error 1064" {
 			return rows, err
 		}
-		s.old = true
+		s.legacySyntax = true
 	}
 	return s.query("SHOW /* mooring */ SLAVE STATUS")
 }
@@ -254,9 +254,9 @@ func column(row map[string]string, name string) string {
 	return row[strings.NewReplacer("Source", "Master", "Replica", "Slave").Replace(name)]
 }
 
-// replicates reports whether a server with these channels is a replica. A writable server whose channels
+// isReplica reports whether a server with these channels is a replica. A writable server whose channels
 // are all stopped may have been promoted.
-func replicates(channels []map[string]string, readOnly bool) bool {
+func isReplica(channels []map[string]string, readOnly bool) bool {
 	for _, c := range channels {
 		if readOnly || column(c, "Replica_IO_Running") != "No" || column(c, "Replica_SQL_Running") != "No" {
 			return true
@@ -274,7 +274,7 @@ func replicating(channels []map[string]string) (*bool, string) {
 		if strings.HasPrefix(c["Channel_Name"], "group_replication_") {
 			continue
 		}
-		for _, half := range []struct{ running, errno, says string }{
+		for _, half := range []struct{ running, errno, message string }{
 			{"Replica_IO_Running", "Last_IO_Errno", "the replication I/O thread is not running"},
 			{"Replica_SQL_Running", "Last_SQL_Errno", "the replication SQL thread is not running"},
 		} {
@@ -285,18 +285,18 @@ func replicating(channels []map[string]string) (*bool, string) {
 				return nil, ""
 			}
 			if code := bytesOf([]byte(column(c, half.errno))); code != nil && *code != 0 {
-				half.says += fmt.Sprintf(": error %d", *code)
+				half.message += fmt.Sprintf(": error %d", *code)
 			}
-			stopped = append(stopped, half.says)
+			stopped = append(stopped, half.message)
 		}
 		runs = new(len(stopped) == 0)
 	}
 	return runs, strings.Join(stopped, "; ")
 }
 
-// behind returns the highest lag of all channels. The lag in bytes is known only while the I/O and SQL
+// channelLag returns the highest lag of all channels. The lag in bytes is known only while the I/O and SQL
 // threads are in the same binary log file of the source.
-func behind(channels []map[string]string) (lag *time.Duration, bytes *int64) {
+func channelLag(channels []map[string]string) (lag *time.Duration, bytes *int64) {
 	for _, c := range channels {
 		if l := secondsOf([]byte(column(c, "Seconds_Behind_Source"))); l != nil && (lag == nil || *l > *lag) {
 			lag = l

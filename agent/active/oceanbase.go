@@ -12,8 +12,8 @@ import (
 // oceanBase is a session with OceanBase, which speaks MySQL's protocol.
 type oceanBase struct {
 	*mysqlSession
-	// one is true for a login to a user tenant, and false for the sys tenant.
-	one bool
+	// userTenant is true for a login to a user tenant, and false for the sys tenant.
+	userTenant bool
 }
 
 func loginOceanBase(conn net.Conn, t Target, l *Login) (session, error) {
@@ -50,8 +50,8 @@ func (s oceanBase) Read() (reading, error) {
 	if err != nil {
 		return reading{}, err
 	}
-	r := ofStreams(streams)
-	if !s.one {
+	r := parseLogStreams(streams)
+	if !s.userTenant {
 		r.role, r.note = "", noteSys
 	}
 	return r, nil
@@ -60,13 +60,13 @@ func (s oceanBase) Read() (reading, error) {
 // firstStream is the ID of the initial log stream. Each tenant has exactly one.
 const firstStream = "1"
 
-// ofStreams derives a server's role from a tenant's log streams, each of which has its own leader. The
+// parseLogStreams derives a server's role from a tenant's log streams, each of which has its own leader. The
 // server is the primary if it leads all its streams, including the first, as in a primary zone. It is a
 // replica if it leads none. Streams of a standby tenant (RAW_WRITE) replicate the primary tenant, so
 // their leader also counts as a replica.
 //
 // The lag is the highest of all streams. An idle stream still gets ten entries per second.
-func ofStreams(streams []map[string]string) reading {
+func parseLogStreams(streams []map[string]string) reading {
 	var r reading
 	leads, first, writable := 0, false, false
 	for _, s := range streams {

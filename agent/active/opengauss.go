@@ -55,15 +55,15 @@ func loginOpenGauss(conn net.Conn, t Target, l *Login) (session, error) {
 			return nil, &Failure{Reason: ReasonTLS, Detail: "the server does not support TLS"}
 		}
 	}
-	if conn, err = secured(conn, t, l); err != nil {
+	if conn, err = withTLS(conn, t, l); err != nil {
 		return nil, err
 	}
 	hello := &pgproto3.StartupMessage{ProtocolVersion: gaussVersion, Parameters: maps.Clone(cfg.RuntimeParams)}
 	hello.Parameters["user"], hello.Parameters["database"] = l.Username, cfg.Database
-	if err := tell(conn, hello); err != nil {
+	if err := sendMessage(conn, hello); err != nil {
 		return nil, err
 	}
-	if err := enterGauss(conn, l); err != nil {
+	if err := authenticateGauss(conn, l); err != nil {
 		return nil, err
 	}
 	pg, err := pgconn.Construct(&pgconn.HijackedConn{Conn: conn, ParameterStatuses: map[string]string{}, TxStatus: 'I', Config: cfg})
@@ -73,10 +73,10 @@ func loginOpenGauss(conn net.Conn, t Target, l *Login) (session, error) {
 	return newPostgres(pg, t), nil
 }
 
-// enterGauss answers authentication requests until the server sends ReadyForQuery.
-func enterGauss(conn net.Conn, l *Login) error {
+// authenticateGauss answers authentication requests until the server sends ReadyForQuery.
+func authenticateGauss(conn net.Conn, l *Login) error {
 	for {
-		kind, body, err := hear(conn)
+		kind, body, err := receiveMessage(conn)
 		if err != nil {
 			return err
 		}
@@ -89,7 +89,7 @@ func enterGauss(conn net.Conn, l *Login) error {
 			if answer == "" {
 				continue
 			}
-			if err := tell(conn, &pgproto3.PasswordMessage{Password: answer}); err != nil {
+			if err := sendMessage(conn, &pgproto3.PasswordMessage{Password: answer}); err != nil {
 				return err
 			}
 		case 'E':
@@ -129,7 +129,7 @@ func gaussAnswer(asked []byte, l *Login) (string, error) {
 		// The request has a salt (64 hex digits), a token (8 hex digits) and the iteration count.
 		salt, err1 := hex.DecodeString(string(rest[4:68]))
 		token, err2 := hex.DecodeString(string(rest[68:76]))
-		if times := binary.BigEndian.Uint32(rest[76:]); err1 == nil && err2 == nil && times > 0 && times <= maxHashes {
+		if times := binary.BigEndian.Uint32(rest[76:]); err1 == nil && err2 == nil && times > 0 && times <= maxHashIterations {
 			return gaussProof(l.Password, salt, token, int(times))
 		}
 		return "", errProtocol
@@ -140,25 +140,25 @@ func gaussAnswer(asked []byte, l *Login) (string, error) {
 // gaussProof computes the client proof for a password (RFC 5802, and crypt_verify in
 // src/common/backend/libpq/crypt.cpp).
 func gaussProof(password, salt, token []byte, times int) (string, error) {
-	salted, err := pbkdf2.Key(sha1.New, borrowed(password), salt, times, sha256.Size)
+	salted, err := pbkdf2.Key(sha1.New, unsafeString(password), salt, times, sha256.Size)
 	if err != nil {
 		return "", &Failure{Reason: ReasonError, Detail: "the password cannot be hashed"}
 	}
-	key := keyed(salted, []byte("Client Key"))
+	key := hmacSHA256(salted, []byte("Client Key"))
 	stored := sha256.Sum256(key)
-	proof := keyed(stored[:], token)
+	proof := hmacSHA256(stored[:], token)
 	subtle.XORBytes(proof, proof, key)
 	return hex.EncodeToString(proof), nil
 }
 
-func keyed(key, text []byte) []byte {
+func hmacSHA256(key, text []byte) []byte {
 	h := hmac.New(sha256.New, key)
 	h.Write(text)
 	return h.Sum(nil)
 }
 
-// tell sends one message.
-func tell(conn net.Conn, m pgproto3.FrontendMessage) error {
+// sendMessage sends one message.
+func sendMessage(conn net.Conn, m pgproto3.FrontendMessage) error {
 	b, err := m.Encode(nil)
 	if err != nil {
 		return &Failure{Reason: ReasonError, Detail: "the login is too long to be sent"}
@@ -167,8 +167,8 @@ func tell(conn net.Conn, m pgproto3.FrontendMessage) error {
 	return err
 }
 
-// hear reads one message of at most 64 KiB.
-func hear(conn net.Conn) (kind byte, body []byte, err error) {
+// receiveMessage reads one message of at most 64 KiB.
+func receiveMessage(conn net.Conn) (kind byte, body []byte, err error) {
 	var head [5]byte
 	if _, err := io.ReadFull(conn, head[:]); err != nil {
 		return 0, nil, err

@@ -21,8 +21,8 @@ import (
 // server sees the effective UID of the connecting thread, mapped into the server's user namespace
 // (SO_PEERCRED in unix(7)).
 
-// maxUsers is the maximum size of a container's /etc/passwd, in bytes.
-const maxUsers = 1 << 20
+// maxPasswdBytes is the maximum size of a container's /etc/passwd, in bytes.
+const maxPasswdBytes = 1 << 20
 
 // dialPeer connects as the target's SocketUser. Unless the server is not accepting connections, errors
 // are reported as login failures, because they do not show that the server is down.
@@ -33,9 +33,9 @@ func dialPeer(ctx context.Context, files *peek.Files, procRoot string, t Target)
 	}
 	var conn net.Conn
 	id := 0
-	users, err := files.Read(procRoot, t.PID, "/etc/passwd", maxUsers)
+	users, err := files.Read(procRoot, t.PID, "/etc/passwd", maxPasswdBytes)
 	if err == nil || errors.Is(err, os.ErrNotExist) {
-		id, err = outside(string(numbers), userID(string(users), t.Spec.SocketUser))
+		id, err = hostUID(string(numbers), userID(string(users), t.Spec.SocketUser))
 	}
 	if err == nil {
 		conn, err = dialUnix(ctx, files, procRoot, t, id)
@@ -45,7 +45,7 @@ func dialPeer(ctx context.Context, files *peek.Files, procRoot string, t Target)
 	}
 	if errors.Is(err, os.ErrNotExist) {
 		// The socket does not exist. The server counts as up only if it listens on TCP.
-		if _, nowhere := listens(filepath.Join(procRoot, strconv.Itoa(t.PID)), t.Ports); nowhere != nil {
+		if _, nowhere := listenAddresses(filepath.Join(procRoot, strconv.Itoa(t.PID)), t.Ports); nowhere != nil {
 			return nil, nowhere
 		}
 	}
@@ -70,9 +70,9 @@ func userID(passwd, name string) int {
 	return 0
 }
 
-// outside translates a UID from a user namespace to the agent's namespace (uid_map in
+// hostUID translates a UID from a user namespace to the agent's namespace (uid_map in
 // user_namespaces(7)).
-func outside(uidMap string, id int) (int, error) {
+func hostUID(uidMap string, id int) (int, error) {
 	for line := range strings.Lines(uidMap) {
 		var in, out, n int
 		if _, err := fmt.Sscan(line, &in, &out, &n); err == nil && id >= in && id < in+n {

@@ -25,12 +25,12 @@ func TestWhoConnectsIsWhomTheServerKnowsByThatName(t *testing.T) {
 		{"         0     524288      65536\n", 0, 524288},
 		{"0 1000 1\n1 100000 65536\n", 1, 100000},
 	} {
-		here, err := outside(c.uidMap, c.in)
+		here, err := hostUID(c.uidMap, c.in)
 		require.NoError(t, err)
 		require.Equal(t, c.here, here)
 	}
 	for _, uidMap := range []string{"", "0 524288 100\n", "x y z\n"} {
-		_, err := outside(uidMap, 998)
+		_, err := hostUID(uidMap, 998)
 		require.ErrorContains(t, err, "not mapped in the server's user namespace")
 	}
 }

@@ -63,14 +63,14 @@ func loginPostgres(conn net.Conn, t Target, l *Login) (session, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg.User, cfg.Password = l.Username, borrowed(l.Password)
+	cfg.User, cfg.Password = l.Username, unsafeString(l.Password)
 	if t.Spec.TLS == state.TLSVerifyCA {
 		if cfg.TLSConfig, err = tlsConfig(l.CA); err != nil {
 			return nil, err
 		}
 	}
 	watched := &firstByte{Conn: conn}
-	cfg.DialFunc = once(watched)
+	cfg.DialFunc = dialOnce(watched)
 	cfg.RuntimeParams["lock_timeout"] = strconv.FormatInt(lockTimeout.Milliseconds(), 10)
 	pg, err := pgconn.ConnectConfig(context.Background(), cfg)
 	cfg.Password = ""

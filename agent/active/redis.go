@@ -28,14 +28,14 @@ func greetRedis(conn net.Conn, t Target) error {
 // loginRedis logs in to Redis or Valkey. An empty username selects the password-only AUTH of servers
 // before Redis 6.
 func loginRedis(conn net.Conn, t Target, l *Login) (session, error) {
-	conn, err := secured(conn, t, l)
+	conn, err := withTLS(conn, t, l)
 	if err != nil {
 		return nil, err
 	}
 	s := &redis{r: newRESP(conn)}
-	args := []string{"AUTH", l.Username, borrowed(l.Password)}
+	args := []string{"AUTH", l.Username, unsafeString(l.Password)}
 	if l.Username == "" {
-		args = []string{"AUTH", borrowed(l.Password)}
+		args = []string{"AUTH", unsafeString(l.Password)}
 	}
 	if _, err := s.r.do(args...); err != nil {
 		var f *Failure

@@ -29,9 +29,9 @@ const (
 	maxDescriptors = 1 << 16
 )
 
-// socketPatience limits both the wait for a socket's file system and the time spent trying further
+// socketTimeout limits both the wait for a socket's file system and the time spent trying further
 // sockets. This leaves time to fall back to TCP. It does not apply if the target sets awaitSocket.
-const socketPatience = timeout / 4
+const socketTimeout = timeout / 4
 
 // maxSlowSockets is the number of consecutive timeouts after which the socket's volume is
 // considered unavailable, and a probe logs in over TCP.
@@ -59,7 +59,7 @@ func temporaryFailure(ctx context.Context, err error) *Failure {
 // dialUnix connects to the server's first usable unix socket, with the host UID user. The server chooses
 // the socket's path, which may be on an unresponsive volume.
 func dialUnix(ctx context.Context, files *peek.Files, procRoot string, t Target, user int) (net.Conn, error) {
-	began, limit := time.Now(), socketPatience
+	began, limit := time.Now(), socketTimeout
 	if t.awaitSocket {
 		limit = timeout
 	}
@@ -109,7 +109,7 @@ func ownSockets(proc string, t Target) ([]string, error) {
 	}
 	var out []string
 	for inode, p := range all {
-		if own[inode] && speaks(t, path.Base(p)) {
+		if own[inode] && isClientSocket(t, path.Base(p)) {
 			out = append(out, p)
 		}
 	}
@@ -117,8 +117,8 @@ func ownSockets(proc string, t Target) ([]string, error) {
 	return out, nil
 }
 
-// speaks reports whether a socket's file name indicates the engine's client protocol.
-func speaks(t Target, base string) bool {
+// isClientSocket reports whether a socket's file name indicates the engine's client protocol.
+func isClientSocket(t Target, base string) bool {
 	switch t.Engine.Wire() {
 	case state.WirePostgreSQL:
 		return strings.HasPrefix(base, postgresSocket) || strings.HasPrefix(base, dialectOf(t.Engine).socket)

@@ -19,7 +19,7 @@ func loginTiDB(conn net.Conn, t Target, l *Login) (session, error) {
 
 // Read implements session.
 func (s tidb) Read() (reading, error) {
-	readOnly, err := s.refuses("tidb_super_read_only")
+	readOnly, err := s.readOnlyFlag("tidb_super_read_only")
 	var f *Failure
 	if errors.As(err, &f) && f.Detail == "error 1193" { // no such variable before 5.3.1
 		return reading{}, nil

@@ -15,15 +15,15 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// borrowed converts b to a string without copying, for drivers that take the password as a string. The
+// unsafeString converts b to a string without copying, for drivers that take the password as a string. The
 // string must not be used after b is overwritten.
-func borrowed(b []byte) string {
+func unsafeString(b []byte) string {
 	return unsafe.String(unsafe.SliceData(b), len(b))
 }
 
-// once returns a dial function that hands out conn a single time, so that a
+// dialOnce returns a dial function that hands out conn a single time, so that a
 // driver can neither connect elsewhere nor twice.
-func once(conn net.Conn) func(context.Context, string, string) (net.Conn, error) {
+func dialOnce(conn net.Conn) func(context.Context, string, string) (net.Conn, error) {
 	given := false
 	return func(context.Context, string, string) (net.Conn, error) {
 		if given {
@@ -67,11 +67,11 @@ func greetTLS(conn net.Conn) error {
 	return handshake(tls.Client(conn, &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12}))
 }
 
-// maxHashes is the highest password hash iteration count that a server may request.
-const maxHashes = 1_000_000
+// maxHashIterations is the highest password hash iteration count that a server may request.
+const maxHashIterations = 1_000_000
 
-// secured wraps conn in TLS if the target requires it.
-func secured(conn net.Conn, t Target, l *Login) (net.Conn, error) {
+// withTLS wraps conn in TLS if the target requires it.
+func withTLS(conn net.Conn, t Target, l *Login) (net.Conn, error) {
 	if t.Spec.TLS != state.TLSVerifyCA {
 		return conn, nil
 	}

@@ -25,15 +25,15 @@ type worker struct {
 	// target is the current target. conn and session are nil while the worker is disconnected. call is
 	// the request in flight.
 	target  Target
-	conn    *guarded
+	conn    *limitedConn
 	session session
 	call    *call
 	// began is when the request in flight was sent. secret is the fingerprint of the most recently read
 	// secret.
 	began  time.Time
 	secret string
-	// let is true once the latest login has succeeded.
-	let *atomic.Bool
+	// loggedIn is true once the latest login has succeeded.
+	loggedIn *atomic.Bool
 	// timeouts and fails count consecutive timeouts and failures.
 	timeouts, fails int
 	// slowSockets counts the logins that ended with errSlowSocket since the socket last worked.
@@ -48,12 +48,12 @@ type worker struct {
 
 	mu     sync.Mutex
 	wanted Target
-	// proven is the fingerprint of the secret of the last successful login. anew requests a new login,
+	// verifiedSecret is the fingerprint of the secret of the last successful login. relogin requests a new login,
 	// because a caller of Lend needs the current secret to be verified.
-	proven   string
-	anew     bool
-	active   state.Active
-	failures map[string]map[string]uint64
+	verifiedSecret string
+	relogin        bool
+	active         state.Active
+	failures       map[string]map[string]uint64
 }
 
 // retarget sets the target for the next probe.
@@ -79,7 +79,7 @@ func (w *worker) result() *state.Active {
 // instances over the period.
 func (w *worker) run(ctx context.Context) {
 	defer close(w.done)
-	defer w.drop()
+	defer w.disconnect()
 	wait := time.Duration(w.prober.jitter() * float64(w.target.Spec.Read))
 	t := time.NewTimer(wait)
 	defer t.Stop()
@@ -91,25 +91,25 @@ func (w *worker) run(ctx context.Context) {
 		case <-w.soon:
 			w.fails = 0
 		}
-		wait = w.turn(ctx)
+		wait = w.probe(ctx)
 		t.Reset(time.Duration(float64(wait) * (0.9 + 0.2*w.prober.jitter())))
 	}
 }
 
-// turn waits for the request in flight or sends a new one. It returns the delay until the next call.
-func (w *worker) turn(ctx context.Context) time.Duration {
+// probe waits for the request in flight or sends a new one. It returns the delay until the next call.
+func (w *worker) probe(ctx context.Context) time.Duration {
 	w.mu.Lock()
-	next, anew := w.wanted, w.anew
-	w.anew = false
+	next, relogin := w.wanted, w.relogin
+	w.relogin = false
 	if next.Spec.Write != state.WriteReplicated {
 		w.forgetWrite()
 	}
 	w.mu.Unlock()
-	if anew && w.call == nil {
-		w.drop()
+	if relogin && w.call == nil {
+		w.disconnect()
 	}
-	if changed(w.target, next) {
-		w.drop()
+	if needsReconnect(w.target, next) {
+		w.disconnect()
 		w.fails, w.timeouts = 0, 0
 	}
 	if w.target.PID != next.PID {
@@ -131,8 +131,8 @@ func (w *worker) turn(ctx context.Context) time.Duration {
 	return w.await(ctx)
 }
 
-// changed reports whether switching from target a to b requires a new connection.
-func changed(a, b Target) bool {
+// needsReconnect reports whether switching from target a to b requires a new connection.
+func needsReconnect(a, b Target) bool {
 	return a.PID != b.PID || a.Engine != b.Engine || a.Namespace != b.Namespace || a.Spec != b.Spec
 }
 
@@ -147,12 +147,12 @@ func (w *worker) login(ctx context.Context) time.Duration {
 	}
 	l, f := w.credentials(ctx)
 	if f != nil {
-		w.unable(f, greeted)
+		w.cannotLogIn(f, greeted)
 		return max(w.backoff(), authPause)
 	}
-	if wait, stopped := w.refused(); stopped || wait > 0 {
+	if wait, stopped := w.retryDelay(); stopped || wait > 0 {
 		l.wipe()
-		w.unable(nil, greeted)
+		w.cannotLogIn(nil, greeted)
 		return authPause
 	}
 	t := w.target
@@ -163,11 +163,11 @@ func (w *worker) login(ctx context.Context) time.Duration {
 		f := asFailure(err)
 		if f == errSlowSocket {
 			w.slowSockets.Add(1)
-			w.unable(f, greeted)
+			w.cannotLogIn(f, greeted)
 			return w.backoff()
 		}
 		if f.Reason == ReasonSecret {
-			w.unable(f, greeted)
+			w.cannotLogIn(f, greeted)
 			return max(w.backoff(), authPause)
 		}
 		w.failed(state.ProbeRead, 0, f)
@@ -178,15 +178,15 @@ func (w *worker) login(ctx context.Context) time.Duration {
 		w.slowSockets.Store(0)
 	}
 	w.conn = conn
-	let := &atomic.Bool{}
-	w.let = let
+	loggedIn := &atomic.Bool{}
+	w.loggedIn = loggedIn
 	w.begin(state.ProbeRead, func() outcome {
 		defer l.wipe()
 		s, err := e.login(conn, t, l)
 		if err != nil {
 			return outcome{err: err}
 		}
-		let.Store(true)
+		loggedIn.Store(true)
 		l.wipe()
 		r, err := s.Read()
 		return outcome{reading: r, session: s, err: err}
@@ -195,7 +195,7 @@ func (w *worker) login(ctx context.Context) time.Duration {
 }
 
 // open connects to the server within the request timeout.
-func (w *worker) open(ctx context.Context, t Target) (*guarded, error) {
+func (w *worker) open(ctx context.Context, t Target) (*limitedConn, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	t.TCP = w.prober.refusals.usesTCP(t.ID)
@@ -203,7 +203,7 @@ func (w *worker) open(ctx context.Context, t Target) (*guarded, error) {
 	if err != nil {
 		return nil, err
 	}
-	return guard(conn), nil
+	return newLimitedConn(conn), nil
 }
 
 // connect runs the connect probe, which does not log in.
@@ -227,7 +227,7 @@ func (w *worker) connect(ctx context.Context, e engine) *Failure {
 		f := asFailure(err)
 		w.failed(state.ProbeConnect, time.Since(began), f)
 		if f.Reason == ReasonTLS {
-			w.unasked(false)
+			w.tlsFailed(false)
 		} else {
 			w.down()
 		}
@@ -265,7 +265,7 @@ func (w *worker) await(ctx context.Context) time.Duration {
 	case <-ctx.Done():
 		return 0
 	case <-t.C:
-		return w.late()
+		return w.timedOut()
 	}
 	c := w.call
 	w.call = nil
@@ -275,7 +275,7 @@ func (w *worker) await(ctx context.Context) time.Duration {
 	}
 	if c.out.session != nil {
 		if w.session == nil {
-			w.settled()
+			w.loginSucceeded()
 		}
 		w.session = c.out.session
 	}
@@ -295,37 +295,37 @@ func (w *worker) await(ctx context.Context) time.Duration {
 func (w *worker) readFailed(c *call) time.Duration {
 	f := asFailure(c.out.err)
 	if w.switchesToTCP(f) {
-		w.drop()
+		w.disconnect()
 		return w.target.Spec.Read
 	}
 	w.failed(c.kind, c.took, f)
 	login := w.session == nil
 	if !f.Answered || login || f.Reason == ReasonAuth {
-		w.drop()
+		w.disconnect()
 	}
 	switch f.Reason {
 	case ReasonAuth:
 		// An authentication error in an existing session does not show that the secret is invalid. The
 		// next login checks that.
 		if login {
-			w.refuse(f)
+			w.loginRejected(f)
 		}
 		w.timeouts = 0
-		w.unable(nil, w.prober.engines[w.target.Engine].greet != nil)
+		w.cannotLogIn(nil, w.prober.engines[w.target.Engine].greet != nil)
 		return max(w.backoff(), authPause)
 	case ReasonDenied, ReasonSchema:
 		w.prober.refusals.accept(w.target.ID)
 		w.mu.Lock()
-		w.forget()
+		w.clearStatus()
 		up := true
 		w.active.Up = &up
 		w.mu.Unlock()
 		return w.backoff()
 	case ReasonSecret:
-		w.unable(nil, w.prober.engines[w.target.Engine].greet != nil)
+		w.cannotLogIn(nil, w.prober.engines[w.target.Engine].greet != nil)
 		return max(w.backoff(), authPause)
 	case ReasonTLS:
-		w.unasked(w.prober.engines[w.target.Engine].greet != nil)
+		w.tlsFailed(w.prober.engines[w.target.Engine].greet != nil)
 		return w.backoff()
 	case ReasonTimeout:
 		w.down()
@@ -349,7 +349,7 @@ func (w *worker) answered(c *call) {
 	a := &w.active
 	a.Up, a.Stopped, a.Note = &up, "", r.note
 	if w.hungWrites >= maxHung {
-		hung := fmt.Sprintf("%d consecutive heartbeats timed out: the next one is sent after %v", w.hungWrites, patience(w.hungWrites))
+		hung := fmt.Sprintf("%d consecutive heartbeats timed out: the next one is sent after %v", w.hungWrites, hangWait(w.hungWrites))
 		a.Note = strings.TrimPrefix(a.Note+"; "+hung, "; ")
 	}
 	a.Role, a.ReadOnly, a.Lag, a.LagBytes, a.Replicating = r.role, r.readOnly, r.lag, r.lagBytes, r.replicating
@@ -359,13 +359,13 @@ func (w *worker) answered(c *call) {
 		read := max(w.target.Spec.Read, 1) // heartbeats are written only after a read
 		a.HeartbeatPeriod = (w.target.Spec.WritePeriod + read - 1) / read * read
 	}
-	if !w.prober.engines[w.target.Engine].beats(a) {
+	if !w.prober.engines[w.target.Engine].acceptsHeartbeat(a) {
 		w.forgetWrite()
 	}
 }
 
 func (w *worker) writeDue() bool {
-	return w.target.Spec.Write == state.WriteReplicated && w.prober.engines[w.target.Engine].beats(&w.active) && !time.Now().Before(w.writeAt)
+	return w.target.Spec.Write == state.WriteReplicated && w.prober.engines[w.target.Engine].acceptsHeartbeat(&w.active) && !time.Now().Before(w.writeAt)
 }
 
 // wrote records the result of a heartbeat.
@@ -379,25 +379,25 @@ func (w *worker) wrote(c *call) {
 	f := asFailure(c.out.err)
 	w.failed(c.kind, c.took, f)
 	if !f.Answered {
-		w.drop()
+		w.disconnect()
 	}
 	w.postponeWrite()
 }
 
-// drop closes the connection and waits for the request in flight to return. An idle session logs out
+// disconnect closes the connection and waits for the request in flight to return. An idle session logs out
 // first.
-func (w *worker) drop() {
+func (w *worker) disconnect() {
 	if w.conn == nil {
 		return
 	}
 	if w.session != nil && w.call == nil {
-		w.conn.goodbye(w.session.Close)
+		w.conn.logout(w.session.Close)
 	}
 	// An error means that the connection is already closed.
 	_ = w.conn.Close()
 	if w.call != nil {
 		<-w.call.done
-		w.missed(w.call)
+		w.recordLateRejection(w.call)
 	}
 	w.conn, w.session, w.call = nil, nil, nil
 }
@@ -406,33 +406,33 @@ func (w *worker) drop() {
 func (w *worker) down() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.forget()
+	w.clearStatus()
 	up := false
 	w.active.Up = &up
 }
 
-// unasked records that a TLS failure prevents the probe. It does not mark the server as down, because
+// tlsFailed records that a TLS failure prevents the probe. It does not mark the server as down, because
 // one incorrect CA would make all servers of a policy appear dead.
-func (w *worker) unasked(greeted bool) {
-	w.unable(nil, greeted)
+func (w *worker) tlsFailed(greeted bool) {
+	w.cannotLogIn(nil, greeted)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.active.Note = "the server is not queried because TLS fails: check the probe's tls setting and the CA in its secret"
 }
 
-// forget clears the fields that come from the server's response. The caller must hold mu.
-func (w *worker) forget() {
+// clearStatus clears the fields that come from the server's response. The caller must hold mu.
+func (w *worker) clearStatus() {
 	a := &w.active
 	a.Up, a.Role, a.ReadOnly, a.Lag, a.LagBytes, a.Replicating, a.HeartbeatAge, a.HeartbeatPeriod, a.Note = nil, "", nil, nil, nil, nil, nil, 0, ""
 	a.MultiPrimary = false
 }
 
-func (w *worker) succeeded(kind string, took time.Duration) { w.note(kind, took, nil) }
+func (w *worker) succeeded(kind string, took time.Duration) { w.recordProbe(kind, took, nil) }
 
-func (w *worker) failed(kind string, took time.Duration, f *Failure) { w.note(kind, took, f) }
+func (w *worker) failed(kind string, took time.Duration, f *Failure) { w.recordProbe(kind, took, f) }
 
-// note records the duration and error of a probe.
-func (w *worker) note(kind string, took time.Duration, f *Failure) {
+// recordProbe records the duration and error of a probe.
+func (w *worker) recordProbe(kind string, took time.Duration, f *Failure) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	i := slices.IndexFunc(w.active.Probes, func(p state.ActiveProbe) bool { return p.Kind == kind })

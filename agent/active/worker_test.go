@@ -106,7 +106,7 @@ func (f *fake) login(conn net.Conn, _ Target, l *Login) (session, error) {
 	if string(l.Password) != f.password {
 		return nil, f.denies
 	}
-	return &fakeSession{f: f, conn: conn.(*guarded).Conn.(*fakeConn)}, nil
+	return &fakeSession{f: f, conn: conn.(*limitedConn).Conn.(*fakeConn)}, nil
 }
 
 func (s *fakeSession) Read() (reading, error) {
@@ -174,7 +174,7 @@ func newFake() *fake {
 
 // probing runs a prober of one target over f inside a bubble.
 func probing(t *testing.T, f *fake, s state.ProbeSpec, do func(t *testing.T, p *Prober)) {
-	probingEngine(t, f, s, engine{login: f.login, writes: true}, do)
+	probingEngine(t, f, s, engine{login: f.login, heartbeat: true}, do)
 }
 
 func probingEngine(t *testing.T, f *fake, s state.ProbeSpec, e engine, do func(t *testing.T, p *Prober)) {
@@ -353,7 +353,7 @@ func TestServersThatCountRefusalsTogetherAreAskedOnce(t *testing.T) {
 	for _, e := range []state.Engine{state.TiDB, state.OceanBase} {
 		f := newFake()
 		f.secret[KeyPassword] = []byte("wrong")
-		probingEngine(t, f, spec(), engine{login: f.login, alike: engines()[e].alike}, func(t *testing.T, p *Prober) {
+		probingEngine(t, f, spec(), engine{login: f.login, multiPrimary: engines()[e].multiPrimary}, func(t *testing.T, p *Prober) {
 			after(24 * time.Hour)
 			require.Equal(t, 1, f.count(&f.logins))
 			require.Contains(t, p.Results()["a"].Stopped, "until the secret")
@@ -412,16 +412,16 @@ func TestWhatWasKeptIsBoundedAndReadWithCare(t *testing.T) {
 	r.refuse("a", "s", true, false)
 	r.refuse("b", "s", false, false)
 	require.Len(t, r.by, maxRemembered)
-	_, stopped := r.judge("a", "s")
+	_, stopped := r.retryDelay("a", "s")
 	require.True(t, stopped)
-	wait, stopped := r.judge("b", "s")
+	wait, stopped := r.retryDelay("b", "s")
 	require.False(t, stopped)
 	require.Positive(t, wait)
 	// A clock that was set back makes nothing wait for longer than anew.
-	data, err := json.Marshal(keptRefusals{Key: r.key[:], Refused: map[string]refusal{"c": {Secret: "s", Count: 1, At: time.Now().AddDate(1, 0, 0)}}})
+	data, err := json.Marshal(storedRefusals{Key: r.key[:], Refused: map[string]refusal{"c": {Secret: "s", Count: 1, At: time.Now().AddDate(1, 0, 0)}}})
 	require.NoError(t, err)
 	require.NoError(t, r.restore(data))
-	wait, _ = r.judge("c", "s")
+	wait, _ = r.retryDelay("c", "s")
 	require.LessOrEqual(t, wait, confirmAfter)
 }
 

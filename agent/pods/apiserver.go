@@ -16,18 +16,18 @@ import (
 )
 
 const (
-	// askEvery is the interval between health checks of the API server. answerWithin is their timeout.
-	askEvery     = 10 * time.Second
-	answerWithin = 5 * time.Second
-	// askResizeEvery is the interval between checks for pods/resize. The API server may be upgraded or
+	// healthInterval is the interval between health checks of the API server. healthTimeout is their timeout.
+	healthInterval = 10 * time.Second
+	healthTimeout  = 5 * time.Second
+	// featureInterval is the interval between checks for pods/resize. The API server may be upgraded or
 	// rolled back.
-	askResizeEvery = 10 * time.Minute
-	// askWhereEvery is the interval between address lookups. Control plane nodes may be replaced.
-	askWhereEvery = time.Minute
+	featureInterval = 10 * time.Minute
+	// addressInterval is the interval between address lookups. Control plane nodes may be replaced.
+	addressInterval = time.Minute
 )
 
-// errNotAsked is reported until the first check completes.
-var errNotAsked = errors.New("the API server has not been queried yet")
+// errNotPolled is reported until the first check completes.
+var errNotPolled = errors.New("the API server has not been queried yet")
 
 // Reachability is the last known state of the API server.
 type Reachability struct {
@@ -63,15 +63,15 @@ type APIServer struct {
 	client rest.Interface
 	node   string
 
-	mu      sync.Mutex
-	now     Reachability
-	asked   time.Time // last successful check for pods/resize
-	located time.Time // last address lookup
+	mu              sync.Mutex
+	now             Reachability
+	featuresChecked time.Time // last successful check for pods/resize
+	located         time.Time // last address lookup
 }
 
 // NewAPIServer returns an APIServer that uses a client for the core API group, such as Client.REST.
 func NewAPIServer(client rest.Interface, node string) *APIServer {
-	return &APIServer{client: client, node: node, now: Reachability{Err: errNotAsked, KubeletErr: errNotAsked, WhereErr: errNotAsked}}
+	return &APIServer{client: client, node: node, now: Reachability{Err: errNotPolled, KubeletErr: errNotPolled, WhereErr: errNotPolled}}
 }
 
 // Reachability returns the latest results.
@@ -83,10 +83,10 @@ func (s *APIServer) Reachability() Reachability {
 
 // Run polls until ctx ends and then returns nil.
 func (s *APIServer) Run(ctx context.Context) error {
-	t := time.NewTicker(askEvery)
+	t := time.NewTicker(healthInterval)
 	defer t.Stop()
 	for {
-		s.ask(ctx)
+		s.poll(ctx)
 		select {
 		case <-ctx.Done():
 			return nil
@@ -95,9 +95,9 @@ func (s *APIServer) Run(ctx context.Context) error {
 	}
 }
 
-// ask runs one round of checks. A timeout counts as a failure.
-func (s *APIServer) ask(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+// poll runs one round of checks. A timeout counts as a failure.
+func (s *APIServer) poll(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
 	start := time.Now()
 	_, err := s.client.Get().AbsPath("/readyz").DoRaw(ctx)
@@ -110,8 +110,8 @@ func (s *APIServer) ask(ctx context.Context) {
 	}
 	s.mu.Lock()
 	s.now.Err, s.now.Took = err, took
-	known := s.now.ServesResize != nil && time.Since(s.asked) < askResizeEvery
-	located := time.Since(s.located) < askWhereEvery
+	known := s.now.ServesResize != nil && time.Since(s.featuresChecked) < featureInterval
+	located := time.Since(s.located) < addressInterval
 	s.mu.Unlock()
 	if err == nil && !located {
 		s.locate(ctx)
@@ -130,12 +130,12 @@ func (s *APIServer) ask(ctx context.Context) {
 		s.now.Err = err
 		return
 	}
-	s.now.ServesResize, s.asked = &serves, time.Now()
+	s.now.ServesResize, s.featuresChecked = &serves, time.Now()
 }
 
 // locate refreshes the API server's addresses.
 func (s *APIServer) locate(ctx context.Context) {
-	where, err := s.whereabouts(ctx)
+	where, err := s.readAddresses(ctx)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.now.WhereErr, s.located = err, time.Now(); err == nil {
@@ -143,10 +143,10 @@ func (s *APIServer) locate(ctx context.Context) {
 	}
 }
 
-// whereabouts reads the Service default/kubernetes and its single EndpointSlice of the same name
+// readAddresses reads the Service default/kubernetes and its single EndpointSlice of the same name
 // (pkg/controlplane/reconcilers in Kubernetes). Before Kubernetes 1.21, it reads the Endpoints instead.
 // Cached results are acceptable.
-func (s *APIServer) whereabouts(ctx context.Context) (w Whereabouts, err error) {
+func (s *APIServer) readAddresses(ctx context.Context) (w Whereabouts, err error) {
 	service := new(corev1.Service)
 	if err := s.client.Get().Namespace("default").Resource("services").Name("kubernetes").Param("resourceVersion", "0").Do(ctx).Into(service); err != nil {
 		return w, fmt.Errorf("get the API server's Service: %w", err)
@@ -155,10 +155,10 @@ func (s *APIServer) whereabouts(ctx context.Context) (w Whereabouts, err error) 
 		return s.client.Get().AbsPath(path).Param("resourceVersion", "0").SetHeader("Accept", "application/json").DoRaw(ctx)
 	}
 	data, err := ask("/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes")
-	read := machinesOfSlice
+	read := parseEndpointSlice
 	if apierrors.IsNotFound(err) {
 		data, err = ask("/api/v1/namespaces/default/endpoints/kubernetes")
-		read = machinesOfEndpoints
+		read = parseEndpoints
 	}
 	if err != nil {
 		return w, fmt.Errorf("get the API server's endpoints: %w", err)
@@ -186,7 +186,7 @@ type port struct {
 	Port uint16 `json:"port"`
 }
 
-func machinesOfSlice(data []byte) (all []netip.AddrPort, err error) {
+func parseEndpointSlice(data []byte) (all []netip.AddrPort, err error) {
 	var slice struct {
 		Endpoints []struct {
 			Addresses []netip.Addr `json:"addresses"`
@@ -204,7 +204,7 @@ func machinesOfSlice(data []byte) (all []netip.AddrPort, err error) {
 	return all, err
 }
 
-func machinesOfEndpoints(data []byte) (all []netip.AddrPort, err error) {
+func parseEndpoints(data []byte) (all []netip.AddrPort, err error) {
 	var endpoints struct {
 		Subsets []struct {
 			Addresses []struct {

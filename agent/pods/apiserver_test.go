@@ -65,45 +65,45 @@ func client(t *testing.T, h http.Handler) rest.Interface {
 func TestWhoWritesLimitsIsAskedUntilItIsKnown(t *testing.T) {
 	f := new(fakeAPIServer).serves(`{"name":"pods"},{"name":"pods/resize"}`)
 	s := NewAPIServer(client(t, f), "n1")
-	require.ErrorIs(t, s.Reachability().Err, errNotAsked)
+	require.ErrorIs(t, s.Reachability().Err, errNotPolled)
 	require.Nil(t, s.Reachability().ServesResize)
 
 	f.down.Store(true)
-	s.ask(t.Context())
+	s.poll(t.Context())
 	require.ErrorContains(t, s.Reachability().Err, "check API server readiness")
 	require.Nil(t, s.Reachability().ServesResize)
 
 	f.down.Store(false)
-	s.ask(t.Context())
+	s.poll(t.Context())
 	require.NoError(t, s.Reachability().Err)
 	require.True(t, *s.Reachability().ServesResize)
-	s.ask(t.Context())
+	s.poll(t.Context())
 	require.EqualValues(t, 1, f.asked.Load(), "what is known is not asked each time")
 
 	f.down.Store(true)
-	s.ask(t.Context())
+	s.poll(t.Context())
 	require.Error(t, s.Reachability().Err)
 	require.True(t, *s.Reachability().ServesResize, "what was said last stands while nothing else is")
 
 	f.down.Store(false)
 	f.serves(`{"name":"pods"}`)
-	s.asked = s.asked.Add(-askResizeEvery)
-	s.ask(t.Context())
+	s.featuresChecked = s.featuresChecked.Add(-featureInterval)
+	s.poll(t.Context())
 	require.False(t, *s.Reachability().ServesResize, "a server that was rolled back")
 }
 
 func TestAnAPIServerIsThereAlsoWhenItDoesNotTellTheKubeletsVersion(t *testing.T) {
 	f := new(fakeAPIServer).serves(`{"name":"pods"}`)
 	s := NewAPIServer(client(t, f), "n1")
-	s.ask(t.Context())
+	s.poll(t.Context())
 	require.NoError(t, s.Reachability().Err)
 	require.Empty(t, s.Reachability().Kubelet)
 	require.ErrorContains(t, s.Reachability().KubeletErr, "forbidden")
 
 	version := "v1.30.2"
 	f.kubelet.Store(&version)
-	s.asked = s.asked.Add(-askResizeEvery)
-	s.ask(t.Context())
+	s.featuresChecked = s.featuresChecked.Add(-featureInterval)
+	s.poll(t.Context())
 	require.Equal(t, version, s.Reachability().Kubelet)
 	require.NoError(t, s.Reachability().KubeletErr)
 }
@@ -114,10 +114,10 @@ func TestWhereTheAPIServerIsStandsUntilItSaysOtherwise(t *testing.T) {
 	again := func(machines string) Reachability {
 		f.machines.Store(&machines)
 		s.located = time.Time{}
-		s.ask(t.Context())
+		s.poll(t.Context())
 		return s.Reachability()
 	}
-	s.ask(t.Context())
+	s.poll(t.Context())
 	require.NoError(t, s.Reachability().Err)
 	require.ErrorContains(t, s.Reachability().WhereErr, "the API server's endpoints")
 	require.Empty(t, s.Reachability().Where)
@@ -158,7 +158,7 @@ func TestAnOldAPIServerIsFoundAsWell(t *testing.T) {
 			http.NotFound(w, r)
 		}
 	})), "n1")
-	s.ask(t.Context())
+	s.poll(t.Context())
 	r := s.Reachability()
 	require.NoError(t, r.Err)
 	require.Equal(t, "v1.16.15", r.Kubelet)
@@ -175,7 +175,7 @@ func TestAnAnswerNobodyCanReadIsNone(t *testing.T) {
 			f := new(fakeAPIServer)
 			f.resources.Store(&text)
 			s := NewAPIServer(client(t, f), "n1")
-			s.ask(t.Context())
+			s.poll(t.Context())
 			require.ErrorContains(t, s.Reachability().Err, "the API server's resources")
 			require.Nil(t, s.Reachability().ServesResize)
 		})

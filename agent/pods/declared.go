@@ -107,7 +107,7 @@ func declarationOf(pod *corev1.Pod, declared map[string]state.Declared) (state.D
 // resolveDeclared returns the instance of a declared pod. If no container in the pod's status runs a
 // server, it searches the pod's cgroups, because the status may be stale after a restart. If that also
 // finds no server, it records the pod as missing.
-func (k *Kubernetes) resolveDeclared(l *look, pod *corev1.Pod, d state.Declared) (*state.Instance, error) {
+func (k *Kubernetes) resolveDeclared(l *podScan, pod *corev1.Pod, d state.Declared) (*state.Instance, error) {
 	s, err := k.searchFor(d, podCgroupUID(pod))
 	if err != nil {
 		return nil, err
@@ -119,9 +119,9 @@ func (k *Kubernetes) resolveDeclared(l *look, pod *corev1.Pod, d state.Declared)
 	srv, err := k.choose(l.view, pod, statuses, s.engine)
 	if errors.Is(err, errNoServer) {
 		if len(statuses) == 1 && len(pod.Status.ContainerStatuses) > 1 {
-			s.container, s.nameless = statuses[0].Name, ""
+			s.container, s.fallbackName = statuses[0].Name, ""
 		} else if len(statuses) == 1 {
-			s.nameless = statuses[0].Name
+			s.fallbackName = statuses[0].Name
 		}
 		found, searchErr := k.search(l.view, s)
 		switch {
@@ -142,7 +142,7 @@ func (k *Kubernetes) resolveDeclared(l *look, pod *corev1.Pod, d state.Declared)
 }
 
 // withoutPods resolves declared pods before the pod informer has synced.
-func (k *Kubernetes) withoutPods(l *look) []state.Instance {
+func (k *Kubernetes) withoutPods(l *podScan) []state.Instance {
 	var out []state.Instance
 	for _, d := range l.declared {
 		in, err := k.resolveByUID(l, d)
@@ -157,7 +157,7 @@ func (k *Kubernetes) withoutPods(l *look) []state.Instance {
 }
 
 // resolveByUID returns the instance of a declared pod without using the Pod object.
-func (k *Kubernetes) resolveByUID(l *look, d state.Declared) (*state.Instance, error) {
+func (k *Kubernetes) resolveByUID(l *podScan, d state.Declared) (*state.Instance, error) {
 	uid := d.PodUID
 	if last, ok := k.Seen()[d.PodUID]; ok {
 		uid = last.CgroupUID
@@ -174,7 +174,7 @@ func (k *Kubernetes) resolveByUID(l *look, d state.Declared) (*state.Instance, e
 }
 
 // declaredInstance builds the instance for a declared pod's server and records its container.
-func (l *look) declaredInstance(s search, srv placedServer) (*state.Instance, error) {
+func (l *podScan) declaredInstance(s search, srv placedServer) (*state.Instance, error) {
 	d := s.declared
 	in, err := describe(l.view, d.Namespace, d.Pod, d.PodUID, s.engine, srv)
 	if err != nil {

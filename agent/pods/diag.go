@@ -20,10 +20,10 @@ const (
 	listening       = 10 // TCP_LISTEN
 )
 
-// askListeners calls visit for every listening TCP socket in the network namespace at the given path. It
+// diagListeners calls visit for every listening TCP socket in the network namespace at the given path. It
 // uses sock_diag, for which the kernel scans only listeners. Reading /proc/net/tcp also scans all
 // connections of the host, which takes tens of milliseconds per namespace.
-func askListeners(namespace string, visit func(inode uint64, port uint16)) error {
+func diagListeners(namespace string, visit func(inode uint64, port uint16)) error {
 	ns, err := os.Open(namespace)
 	if err != nil {
 		return fmt.Errorf("open network namespace: %w", err)

@@ -25,7 +25,7 @@ func TestTheKernelNamesTheListenersThatProcHas(t *testing.T) {
 	}
 	p := procFS{root: "/proc"}
 	asked, read := map[uint64]uint16{}, map[uint64]uint16{}
-	require.NoError(t, askListeners(p.path(os.Getpid(), "ns/net"), func(inode uint64, port uint16) { asked[inode] = port }))
+	require.NoError(t, diagListeners(p.path(os.Getpid(), "ns/net"), func(inode uint64, port uint16) { asked[inode] = port }))
 	require.NoError(t, p.readListeners(os.Getpid(), func(inode uint64, port uint16) { read[inode] = port }))
 	for _, of := range []map[uint64]uint16{asked, read} {
 		var found []uint16
@@ -48,7 +48,7 @@ func BenchmarkListeners(b *testing.B) {
 	none := func(uint64, uint16) {}
 	b.Run("asked", func(b *testing.B) {
 		for b.Loop() {
-			require.NoError(b, askListeners(p.path(os.Getpid(), "ns/net"), none))
+			require.NoError(b, diagListeners(p.path(os.Getpid(), "ns/net"), none))
 		}
 	})
 	b.Run("read", func(b *testing.B) {

@@ -33,7 +33,7 @@ func (v *view) instance(srv server, whole bool) (state.Instance, error) {
 	if err != nil {
 		return state.Instance{}, err
 	}
-	in.PIDs, in.Cgroup.Shared = f.divide()
+	in.PIDs, in.Cgroup.Shared = f.partition()
 	in.Cgroup.Paths = f.ownPaths(in.Cgroup.Shared == "")
 	return in, nil
 }
@@ -68,7 +68,7 @@ func (v *view) family(srv server, whole bool) (*family, error) {
 			f.servers++
 		}
 	}
-	pids, err := v.inhabitants("memory", path)
+	pids, err := v.membersWithoutHelpers("memory", path)
 	if vanished(err) {
 		return nil, err
 	}
@@ -87,9 +87,9 @@ func (v *view) family(srv server, whole bool) (*family, error) {
 	return f, nil
 }
 
-// inhabitants returns the processes in a cgroup and its descendants, except the agent's helper
+// membersWithoutHelpers returns the processes in a cgroup and its descendants, except the agent's helper
 // processes.
-func (v *view) inhabitants(controller, path string) ([]int, error) {
+func (v *view) membersWithoutHelpers(controller, path string) ([]int, error) {
 	pids, err := v.groups.members(controller, path)
 	return slices.DeleteFunc(pids, v.opts.Guest), err
 }
@@ -99,9 +99,9 @@ func isAtOrBelow(path, dir string) bool {
 	return path == dir || strings.HasPrefix(path, strings.TrimSuffix(dir, "/")+"/")
 }
 
-// divide returns the instance's processes and why the cgroup is shared, "" if
+// partition returns the instance's processes and why the cgroup is shared, "" if
 // it is not.
-func (f *family) divide() (own []int, shared string) {
+func (f *family) partition() (own []int, shared string) {
 	var others []int
 	path := f.srv.cgroup.Path
 	if f.unreadable != nil {
@@ -215,7 +215,7 @@ func (f *family) ownPaths(check bool) map[string]string {
 
 // ownsAll reports whether all processes in a controller's cgroup belong to the instance.
 func (f *family) ownsAll(controller, path string) bool {
-	pids, err := f.inhabitants(controller, path)
+	pids, err := f.membersWithoutHelpers(controller, path)
 	if err != nil {
 		return false
 	}

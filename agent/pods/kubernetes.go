@@ -53,9 +53,9 @@ func NewKubernetes(client PodClient, node string, o Options) *Kubernetes {
 	}
 	k.informer = cache.NewSharedIndexInformer(
 		cache.ToListWatcherWithWatchListSemantics(lw, client), &corev1.Pod{}, 0, cache.Indexers{})
-	k.scanner.first = k.declares
+	k.scanner.hasPriority = k.declares
 	// Both fail only on an informer that was started.
-	_ = k.informer.SetTransform(slim)
+	_ = k.informer.SetTransform(trimPod)
 	_ = k.informer.SetWatchErrorHandlerWithContext(k.watchFailed)
 	return k
 }
@@ -78,8 +78,8 @@ func (k *Kubernetes) watchFailed(ctx context.Context, r *cache.Reflector, err er
 	cache.DefaultWatchErrorHandler(ctx, r, err)
 }
 
-// slim drops the pod fields that this package does not use, to keep the informer's cache small.
-func slim(obj any) (any, error) {
+// trimPod drops the pod fields that this package does not use, to keep the informer's cache small.
+func trimPod(obj any) (any, error) {
 	pod, ok := obj.(*corev1.Pod)
 	if !ok {
 		return obj, nil // a tombstone for a missed deletion
@@ -134,7 +134,7 @@ func (k *Kubernetes) Instances(ctx context.Context) (Result, error) {
 		return Result{}, err
 	}
 	var out Result
-	l := &look{view: v, declared: maps.Clone(declared), seen: make(map[string]Seen)}
+	l := &podScan{view: v, declared: maps.Clone(declared), seen: make(map[string]Seen)}
 	if unsynced != nil {
 		v.problemf("only declared pods are listed: %v", unsynced)
 		out.Instances = k.withoutPods(l)
@@ -152,8 +152,8 @@ func (k *Kubernetes) Instances(ctx context.Context) (Result, error) {
 	return out, nil
 }
 
-// look is the state of one call to Instances.
-type look struct {
+// podScan is the state of one call to Instances.
+type podScan struct {
 	*view
 	// declared contains the declarations that have not matched a pod yet, by pod UID.
 	declared map[string]state.Declared
@@ -165,7 +165,7 @@ type look struct {
 
 // withPods resolves each of the node's pods by its declaration or, without one, by its annotations and
 // labels.
-func (k *Kubernetes) withPods(l *look) []state.Instance {
+func (k *Kubernetes) withPods(l *podScan) []state.Instance {
 	var out []state.Instance
 	uids := make(map[string]string)
 	for _, obj := range k.informer.GetStore().List() {
@@ -193,7 +193,7 @@ func (k *Kubernetes) withPods(l *look) []state.Instance {
 }
 
 // resolvePod resolves a pod and removes its declaration from l.declared.
-func (k *Kubernetes) resolvePod(l *look, pod *corev1.Pod) (*state.Instance, error) {
+func (k *Kubernetes) resolvePod(l *podScan, pod *corev1.Pod) (*state.Instance, error) {
 	d, ok := declarationOf(pod, l.declared)
 	if !ok {
 		if pod.Status.Phase != corev1.PodRunning {

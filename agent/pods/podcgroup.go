@@ -53,15 +53,15 @@ func staticUID(pod *corev1.Pod) (string, bool) {
 	return hash, ok
 }
 
-// unmade matches a container's cgroup when the kubelet uses the systemd driver but containerd does not
+// driverMismatchPath matches a container's cgroup when the kubelet uses the systemd driver but containerd does not
 // (SystemdCgroup is off by default). containerd then creates a plain directory named "slice:prefix:id",
 // below or next to its own cgroup.
-var unmade = regexp.MustCompile(`^(?:/system\.slice(?:/[^/]+\.service)?)?/([^/:]+)\.slice:([^/:]+):([^/:]+)(/.*)?$`)
+var driverMismatchPath = regexp.MustCompile(`^(?:/system\.slice(?:/[^/]+\.service)?)?/([^/:]+)\.slice:([^/:]+):([^/:]+)(/.*)?$`)
 
 // Requested returns the path that the kubelet requested for a cgroup, which is usually the actual path.
 // If they differ, the actual parent is not a pod cgroup and also contains other pods' containers.
 func Requested(cgroup string) string {
-	m := unmade.FindStringSubmatch(cgroup)
+	m := driverMismatchPath.FindStringSubmatch(cgroup)
 	if m == nil {
 		return cgroup
 	}

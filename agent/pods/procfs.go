@@ -75,10 +75,10 @@ func (p procFS) dataDir(ctx context.Context, pid int, engine state.Engine) (stri
 }
 
 const (
-	// lockedWithin is how many file descriptors are searched for lock files. Servers open these before
+	// lockSearchLimit is how many file descriptors are searched for lock files. Servers open these before
 	// their data files. maxLocks limits how many lock files are considered.
-	lockedWithin = 1024
-	maxLocks     = 16
+	lockSearchLimit = 1024
+	maxLocks        = 16
 )
 
 // lockedDir returns the directory and device of a lock file that a process has open, or zero values. If
@@ -86,7 +86,7 @@ const (
 // volumes. The data directory is then the locked directory that contains another one.
 func (p procFS) lockedDir(pid int, lock string, stores bool) (string, state.Device, error) {
 	held := map[string]string{} // descriptors by directory
-	for fd := 0; fd < lockedWithin && len(held) < maxLocks; fd++ {
+	for fd := 0; fd < lockSearchLimit && len(held) < maxLocks; fd++ {
 		link := p.path(pid, "fd/"+strconv.Itoa(fd))
 		name, err := os.Readlink(link)
 		if err != nil || filepath.Base(name) != lock {
@@ -94,20 +94,20 @@ func (p procFS) lockedDir(pid int, lock string, stores bool) (string, state.Devi
 		}
 		found := filepath.Dir(name)
 		if !stores {
-			return lockIn(found, link)
+			return lockDevice(found, link)
 		}
 		held[found] = link
 		for other := range held {
 			if dir := min(found, other); found != other && isAtOrBelow(max(found, other), dir) {
-				return lockIn(dir, held[dir])
+				return lockDevice(dir, held[dir])
 			}
 		}
 	}
 	return "", state.Device{}, nil
 }
 
-// lockIn returns dir and the device of the lock file that link refers to.
-func lockIn(dir, link string) (string, state.Device, error) {
+// lockDevice returns dir and the device of the lock file that link refers to.
+func lockDevice(dir, link string) (string, state.Device, error) {
 	var st unix.Statx_t
 	if err := unix.Statx(unix.AT_FDCWD, link, unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE, &st); err != nil {
 		return "", state.Device{}, fmt.Errorf("stat the lock of %q: %w", dir, err)
@@ -194,8 +194,8 @@ func inodeIn(link, prefix string) (uint64, bool) {
 	return id, err == nil
 }
 
-// slots returns the size of a process's file descriptor table.
-func (p procFS) slots(pid int) (int, error) {
+// fdTableSize returns the size of a process's file descriptor table.
+func (p procFS) fdTableSize(pid int) (int, error) {
 	data, err := os.ReadFile(p.path(pid, "status"))
 	if err != nil {
 		return 0, err

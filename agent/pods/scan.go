@@ -17,14 +17,14 @@ type scanner struct {
 	// byExecutable is the table of engines by base name of the executable.
 	byExecutable map[string]state.Engine
 
-	// first reports whether to inspect a process before others, given the contents of its
+	// hasPriority reports whether to inspect a process before others, given the contents of its
 	// /proc/PID/cgroup. It may be nil.
-	first func(cgroup string) bool
+	hasPriority func(cgroup string) bool
 
 	mu sync.Mutex
-	// known caches the listening sockets of database processes, by PID. looks counts all inspections.
-	known map[int]known
-	looks int
+	// known caches the listening sockets of database processes, by PID. inspections counts all inspections.
+	known       map[int]socketCache
+	inspections int
 	// budget is the number of file descriptors that the next scan may read. laterBudget applies to
 	// subsequent scans.
 	budget, laterBudget int
@@ -69,7 +69,7 @@ type view struct {
 
 func newScanner(o Options) *scanner {
 	s := &scanner{
-		opts: o.withDefaults(), byExecutable: make(map[string]state.Engine), known: make(map[int]known),
+		opts: o.withDefaults(), byExecutable: make(map[string]state.Engine), known: make(map[int]socketCache),
 		budget: firstBudget, laterBudget: laterBudget, sweep: sweep{limit: firstSweep, later: laterSweep},
 	}
 	s.proc = procFS{root: s.opts.ProcRoot}
@@ -157,8 +157,8 @@ func (v *view) listenersIn(netns uint64, pid int) (*listeners, error) {
 	return l, err
 }
 
-// localIn is listenersIn for unix sockets.
-func (v *view) localIn(netns uint64, pid int) ([]uint64, error) {
+// unixListenersIn is listenersIn for unix sockets.
+func (v *view) unixListenersIn(netns uint64, pid int) ([]uint64, error) {
 	if l, ok := v.local[netns]; ok {
 		return l, nil
 	}

@@ -17,10 +17,10 @@ type search struct {
 	uid string
 	// container, if set, restricts the search to the container with that name.
 	container string
-	// nameless is the name to assume if only one container matches and its name is unknown. It may be
+	// fallbackName is the name to assume if only one container matches and its name is unknown. It may be
 	// empty.
-	nameless string
-	last     Seen
+	fallbackName string
+	last         Seen
 }
 
 // searchFor prepares a search for a declared pod's server.
@@ -35,7 +35,7 @@ func (k *Kubernetes) searchFor(d state.Declared, uid string) (search, error) {
 	s := search{declared: d, engine: e, uid: uid, container: d.Container, last: k.Seen()[d.PodUID]}
 	if d.Container == "" {
 		// The previous container was also chosen because it was the only match.
-		s.nameless = s.last.Container
+		s.fallbackName = s.last.Container
 	}
 	return s, nil
 }
@@ -93,7 +93,7 @@ func (s search) identify(v *view, p placedServer, spec Spec, alone bool) placedS
 	case id == lastID && id != "":
 		p.container = s.last.Container
 	case alone:
-		p.container = s.nameless
+		p.container = s.fallbackName
 	}
 	return p
 }

@@ -20,9 +20,9 @@ const (
 	laterBudget = 2 * maxDescriptors
 )
 
-// known caches the listening sockets of a database process. It is valid until the process or the
+// socketCache caches the listening sockets of a database process. It is valid until the process or the
 // listeners in its network namespace change.
-type known struct {
+type socketCache struct {
 	start  uint64
 	netns  uint64
 	inodes []uint64 // all TCP listeners in the namespace
@@ -31,19 +31,19 @@ type known struct {
 	// a unix socket.
 	sockets []uint64
 	local   bool
-	// cut is true if the process has more descriptors than were read.
-	cut bool
-	// looked is the sequence number of the last inspection, or 0.
-	looked int
+	// truncated is true if the process has more descriptors than were read.
+	truncated bool
+	// inspection is the sequence number of the last inspection, or 0.
+	inspection int
 }
 
-func (k *known) listens() bool { return len(k.sockets) > 0 || k.local }
+func (k *socketCache) listens() bool { return len(k.sockets) > 0 || k.local }
 
 // candidate is a process of a known engine that may be a server.
 type candidate struct {
 	userProcess
 	start, netns uint64
-	known        known
+	known        socketCache
 	// Candidates with a lower rank are inspected first. slots is the size of the descriptor table.
 	rank, slots int
 }
@@ -58,7 +58,7 @@ func (v *view) findServers() error {
 		}
 	}
 	last := v.known
-	v.known = make(map[int]known)
+	v.known = make(map[int]socketCache)
 	var pending []*candidate
 	for _, p := range v.processes {
 		if err := v.ctx.Err(); err != nil {
@@ -83,7 +83,7 @@ func (v *view) findServers() error {
 			pending = append(pending, c)
 		}
 	}
-	if err := v.lookAt(pending); err != nil {
+	if err := v.inspectAll(pending); err != nil {
 		return err
 	}
 	slices.SortFunc(v.servers, func(a, b server) int { return cmp.Compare(a.pid, b.pid) })
@@ -105,7 +105,7 @@ func (v *view) isCurrent(c *candidate) (bool, error) {
 			return false, err
 		}
 		if isSentinel(args) {
-			c.known = known{}
+			c.known = socketCache{}
 			return true, nil
 		}
 	}
@@ -114,32 +114,32 @@ func (v *view) isCurrent(c *candidate) (bool, error) {
 		return false, err
 	}
 	if c.known.start != c.start || c.known.netns != c.netns {
-		c.known = known{}
+		c.known = socketCache{}
 	}
 	all, err := v.listenersIn(c.netns, c.pid)
-	if err != nil || c.known.looked == 0 || !slices.Equal(c.known.inodes, all.inodes) {
+	if err != nil || c.known.inspection == 0 || !slices.Equal(c.known.inodes, all.inodes) {
 		return false, err
 	}
 	if len(c.known.sockets) > 0 {
 		return true, nil
 	}
-	locals, err := v.localIn(c.netns, c.pid)
+	locals, err := v.unixListenersIn(c.netns, c.pid)
 	return err == nil && slices.Equal(c.known.locals, locals), err
 }
 
-// lookAt inspects candidates within the budget. New candidates in declared pods go first, then other new
+// inspectAll inspects candidates within the budget. New candidates in declared pods go first, then other new
 // candidates, then known servers. In each group, the longest waiting candidate goes first. A skipped
 // server keeps its cached state.
-func (v *view) lookAt(pending []*candidate) error {
+func (v *view) inspectAll(pending []*candidate) error {
 	for _, c := range pending {
-		if err := v.judge(c); err != nil {
+		if err := v.prioritize(c); err != nil {
 			c.rank = -1
 			v.failed(c, err)
 		}
 	}
 	pending = slices.DeleteFunc(pending, func(c *candidate) bool { return c.rank < 0 })
 	slices.SortStableFunc(pending, func(a, b *candidate) int {
-		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.known.looked, b.known.looked), cmp.Compare(a.slots, b.slots))
+		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.known.inspection, b.known.inspection), cmp.Compare(a.slots, b.slots))
 	})
 	left := v.budget
 	v.budget = v.laterBudget
@@ -149,7 +149,7 @@ func (v *view) lookAt(pending []*candidate) error {
 			return err
 		}
 		if c.slots <= left {
-			read, err := v.look(c)
+			read, err := v.inspect(c)
 			left -= read
 			if err != nil {
 				v.failed(c, err)
@@ -161,7 +161,7 @@ func (v *view) lookAt(pending []*candidate) error {
 		v.accept(c)
 	}
 	for _, k := range v.known {
-		if k.cut && !k.listens() {
+		if k.truncated && !k.listens() {
 			cut++
 		}
 	}
@@ -174,40 +174,40 @@ func (v *view) lookAt(pending []*candidate) error {
 	return nil
 }
 
-// judge sets a candidate's rank and descriptor table size.
-func (v *view) judge(c *candidate) error {
-	slots, err := v.proc.slots(c.pid)
+// prioritize sets a candidate's rank and descriptor table size.
+func (v *view) prioritize(c *candidate) error {
+	slots, err := v.proc.fdTableSize(c.pid)
 	if err != nil {
 		return err
 	}
 	c.slots, c.rank = min(slots, maxDescriptors), 1
 	if c.known.listens() {
 		c.rank = 2
-	} else if v.first != nil {
+	} else if v.hasPriority != nil {
 		cgroup, err := os.ReadFile(v.proc.path(c.pid, "cgroup"))
 		if err != nil {
 			return err
 		}
-		if v.first(string(cgroup)) {
+		if v.hasPriority(string(cgroup)) {
 			c.rank = 0
 		}
 	}
 	return nil
 }
 
-// look finds a candidate's listening sockets and returns how many descriptors it read. It stops early
+// inspect finds a candidate's listening sockets and returns how many descriptors it read. It stops early
 // once it has found all listeners of the network namespace.
-func (v *view) look(c *candidate) (read int, err error) {
+func (v *view) inspect(c *candidate) (read int, err error) {
 	all, err := v.listenersIn(c.netns, c.pid)
 	if err != nil {
 		return 0, err
 	}
-	locals, err := v.localIn(c.netns, c.pid)
+	locals, err := v.unixListenersIn(c.netns, c.pid)
 	if err != nil {
 		return 0, err
 	}
-	v.looks++
-	k := known{start: c.start, netns: c.netns, inodes: all.inodes, locals: locals, looked: v.looks}
+	v.inspections++
+	k := socketCache{start: c.start, netns: c.netns, inodes: all.inodes, locals: locals, inspection: v.inspections}
 	if len(all.inodes)+len(locals) > 0 {
 		own, complete := make(map[uint64]bool), false
 		read, complete, err = v.proc.sockets(c.pid, maxDescriptors, func(inode uint64) bool {
@@ -221,7 +221,7 @@ func (v *view) look(c *candidate) (read int, err error) {
 		if err != nil {
 			return read, err
 		}
-		k.sockets, k.cut = slices.Sorted(maps.Keys(own)), !complete
+		k.sockets, k.truncated = slices.Sorted(maps.Keys(own)), !complete
 	}
 	c.known = k
 	return read, nil
@@ -229,7 +229,7 @@ func (v *view) look(c *candidate) (read int, err error) {
 
 // accept caches a candidate and, if it is listening, adds it to the servers.
 func (v *view) accept(c *candidate) {
-	if c.known.looked == 0 {
+	if c.known.inspection == 0 {
 		return
 	}
 	v.known[c.pid] = c.known

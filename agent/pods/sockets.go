@@ -33,7 +33,7 @@ type listeners struct {
 func (p procFS) tcpListeners(pid int) (*listeners, error) {
 	l := &listeners{ports: make(map[uint64]uint16)}
 	visit := func(inode uint64, port uint16) { l.ports[inode] = port }
-	if err := askListeners(p.path(pid, "ns/net"), visit); err != nil {
+	if err := diagListeners(p.path(pid, "ns/net"), visit); err != nil {
 		clear(l.ports)
 		if err := p.readListeners(pid, visit); err != nil {
 			return nil, err

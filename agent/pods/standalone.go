@@ -46,7 +46,7 @@ func (s *Standalone) Instances(ctx context.Context) (Result, error) {
 		}
 		out.Instances = append(out.Instances, in)
 	}
-	separate(out.Instances)
+	disambiguateIDs(out.Instances)
 	sortInstances(out.Instances)
 	out.UnknownListeners = v.unknownListeners()
 	if err := ctx.Err(); err != nil {
@@ -67,9 +67,9 @@ func withPort(id string, ports []uint16) string {
 	return id + ":" + strconv.Itoa(port)
 }
 
-// separate appends the PID to duplicate IDs. Servers in one cgroup may listen on the same port in
+// disambiguateIDs appends the PID to duplicate IDs. Servers in one cgroup may listen on the same port in
 // different network namespaces.
-func separate(instances []state.Instance) {
+func disambiguateIDs(instances []state.Instance) {
 	count := make(map[string]int)
 	for _, in := range instances {
 		count[in.ID]++

@@ -42,30 +42,30 @@ type Cache struct {
 }
 
 const (
-	// answer limits the time for reading a server's settings.
-	answer = 10 * time.Second
-	// pace is the interval between checks of a resize in progress.
-	pace = 250 * time.Millisecond
-	// begins is how long a server may take to start a resize.
-	begins = 5 * time.Second
+	// queryTimeout limits the time for reading a server's settings.
+	queryTimeout = 10 * time.Second
+	// pollInterval is the interval between checks of a resize in progress.
+	pollInterval = 250 * time.Millisecond
+	// startTimeout is how long a server may take to start a resize.
+	startTimeout = 5 * time.Second
 )
 
 // ErrHeld means that a cache temporarily cannot shrink. See Cache.Held.
 var ErrHeld = errors.New("the cache cannot shrink now")
 
-// errNotNow means that the server may accept the size on a retry.
-var errNotNow = errors.New("not now")
+// errRetry means that the server may accept the size on a retry.
+var errRetry = errors.New("not now")
 
-// lever contains the functions that read and resize one kind of cache.
-type lever struct {
+// resizer contains the functions that read and resize one kind of cache.
+type resizer struct {
 	read func(s Server) (Cache, error)
 	// set requests a size. It returns when the server has accepted or completed the resize.
 	set func(s Server, bytes int64) error
 }
 
-// levers has an entry for each value of state.EngineTraits.Cache.
-func levers() map[state.Engine]lever {
-	return map[state.Engine]lever{
+// resizers has an entry for each value of state.EngineTraits.Cache.
+func resizers() map[state.Engine]resizer {
+	return map[state.Engine]resizer{
 		state.MySQL:     {readInnoDB, setInnoDB},
 		state.Redis:     {readRedis, setRedis},
 		state.MongoDB:   {readWiredTiger, setWiredTiger},
@@ -76,7 +76,7 @@ func levers() map[state.Engine]lever {
 
 // Able returns an error if the engine's cache cannot be resized online.
 func Able(e state.Engine) error {
-	if _, ok := levers()[e.Traits().Cache]; ok {
+	if _, ok := resizers()[e.Traits().Cache]; ok {
 		return nil
 	}
 	switch e {
@@ -94,7 +94,7 @@ func CheckLimit(s Server, e state.Engine, limit int64) error {
 	if e != state.TiDB {
 		return nil
 	}
-	if err := s.Within(answer); err != nil {
+	if err := s.Within(queryTimeout); err != nil {
 		return err
 	}
 	return checkTiDB(s, limit)
@@ -105,10 +105,10 @@ func Read(s Server, e state.Engine) (Cache, error) {
 	if err := Able(e); err != nil {
 		return Cache{}, err
 	}
-	if err := s.Within(answer); err != nil {
+	if err := s.Within(queryTimeout); err != nil {
 		return Cache{}, err
 	}
-	c, err := levers()[e.Traits().Cache].read(s)
+	c, err := resizers()[e.Traits().Cache].read(s)
 	if err != nil {
 		return Cache{}, fmt.Errorf("read the cache size: %w", err)
 	}
@@ -153,7 +153,7 @@ func (c Cache) Check(bytes int64) error {
 func Set(ctx context.Context, s Server, e state.Engine, bytes int64) (Cache, error) {
 	c, err := Read(s, e)
 	for err == nil && (c.Changing || c.Held != "" && c.Fit(bytes) < c.Bytes) {
-		if err = rest(ctx, "the server is already resizing its cache"); err == nil {
+		if err = waitToPoll(ctx, "the server is already resizing its cache"); err == nil {
 			c, err = Read(s, e)
 		}
 	}
@@ -163,7 +163,7 @@ func Set(ctx context.Context, s Server, e state.Engine, bytes int64) (Cache, err
 	if err := c.Check(bytes); err != nil {
 		return c, err
 	}
-	to, said := c.Fit(bytes), c.GaveUp
+	to, oldFailure := c.Fit(bytes), c.GaveUp
 	if to == c.Bytes {
 		return c, nil
 	}
@@ -172,10 +172,10 @@ func Set(ctx context.Context, s Server, e state.Engine, bytes int64) (Cache, err
 		limit = time.Until(d)
 	}
 	for err = s.Within(limit); err == nil; {
-		if err = levers()[e.Traits().Cache].set(s, to); !errors.Is(err, errNotNow) {
+		if err = resizers()[e.Traits().Cache].set(s, to); !errors.Is(err, errRetry) {
 			break
 		}
-		err = rest(ctx, "too much of the server's cache is in use to shrink it")
+		err = waitToPoll(ctx, "too much of the server's cache is in use to shrink it")
 	}
 	if err != nil {
 		return c, fmt.Errorf("set the cache to %dMi: %w", to>>20, err)
@@ -187,25 +187,25 @@ func Set(ctx context.Context, s Server, e state.Engine, bytes int64) (Cache, err
 		switch {
 		case err != nil:
 			return c, err
-		case c.Bytes == to && !c.Changing && (c.GaveUp == "" || c.GaveUp == said && time.Since(asked) > begins):
+		case c.Bytes == to && !c.Changing && (c.GaveUp == "" || c.GaveUp == oldFailure && time.Since(asked) > startTimeout):
 			return c, nil
-		case c.GaveUp != said && c.GaveUp != "":
+		case c.GaveUp != oldFailure && c.GaveUp != "":
 			return c, fmt.Errorf("the server failed to resize its cache to %dMi: %s", to>>20, c.GaveUp)
-		case !c.Changing && time.Since(asked) > begins:
+		case !c.Changing && time.Since(asked) > startTimeout:
 			return c, fmt.Errorf("the server's cache is %dMi instead of the requested %dMi", c.Bytes>>20, to>>20)
 		}
-		if err := rest(ctx, fmt.Sprintf("the server is still resizing its cache to %dMi", to>>20)); err != nil {
+		if err := waitToPoll(ctx, fmt.Sprintf("the server is still resizing its cache to %dMi", to>>20)); err != nil {
 			return c, err
 		}
 	}
 }
 
-// rest sleeps for one poll interval. If ctx ends first, it returns an error that starts with what.
-func rest(ctx context.Context, what string) error {
+// waitToPoll sleeps for one poll interval. If ctx ends first, it returns an error that starts with what.
+func waitToPoll(ctx context.Context, what string) error {
 	select {
 	case <-ctx.Done():
 		return fmt.Errorf("%s: %w", what, context.Cause(ctx))
-	case <-time.After(pace):
+	case <-time.After(pollInterval):
 		return nil
 	}
 }

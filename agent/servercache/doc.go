@@ -5,7 +5,7 @@
 // grows. It must release memory before the limit drops, or the kernel kills it. The cache therefore
 // grows after the limit and shrinks before it.
 //
-// Each kind of cache has its own file and an entry in levers. PostgreSQL has no entry, because changing
+// Each kind of cache has its own file and an entry in resizers. PostgreSQL has no entry, because changing
 // shared_buffers requires a restart. TiDB has none, because its setting is cluster-wide. By default,
 // that setting is a percentage of the memory limit, which each server rereads every minute
 // (pkg/util/memory/meminfo.go in TiDB). CheckLimit handles a setting in bytes.

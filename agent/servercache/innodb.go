@@ -10,11 +10,11 @@ import (
 // the chunk size times the number of pool instances, and a background thread resizes it. Since MariaDB
 // 10.11.12, 11.4.6 and 11.8.2, the size is a multiple of 1 MiB, and SET waits for the resize.
 func readInnoDB(s Server) (Cache, error) {
-	v, err := named(s, "SHOW /* mooring */ GLOBAL VARIABLES LIKE 'innodb%'")
+	v, err := showValues(s, "SHOW /* mooring */ GLOBAL VARIABLES LIKE 'innodb%'")
 	if err != nil {
 		return Cache{}, err
 	}
-	st, err := named(s, "SHOW /* mooring */ GLOBAL STATUS LIKE 'innodb%'")
+	st, err := showValues(s, "SHOW /* mooring */ GLOBAL STATUS LIKE 'innodb%'")
 	if err != nil {
 		return Cache{}, err
 	}
@@ -32,11 +32,11 @@ func readInnoDB(s Server) (Cache, error) {
 	c.TouchedBytes = min(max(came, c.UsedBytes), c.Bytes)
 	// These status messages mark the end of a resize. The status may be stale just after a request, so
 	// the page count is checked too.
-	says := st["innodb_buffer_pool_resize_status"]
-	over := says == "" || strings.HasPrefix(says, "Completed") || strings.HasPrefix(says, "Size did not change")
-	if strings.Contains(says, "failed") || strings.Contains(says, "aborted") {
+	status := st["innodb_buffer_pool_resize_status"]
+	over := status == "" || strings.HasPrefix(status, "Completed") || strings.HasPrefix(status, "Size did not change")
+	if strings.Contains(status, "failed") || strings.Contains(status, "aborted") {
 		// The message remains until the next resize.
-		c.GaveUp = strings.Map(printable, says)
+		c.GaveUp = strings.Map(printable, status)
 		return c, nil
 	}
 	total := number(st, "innodb_buffer_pool_pages_total") * page
@@ -52,13 +52,13 @@ func setInnoDB(s Server, bytes int64) error {
 	if err != nil && strings.HasSuffix(err.Error(), "error 1221") {
 		// MariaDB 10.11.12 and later stops withdrawing pages after a timeout, for example under
 		// concurrent reads. A retry continues from that point.
-		return fmt.Errorf("%w: %w", errNotNow, err)
+		return fmt.Errorf("%w: %w", errRetry, err)
 	}
 	return err
 }
 
-// named returns the result of a SHOW statement as a map with lowercase names.
-func named(s Server, sql string) (map[string]string, error) {
+// showValues returns the result of a SHOW statement as a map with lowercase names.
+func showValues(s Server, sql string) (map[string]string, error) {
 	rows, err := s.Ask(sql)
 	if err != nil {
 		return nil, err

@@ -17,7 +17,7 @@ type oceanBase struct {
 	limit, capacity, assigned int64
 }
 
-func lookOceanBase(s Server) (o oceanBase, err error) {
+func queryOceanBase(s Server) (o oceanBase, err error) {
 	rows, err := s.Ask("SELECT /* mooring */ svr_ip, svr_port, memory_limit, mem_capacity, mem_assigned FROM oceanbase.V$OB_SERVERS")
 	if err != nil {
 		return o, err
@@ -39,7 +39,7 @@ func lookOceanBase(s Server) (o oceanBase, err error) {
 }
 
 func readOceanBase(s Server) (Cache, error) {
-	o, err := lookOceanBase(s)
+	o, err := queryOceanBase(s)
 	if err != nil {
 		return Cache{}, err
 	}
@@ -52,7 +52,7 @@ func readOceanBase(s Server) (Cache, error) {
 // setOceanBase sets the limit of one server. Without the SERVER clause, it would apply to the whole
 // cluster.
 func setOceanBase(s Server, bytes int64) error {
-	o, err := lookOceanBase(s)
+	o, err := queryOceanBase(s)
 	if err != nil {
 		return err
 	}

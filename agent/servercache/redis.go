@@ -32,7 +32,7 @@ func readRedis(s Server) (Cache, error) {
 		return c, err
 	}
 	c.UsedBytes = number(memory, "used_memory")
-	if c.Keeps, err = keeps(s, memory["maxmemory_policy"]); err != nil {
+	if c.Keeps, err = evictionBlocker(s, memory["maxmemory_policy"]); err != nil {
 		return c, err
 	}
 	// Replication and AOF buffers do not cause eviction (getMaxmemoryState in src/evict.c).
@@ -43,8 +43,8 @@ func readRedis(s Server) (Cache, error) {
 	return c, nil
 }
 
-// keeps returns the reason why the server cannot evict keys, or "".
-func keeps(s Server, policy string) (string, error) {
+// evictionBlocker returns the reason why the server cannot evict keys, or "".
+func evictionBlocker(s Server, policy string) (string, error) {
 	replication, err := info(s, "replication")
 	if err != nil {
 		return "", err

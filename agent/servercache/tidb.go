@@ -10,7 +10,7 @@ import (
 // checkTiDB rejects a memory limit that does not exceed a tidb_server_memory_limit given in bytes. It
 // accepts any limit if the setting is a percentage or is unavailable, as before TiDB 6.4.
 func checkTiDB(s Server, limit int64) error {
-	all, err := named(s, "SHOW /* mooring */ GLOBAL VARIABLES LIKE 'tidb_server_memory_limit'")
+	all, err := showValues(s, "SHOW /* mooring */ GLOBAL VARIABLES LIKE 'tidb_server_memory_limit'")
 	if err != nil {
 		return nil
 	}

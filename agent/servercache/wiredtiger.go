@@ -32,10 +32,10 @@ func readWiredTiger(s Server) (Cache, error) {
 	return c, nil
 }
 
-// eager is the parameter that makes the allocator release freed memory immediately instead of keeping it
+// aggressiveDecommit is the parameter that makes the allocator release freed memory immediately instead of keeping it
 // for reuse. MongoDB 8 ignores it and releases memory after minutes or never. A lower limit may then be
 // rejected because the memory is still in use.
-const eager = "tcmallocAggressiveMemoryDecommit"
+const aggressiveDecommit = "tcmallocAggressiveMemoryDecommit"
 
 // setWiredTiger sets the cache size. For a shrink, it temporarily enables aggressive decommit and waits
 // until usage fits the new size. If it times out or the agent is killed, that setting stays enabled
@@ -51,13 +51,13 @@ func setWiredTiger(s Server, bytes int64) error {
 		return err
 	}
 	// Leave the parameter unchanged if it is already enabled or the server uses another allocator.
-	was, err := s.Ask(`{"getParameter": 1, "`+eager+`": 1}`, eager)
+	was, err := s.Ask(`{"getParameter": 1, "`+aggressiveDecommit+`": 1}`, aggressiveDecommit)
 	if err == nil && len(was) == 1 && len(was[0]) == 1 && was[0][0] == "0" {
-		if _, err := s.Ask(`{"setParameter": 1, "` + eager + `": 1}`); err == nil {
-			defer func() { _, _ = s.Ask(`{"setParameter": 1, "` + eager + `": 0}`) }()
+		if _, err := s.Ask(`{"setParameter": 1, "` + aggressiveDecommit + `": 1}`); err == nil {
+			defer func() { _, _ = s.Ask(`{"setParameter": 1, "` + aggressiveDecommit + `": 0}`) }()
 		}
 	}
-	for _, err = s.Ask(size); err == nil; time.Sleep(pace) {
+	for _, err = s.Ask(size); err == nil; time.Sleep(pollInterval) {
 		if c, err = readWiredTiger(s); c.UsedBytes <= bytes {
 			break
 		}

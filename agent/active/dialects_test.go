@@ -41,7 +41,7 @@ func (s saying) to(sql string) table {
 }
 
 // served is a connection to a server that speaks until it ends.
-func served(t *testing.T, speak func(conn net.Conn) error) *guarded {
+func served(t *testing.T, speak func(conn net.Conn) error) *limitedConn {
 	ours, theirs := net.Pipe()
 	require.NoError(t, ours.SetDeadline(time.Now().Add(20*time.Second)))
 	require.NoError(t, theirs.SetDeadline(time.Now().Add(20*time.Second)))
@@ -52,7 +52,7 @@ func served(t *testing.T, speak func(conn net.Conn) error) *guarded {
 		ended <- err
 	}()
 	t.Cleanup(func() { ours.Close(); require.NoError(t, <-ended) })
-	return guard(ours)
+	return newLimitedConn(ours)
 }
 
 // speakPostgres is a server of PostgreSQL's protocol that lets in whom check does, of which it is
@@ -231,7 +231,7 @@ func gaussAsks(conn net.Conn, hello string) (bool, error) {
 	if _, err := io.WriteString(conn, "R\x00\x00\x00\x58\x00\x00\x00\x0a\x00\x00\x00\x02"+salt+token+"\x00\x00\x27\x10"); err != nil {
 		return false, err
 	}
-	kind, body, err := hear(conn)
+	kind, body, err := receiveMessage(conn)
 	if err != nil || kind != 'p' || len(body) != 65 {
 		return false, fmt.Errorf("%c of %d bytes is no proof: %w", kind, len(body), err)
 	}
@@ -286,7 +286,7 @@ func TestWhatComesFromPostgreSQLIsAskedByItsOwnNames(t *testing.T) {
 	}
 	require.NotContains(t, dialectOf(state.KingbaseES).read, "pg_")
 	kes := Target{Engine: state.KingbaseES}
-	require.True(t, speaks(kes, ".s.KINGBASE.54321"))
+	require.True(t, isClientSocket(kes, ".s.KINGBASE.54321"))
 }
 
 func TestDataNodesOfMySQLsKindHaveItsRoles(t *testing.T) {
@@ -329,7 +329,7 @@ func TestAReplicaThatTakesWritesGetsNoHeartbeat(t *testing.T) {
 			require.Equal(t, c.role, r.role)
 			require.Equal(t, c.runs, r.replicating)
 			require.Equal(t, c.note, r.note)
-			require.Equal(t, c.role == state.RolePrimary, engines()[state.MariaDB].beats(&state.Active{Role: r.role, ReadOnly: r.readOnly}))
+			require.Equal(t, c.role == state.RolePrimary, engines()[state.MariaDB].acceptsHeartbeat(&state.Active{Role: r.role, ReadOnly: r.readOnly}))
 		})
 	}
 }
@@ -361,7 +361,7 @@ func TestAPrimaryThatReplicatesFromOutsideItsGroupGetsNoHeartbeat(t *testing.T) 
 		}))
 		require.Equal(t, state.RolePrimary, r.role)
 		require.Equal(t, runs, r.replicating)
-		require.Equal(t, outside == "", engines()[state.MySQL].beats(&state.Active{Role: r.role, Replicating: r.replicating}))
+		require.Equal(t, outside == "", engines()[state.MySQL].acceptsHeartbeat(&state.Active{Role: r.role, Replicating: r.replicating}))
 	}
 }
 
@@ -412,7 +412,7 @@ func TestAServerOfOceanBaseIsWhatItsLogStreamsAre(t *testing.T) {
 		{[]map[string]string{first, follower}, "", false, 2 * time.Second},
 		{[]map[string]string{standby, stream("1001", "FOLLOWER", "RAW_WRITE", "")}, state.RoleReplica, true, 9 * time.Second},
 	} {
-		r := ofStreams(row.streams)
+		r := parseLogStreams(row.streams)
 		require.Equal(t, row.role, r.role)
 		require.Equal(t, row.readOnly, *r.readOnly)
 		require.Equal(t, row.lag < 0, r.lag == nil)
@@ -421,7 +421,7 @@ func TestAServerOfOceanBaseIsWhatItsLogStreamsAre(t *testing.T) {
 		}
 		require.Equal(t, row.role == "", r.note != "")
 	}
-	require.Nil(t, ofStreams(nil).readOnly, "nobody knows")
+	require.Nil(t, parseLogStreams(nil).readOnly, "nobody knows")
 }
 
 func TestServersThatAllTakeWritesAllGetTheHeartbeat(t *testing.T) {
@@ -429,7 +429,7 @@ func TestServersThatAllTakeWritesAllGetTheHeartbeat(t *testing.T) {
 	s.Write, s.WritePeriod = state.WriteReplicated, 20*time.Second
 	readOnly := false
 	f.answers = func() (reading, error) { r := readOnly; return reading{readOnly: &r}, nil }
-	probingEngine(t, f, s, engine{login: f.login, writes: true, alike: true}, func(t *testing.T, p *Prober) {
+	probingEngine(t, f, s, engine{login: f.login, heartbeat: true, multiPrimary: true}, func(t *testing.T, p *Prober) {
 		after(61 * time.Second)
 		require.InDelta(t, 3, f.count(&f.writes), 1)
 		f.set(func() { readOnly = true })

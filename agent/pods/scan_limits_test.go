@@ -40,15 +40,15 @@ func TestProcessesWithManyFilesKeepNoServerFromBeingFound(t *testing.T) {
 		require.Contains(t, scan().Unresolved[0], fmt.Sprintf("%d processes that may be databases", left))
 	}
 	require.Empty(t, scan().Unresolved)
-	looks := s.scanner.looks
+	looks := s.scanner.inspections
 	require.Empty(t, scan().Unresolved)
-	require.Equal(t, looks, s.scanner.looks, "who was no server is remembered")
+	require.Equal(t, looks, s.scanner.inspections, "who was no server is remembered")
 
 	n.processes[6].tcp[8] = 5433
 	n.build()
 	s.scanner.budget = 0
 	require.Equal(t, []uint16{5432}, scan().Instances[0].Ports, "a server stays until its turn comes")
-	require.Equal(t, looks, s.scanner.looks)
+	require.Equal(t, looks, s.scanner.inspections)
 	s.scanner.budget = firstBudget
 	require.Equal(t, []uint16{5432, 5433}, scan().Instances[0].Ports)
 }

@@ -214,7 +214,7 @@ func TestRelativesOfPostgreSQLTellTheSame(t *testing.T) {
 		conn, err := Dialer("/proc")(t.Context(), to)
 		require.NoError(t, err)
 		defer conn.Close()
-		in, err := loginPostgres(guard(conn), to, &Login{Username: "mooring", Password: []byte("pass word")})
+		in, err := loginPostgres(newLimitedConn(conn), to, &Login{Username: "mooring", Password: []byte("pass word")})
 		require.NoError(t, err)
 		defer in.Close()
 		r, err := in.Read()

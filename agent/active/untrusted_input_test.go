@@ -20,7 +20,7 @@ import (
 
 // says is a server that reads what comes and sends text, again and again if it
 // is to, until the connection ends.
-func says(t *testing.T, text string, again bool) *guarded {
+func says(t *testing.T, text string, again bool) *limitedConn {
 	ours, theirs := net.Pipe()
 	t.Cleanup(func() { ours.Close(); theirs.Close() })
 	go func() {
@@ -42,7 +42,7 @@ func says(t *testing.T, text string, again bool) *guarded {
 		}
 		theirs.Close()
 	}()
-	return guard(ours)
+	return newLimitedConn(ours)
 }
 
 // hostile is what no server of any engine sends.
@@ -139,9 +139,9 @@ func FuzzSocketTables(f *testing.F) {
 			require.NotZero(t, inode)
 			require.NotEmpty(t, p)
 		}
-		all, _ := listening(strings.NewReader(s), 5432)
+		all, _ := parseListeners(strings.NewReader(s), 5432)
 		for _, l := range all {
-			require.True(t, l.reached().IsValid())
+			require.True(t, l.dialAddress().IsValid())
 		}
 	})
 }
@@ -193,34 +193,34 @@ func TestRolesOfMongoDB(t *testing.T) {
 		{member(2, "", "optimeDate", "09Z") + "," + member(2, `"self": true,`, "optimeDate", "10Z"), -1},
 		{`7, {"state": 1}`, -1},
 	} {
-		lag := behindPrimary(answerOf(t, `{"members": [`+row.members+`]}`))
+		lag := memberLag(answerOf(t, `{"members": [`+row.members+`]}`))
 		if row.want < 0 {
 			require.Nil(t, lag, row.members)
 			continue
 		}
 		require.Equal(t, row.want, *lag, row.members)
 	}
-	require.Nil(t, behindPrimary(answerOf(t, `{"members": "none"}`)))
-	require.True(t, affordable([]byte("r=abc,s=c2FsdA==,i=15000")))
-	require.False(t, affordable([]byte("r=abc,s=c2FsdA==,i=9000000000000000000")))
-	require.False(t, affordable([]byte("r=abc,i=99999999999999999999999,s=c2FsdA==")))
+	require.Nil(t, memberLag(answerOf(t, `{"members": "none"}`)))
+	require.True(t, iterationsWithinLimit([]byte("r=abc,s=c2FsdA==,i=15000")))
+	require.False(t, iterationsWithinLimit([]byte("r=abc,s=c2FsdA==,i=9000000000000000000")))
+	require.False(t, iterationsWithinLimit([]byte("r=abc,i=99999999999999999999999,s=c2FsdA==")))
 	require.Equal(t, &Failure{Reason: ReasonDenied, Detail: "error 13", Answered: true}, mongoFailure(answerOf(t, `{"ok": 0, "code": 13, "errmsg": "hunter2"}`)))
 }
 
 func TestReplicationOfMySQL(t *testing.T) {
 	old := map[string]string{"Slave_IO_Running": "Yes", "Slave_SQL_Running": "Yes", "Seconds_Behind_Master": "4", "Master_Log_File": "b.1", "Relay_Master_Log_File": "b.1", "Read_Master_Log_Pos": "100", "Exec_Master_Log_Pos": "60"}
 	now := map[string]string{"Replica_IO_Running": "No", "Replica_SQL_Running": "Yes", "Seconds_Behind_Source": "", "Source_Log_File": "b.2", "Relay_Source_Log_File": "b.1", "Read_Source_Log_Pos": "100", "Exec_Source_Log_Pos": "60"}
-	lag, bytes := behind([]map[string]string{old, now})
+	lag, bytes := channelLag([]map[string]string{old, now})
 	require.Equal(t, 4*time.Second, *lag)
 	require.EqualValues(t, 40, *bytes)
-	lag, bytes = behind([]map[string]string{now})
+	lag, bytes = channelLag([]map[string]string{now})
 	require.Nil(t, lag)
 	require.Nil(t, bytes, "two files are no distance")
-	require.True(t, replicates([]map[string]string{now}, false))
+	require.True(t, isReplica([]map[string]string{now}, false))
 	stopped := map[string]string{"Slave_IO_Running": "No", "Slave_SQL_Running": "No"}
-	require.False(t, replicates([]map[string]string{stopped}, false), "it may have been promoted")
-	require.True(t, replicates([]map[string]string{stopped}, true))
-	require.False(t, replicates(nil, false))
+	require.False(t, isReplica([]map[string]string{stopped}, false), "it may have been promoted")
+	require.True(t, isReplica([]map[string]string{stopped}, true))
+	require.False(t, isReplica(nil, false))
 }
 
 func TestReplicationOfMySQLThatHasStoppedSaysSo(t *testing.T) {
@@ -317,10 +317,10 @@ func TestAServersOwnSocketOnly(t *testing.T) {
 	})
 	redis := self
 	redis.Engine = state.MySQL
-	require.True(t, speaks(redis, "mysqld.sock"))
-	require.False(t, speaks(redis, "mysqlx.sock"))
+	require.True(t, isClientSocket(redis, "mysqld.sock"))
+	require.False(t, isClientSocket(redis, "mysqlx.sock"))
 	redis.Engine = state.Percona
-	require.False(t, speaks(redis, "mysqlx.sock"))
+	require.False(t, isClientSocket(redis, "mysqlx.sock"))
 	other := self
 	other.PID = os.Getppid()
 	conn, err := net.Dial("unix", ".s.PGSQL.5432")
@@ -349,7 +349,7 @@ func TestOnlyTheProcessOwnPort(t *testing.T) {
 		}
 		require.NoError(t, os.WriteFile(filepath.Join(proc, "net/tcp"), []byte(head+tcp), 0o600))
 		require.NoError(t, os.WriteFile(filepath.Join(proc, "net/tcp6"), []byte(head+tcp6), 0o600))
-		a, err := listens(proc, []uint16{3306, 33060})
+		a, err := listenAddresses(proc, []uint16{3306, 33060})
 		if len(a) == 1 {
 			return a[0].String(), err
 		}

@@ -31,16 +31,16 @@ func (l *Loan) Wipe() { l.Login.wipe() }
 
 // Asks reports whether the server with this PID has an active probe.
 func (p *Prober) Asks(pid int) bool {
-	_, ok := p.served(pid)
+	_, ok := p.targetByPID(pid)
 	return ok
 }
 
-// served returns the target whose server is process pid.
-func (p *Prober) served(pid int) (Target, bool) {
+// targetByPID returns the target whose server is process pid.
+func (p *Prober) targetByPID(pid int) (Target, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, t := range p.targets {
-		if t.PID == pid && p.able(t) {
+		if t.PID == pid && p.supports(t) {
 			return t, true
 		}
 	}
@@ -51,7 +51,7 @@ func (p *Prober) served(pid int) (Target, bool) {
 // first, so that callers never try an unverified password. If the server rejected them, the error is a
 // *Failure. Lend reads the secret and blocks for at most two seconds.
 func (p *Prober) Lend(ctx context.Context, pid int) (*Loan, error) {
-	t, ok := p.served(pid)
+	t, ok := p.targetByPID(pid)
 	if !ok {
 		return nil, fmt.Errorf("process %d has no active probe whose login can be used: set spec.probe in its policy, or add it to the --probe-logins file", pid)
 	}
@@ -63,17 +63,17 @@ func (p *Prober) Lend(ctx context.Context, pid int) (*Loan, error) {
 	}
 	t.TCP = p.refusals.usesTCP(t.ID) || p.socketHangs(t.ID)
 	l := &Loan{Target: t, Login: *login, secret: p.refusals.fingerprint(login)}
-	if err := p.tried(t.ID, l.secret); err != nil {
+	if err := p.checkVerified(t.ID, l.secret); err != nil {
 		login.wipe()
 		return nil, err
 	}
 	return l, nil
 }
 
-// tried returns an error unless the probe's last successful login used this secret. If the secret is
+// checkVerified returns an error unless the probe's last successful login used this secret. If the secret is
 // new, it schedules a login for the next probe.
-func (p *Prober) tried(id, secret string) error {
-	if wait, stopped := p.refusals.judge(id, secret); stopped || wait > 0 {
+func (p *Prober) checkVerified(id, secret string) error {
+	if wait, stopped := p.refusals.retryDelay(id, secret); stopped || wait > 0 {
 		return &Failure{Reason: ReasonAuth, Detail: fmt.Sprintf("the login of instance %q was rejected, and only the active probe retries it: correct the secret or the account", id)}
 	}
 	w := p.workerOf(id)
@@ -82,8 +82,8 @@ func (p *Prober) tried(id, secret string) error {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.proven != secret {
-		w.anew = true
+	if w.verifiedSecret != secret {
+		w.relogin = true
 		return fmt.Errorf("the active probe of instance %q has not logged in yet with the current secret: try again in %v, or see `mooringctl instances --long`", id, 2*w.wanted.Spec.Read)
 	}
 	return nil
@@ -93,15 +93,15 @@ func (p *Prober) tried(id, secret string) error {
 // account. It may be called after Wipe.
 func (p *Prober) Refused(l *Loan, locked bool) {
 	if w := p.workerOf(l.Target.ID); w != nil {
-		w.doubt()
+		w.clearVerified()
 	}
-	p.refused(l.Target, l.secret, locked)
+	p.recordRejection(l.Target, l.secret, locked)
 }
 
-// refused records a failed login. Multi-primary engines get no retry: they count failures across all
+// recordRejection records a failed login. Multi-primary engines get no retry: they count failures across all
 // servers, so one retry per server would lock the account.
-func (p *Prober) refused(t Target, secret string, locked bool) {
-	p.refusals.refuse(t.ID, secret, p.engines[t.Engine].alike, locked)
+func (p *Prober) recordRejection(t Target, secret string, locked bool) {
+	p.refusals.refuse(t.ID, secret, p.engines[t.Engine].multiPrimary, locked)
 }
 
 // workerOf returns an instance's worker, or nil.
@@ -158,19 +158,19 @@ var _, _, _, _, _, _ asker = (*postgres)(nil), (*mysqlSession)(nil), (*redis)(ni
 
 // Session is a dedicated connection to a server. It is not safe for concurrent use.
 type Session struct {
-	conn *guarded
+	conn *limitedConn
 	asker
 }
 
-// letIn limits the duration of a login.
-const letIn = 20 * time.Second
+// loginTimeout limits the duration of a login.
+const loginTimeout = 20 * time.Second
 
 // Open connects and logs in, without retrying. It blocks for up to 20 seconds or until ctx ends. ctx
 // does not affect the returned session. Server errors are of type *Failure.
 func (l *Loan) Open(ctx context.Context) (*Session, error) {
 	t := l.Target
 	t.awaitSocket = true
-	return open(ctx, Dialer(l.ProcRoot), t, func(conn *guarded) (asker, error) {
+	return open(ctx, Dialer(l.ProcRoot), t, func(conn *limitedConn) (asker, error) {
 		s, err := engines()[l.Target.Engine].login(conn, l.Target, &l.Login)
 		if err != nil {
 			return nil, err
@@ -180,17 +180,17 @@ func (l *Loan) Open(ctx context.Context) (*Session, error) {
 }
 
 // open connects and calls begin to perform the handshake.
-func open(ctx context.Context, dial Dial, t Target, begin func(*guarded) (asker, error)) (*Session, error) {
+func open(ctx context.Context, dial Dial, t Target, begin func(*limitedConn) (asker, error)) (*Session, error) {
 	dialling, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	c, err := dial(dialling, t)
 	if err != nil {
 		return nil, asFailure(err)
 	}
-	conn := guard(c)
+	conn := newLimitedConn(c)
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() }) // closing interrupts the login
 	var s asker
-	if err = conn.SetDeadline(time.Now().Add(letIn)); err == nil {
+	if err = conn.SetDeadline(time.Now().Add(loginTimeout)); err == nil {
 		s, err = begin(conn)
 	}
 	if err == nil {
@@ -234,7 +234,7 @@ func (s *Session) Abort() error { return s.conn.Close() }
 
 // Close ends the session, which releases its locks and other resources on the server.
 func (s *Session) Close() error {
-	s.conn.goodbye(s.asker.Close)
+	s.conn.logout(s.asker.Close)
 	if err := s.conn.Close(); err != nil && !errors.Is(err, net.ErrClosed) { // the driver may have closed it already
 		return fmt.Errorf("close the session: %w", err)
 	}
@@ -284,23 +284,23 @@ func (s *redis) ask(words ...string) ([][]string, error) {
 	return [][]string{row}, nil
 }
 
-// settled records a successful login with the current secret.
-func (w *worker) settled() {
+// loginSucceeded records a successful login with the current secret.
+func (w *worker) loginSucceeded() {
 	w.prober.refusals.accept(w.target.ID)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.proven = w.secret
+	w.verifiedSecret = w.secret
 }
 
-// refuse records that the server rejected the current secret.
-func (w *worker) refuse(f *Failure) {
-	w.doubt()
-	w.prober.refused(w.target, w.secret, f.Locked)
+// loginRejected records that the server rejected the current secret.
+func (w *worker) loginRejected(f *Failure) {
+	w.clearVerified()
+	w.prober.recordRejection(w.target, w.secret, f.Locked)
 }
 
-// doubt makes Lend fail until the probe has logged in again.
-func (w *worker) doubt() {
+// clearVerified makes Lend fail until the probe has logged in again.
+func (w *worker) clearVerified() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.proven = ""
+	w.verifiedSecret = ""
 }

@@ -8,13 +8,13 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// late records a timeout. The request stays in flight until afterTimeout closes the connection.
-func (w *worker) late() time.Duration {
+// timedOut records a timeout. The request stays in flight until afterTimeout closes the connection.
+func (w *worker) timedOut() time.Duration {
 	kind := w.call.kind
 	w.failed(kind, timeout, &Failure{Reason: ReasonTimeout, Detail: "no response within 2s"})
 	if kind == state.ProbeRead {
 		w.down()
-		w.tellHung()
+		w.reportHung()
 	}
 	return w.afterTimeout(kind)
 }
@@ -22,7 +22,7 @@ func (w *worker) late() time.Duration {
 // afterTimeout closes the connection after too many timeouts.
 func (w *worker) afterTimeout(kind string) time.Duration {
 	w.timeouts++
-	if w.timeouts < maxTimeouts || w.call != nil && kind == state.ProbeRead && time.Since(w.began) < w.readPatience() {
+	if w.timeouts < maxTimeouts || w.call != nil && kind == state.ProbeRead && time.Since(w.began) < w.readHangWait() {
 		return w.target.Spec.Read
 	}
 	w.timeouts = 0
@@ -33,7 +33,7 @@ func (w *worker) afterTimeout(kind string) time.Duration {
 			w.hungReads++
 		}
 	}
-	w.drop()
+	w.disconnect()
 	if kind == state.ProbeWrite {
 		w.postponeWrite()
 		return w.target.Spec.Read
@@ -41,39 +41,39 @@ func (w *worker) afterTimeout(kind string) time.Duration {
 	return w.backoff()
 }
 
-// patience returns how long to wait for a hung read, or before the next heartbeat. hung is the number of
+// hangWait returns how long to wait for a hung read, or before the next heartbeat. hung is the number of
 // connections that were closed with an unanswered request.
-func patience(hung int) time.Duration {
+func hangWait(hung int) time.Duration {
 	if hung < maxHung {
 		return 0
 	}
-	return min(shortPatience<<min(hung-maxHung, 10), longPatience)
+	return min(minHangWait<<min(hung-maxHung, 10), maxHangWait)
 }
 
-// readPatience returns how long to wait for the login or read in flight. A login gets at least
-// shortPatience. Otherwise a slow server could count a failed login that the probe never sees.
-func (w *worker) readPatience() time.Duration {
-	p := patience(w.hungReads)
-	if !w.let.Load() {
-		p = max(p, shortPatience)
+// readHangWait returns how long to wait for the login or read in flight. A login gets at least
+// minHangWait. Otherwise a slow server could count a failed login that the probe never sees.
+func (w *worker) readHangWait() time.Duration {
+	p := hangWait(w.hungReads)
+	if !w.loggedIn.Load() {
+		p = max(p, minHangWait)
 	}
 	return p
 }
 
-// tellHung adds a note to the result when the worker keeps an unresponsive connection open.
-func (w *worker) tellHung() {
+// reportHung adds a note to the result when the worker keeps an unresponsive connection open.
+func (w *worker) reportHung() {
 	if w.hungReads < maxHung {
 		return
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.active.Note = fmt.Sprintf("%d connections were closed after timeouts: the next one waits for up to %v, so that sessions do not accumulate", w.hungReads, patience(w.hungReads))
+	w.active.Note = fmt.Sprintf("%d connections were closed after timeouts: the next one waits for up to %v, so that sessions do not accumulate", w.hungReads, hangWait(w.hungReads))
 }
 
 // postponeWrite sets when the next heartbeat is tried after a failed one.
 func (w *worker) postponeWrite() {
 	p := w.target.Spec.WritePeriod
-	w.writeAt = time.Now().Add(max(p, longer(p, w.writeFails), patience(w.hungWrites)))
+	w.writeAt = time.Now().Add(max(p, exponentialDelay(p, w.writeFails), hangWait(w.hungWrites)))
 	w.writeFails++
 }
 
@@ -86,11 +86,11 @@ func (w *worker) forgetWrite() {
 // backoff counts a consecutive failure and returns the delay before the next attempt.
 func (w *worker) backoff() time.Duration {
 	w.fails++
-	return max(w.target.Spec.Read, longer(w.target.Spec.Read, w.fails))
+	return max(w.target.Spec.Read, exponentialDelay(w.target.Spec.Read, w.fails))
 }
 
-// longer doubles a period n times, up to maxBackoff.
-func longer(p time.Duration, n int) time.Duration {
+// exponentialDelay doubles a period n times, up to maxBackoff.
+func exponentialDelay(p time.Duration, n int) time.Duration {
 	for range min(n, 10) {
 		p *= 2
 	}

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// usualStatusPort is the default status port of TiKV.
-	usualStatusPort = "20180"
+	// defaultStatusPort is the default status port of TiKV.
+	defaultStatusPort = "20180"
 	// maxMetrics is the size limit for a response that is filtered by line, such as /metrics.
 	maxMetrics = 64 << 20
 )
@@ -36,7 +36,7 @@ func OpenStatus(ctx context.Context, procRoot string, t Target) (*Session, error
 	}
 	t.Ports = []uint16{port}
 	dial := func(ctx context.Context, t Target) (net.Conn, error) { return dialTCP(ctx, procRoot, t) }
-	return open(ctx, dial, t, func(conn *guarded) (asker, error) {
+	return open(ctx, dial, t, func(conn *limitedConn) (asker, error) {
 		s := &statusPort{conn, bufio.NewReader(conn)}
 		_, err := s.ask(http.MethodGet, "/status", "")
 		if err != nil && transportFailure(err).Reason != ReasonTimeout {
@@ -53,7 +53,7 @@ func statusPortOf(procRoot string, t Target) (uint16, error) {
 	if err != nil {
 		return 0, transportFailure(err)
 	}
-	text, args := usualStatusPort, strings.Split(string(line), "\x00")
+	text, args := defaultStatusPort, strings.Split(string(line), "\x00")
 	for i, arg := range args {
 		addr, named := strings.CutPrefix(arg, "--status-addr=")
 		if named || i > 0 && args[i-1] == "--status-addr" {
@@ -70,7 +70,7 @@ func statusPortOf(procRoot string, t Target) (uint16, error) {
 // statusPort is an HTTP client on one fixed connection, so redirects and proxies cannot send it to
 // another host.
 type statusPort struct {
-	conn *guarded
+	conn *limitedConn
 	in   *bufio.Reader
 }
 
@@ -103,7 +103,7 @@ func (s *statusPort) ask(words ...string) ([][]string, error) {
 		}
 	}
 	if kept.Len() > maxReply || errors.Is(lines.Err(), bufio.ErrTooLong) {
-		return nil, errTooMuch
+		return nil, errReplyTooLong
 	}
 	return [][]string{{strconv.Itoa(reply.StatusCode), kept.String()}}, lines.Err()
 }

@@ -89,7 +89,7 @@ func TestWhatTheProbeWasRefusedIsNotLent(t *testing.T) {
 		p.Set([]Target{{ID: "a", Engine: state.PostgreSQL, PID: 2, Spec: spec()}})
 		after(20 * time.Second)
 		require.Equal(t, 2, f.logins)
-		require.ErrorContains(t, p.tried("a", p.workerOf("a").secret), "was rejected")
+		require.ErrorContains(t, p.checkVerified("a", p.workerOf("a").secret), "was rejected")
 		p.refusals.accept("a") // as if the time for the next attempt had come
 		_, err = p.Lend(t.Context(), 2)
 		require.ErrorContains(t, err, "has not logged in yet", "the next attempt is the probe's")
@@ -110,7 +110,7 @@ func TestALoginEndsWithItsContext(t *testing.T) {
 		_, err = loan.Open(ctx) // the kernel connects, and nobody ever answers
 		var f *Failure
 		require.ErrorAs(t, err, &f)
-		require.Less(t, time.Since(begun), letIn/2, e)
+		require.Less(t, time.Since(begun), loginTimeout/2, e)
 	}
 }
 

@@ -53,8 +53,8 @@ type refusal struct {
 	Locked bool `json:"locked,omitempty"`
 }
 
-// keptRefusals is the stored format.
-type keptRefusals struct {
+// storedRefusals is the stored format.
+type storedRefusals struct {
 	Key     []byte               `json:"key"`
 	Refused map[string]refusal   `json:"refused"`
 	TCP     map[string]time.Time `json:"tcp,omitempty"`
@@ -72,7 +72,7 @@ func (r *refusals) restore(data []byte) error {
 	if len(data) == 0 {
 		return nil
 	}
-	var k keptRefusals
+	var k storedRefusals
 	if err := json.Unmarshal(data, &k); err != nil {
 		return fmt.Errorf("read failed logins: %w", err)
 	}
@@ -90,7 +90,7 @@ func (r *refusals) restore(data []byte) error {
 		}
 		r.by[id] = f
 	}
-	r.bound()
+	r.evictOldest()
 	return nil
 }
 
@@ -102,13 +102,13 @@ func (r *refusals) fingerprint(l *Login) string {
 		h.Write(sum[:])
 		clear(sum[:])
 	}
-	h.Write([]byte(l.asked))
+	h.Write([]byte(l.settings))
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// judge returns how long to wait before logging in with a secret, and whether attempts have stopped. For
+// retryDelay returns how long to wait before logging in with a secret, and whether attempts have stopped. For
 // a locked account, they stop only until the wait ends.
-func (r *refusals) judge(id, secret string) (wait time.Duration, stopped bool) {
+func (r *refusals) retryDelay(id, secret string) (wait time.Duration, stopped bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	f, ok := r.by[id]
@@ -136,8 +136,8 @@ func (r *refusals) refuse(id, secret string, last, locked bool) {
 	}
 	f.Secret, f.At, f.Locked = secret, time.Now(), locked
 	r.by[id] = f
-	r.bound()
-	r.keep()
+	r.evictOldest()
+	r.persist()
 }
 
 // accept clears an instance's failures after a successful login.
@@ -146,12 +146,12 @@ func (r *refusals) accept(id string) {
 	defer r.mu.Unlock()
 	if _, ok := r.by[id]; ok {
 		delete(r.by, id)
-		r.keep()
+		r.persist()
 	}
 }
 
-// bound evicts the oldest entries above maxRemembered. The caller must hold mu.
-func (r *refusals) bound() {
+// evictOldest evicts the oldest entries above maxRemembered. The caller must hold mu.
+func (r *refusals) evictOldest() {
 	for len(r.by) > maxRemembered {
 		delete(r.by, slices.MinFunc(slices.Collect(maps.Keys(r.by)), func(a, b string) int {
 			return r.by[a].At.Compare(r.by[b].At)
@@ -159,31 +159,31 @@ func (r *refusals) bound() {
 	}
 }
 
-// keep saves the state. The caller must hold mu, so that an older state never overwrites a newer one.
-func (r *refusals) keep() {
+// persist saves the state. The caller must hold mu, so that an older state never overwrites a newer one.
+func (r *refusals) persist() {
 	if r.save == nil {
 		return
 	}
-	if data, err := json.Marshal(keptRefusals{Key: r.key[:], Refused: r.by, TCP: r.tcp}); err == nil {
+	if data, err := json.Marshal(storedRefusals{Key: r.key[:], Refused: r.by, TCP: r.tcp}); err == nil {
 		r.save(data) // encoding cannot fail for strings, numbers and current times
 	}
 }
 
-// refused returns the retry delay for the current secret, and whether attempts have stopped.
-func (w *worker) refused() (wait time.Duration, stopped bool) {
-	return w.prober.refusals.judge(w.target.ID, w.secret)
+// retryDelay returns the retry delay for the current secret, and whether attempts have stopped.
+func (w *worker) retryDelay() (wait time.Duration, stopped bool) {
+	return w.prober.refusals.retryDelay(w.target.ID, w.secret)
 }
 
-// unable records that the worker cannot log in, because of f or, if f is nil, an earlier rejection. The
+// cannotLogIn records that the worker cannot log in, because of f or, if f is nil, an earlier rejection. The
 // server is reported as up if it answered the connect probe (greeted), and otherwise as unknown.
-func (w *worker) unable(f *Failure, greeted bool) {
+func (w *worker) cannotLogIn(f *Failure, greeted bool) {
 	if f != nil {
 		w.failed(state.ProbeRead, 0, f)
 	}
-	wait, stopped := w.refused()
+	wait, stopped := w.retryDelay()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.forget()
+	w.clearStatus()
 	if greeted {
 		up := true
 		w.active.Up = &up
@@ -204,10 +204,10 @@ func (w *worker) unable(f *Failure, greeted bool) {
 	}
 }
 
-// missed records a login rejection that arrived while the connection was closing.
-func (w *worker) missed(c *call) {
+// recordLateRejection records a login rejection that arrived while the connection was closing.
+func (w *worker) recordLateRejection(c *call) {
 	var f *Failure
 	if w.session == nil && c.out.session == nil && errors.As(c.out.err, &f) && f.Reason == ReasonAuth && !w.switchesToTCP(f) {
-		w.refuse(f)
+		w.loginRejected(f)
 	}
 }
