@@ -3,6 +3,8 @@ package exporter
 import (
 	"strings"
 	"unicode"
+
+	"github.com/mooring-dev/mooring/agent/state"
 )
 
 // maxDetailBytes bounds the text of a capability as a label value.
@@ -35,13 +37,5 @@ func sentence(text string, longest int) string {
 	text = strings.Join(strings.FieldsFunc(strings.ToValidUTF8(text, "\uFFFD"), func(r rune) bool {
 		return unicode.IsControl(r) || r == ' '
 	}), " ")
-	return shorten(text, longest)
-}
-
-// shorten cuts what is longer than so many bytes, and no rune in two.
-func shorten(text string, longest int) string {
-	if len(text) <= longest {
-		return text
-	}
-	return strings.ToValidUTF8(text[:longest], "") + "..."
+	return state.Truncate(text, longest, "...")
 }

@@ -1,6 +1,10 @@
 package exporter
 
-import "strconv"
+import (
+	"strconv"
+
+	"github.com/mooring-dev/mooring/agent/state"
+)
 
 // maxListBytes bounds a kernel list as a label value. An alternating list on a
 // machine of many CPUs is longer than Prometheus servers commonly accept.
@@ -66,9 +70,4 @@ func numaNode(n int) string {
 	return strconv.Itoa(n)
 }
 
-func cut(list string) string {
-	if len(list) <= maxListBytes {
-		return list
-	}
-	return list[:maxListBytes] + "..."
-}
+func cut(list string) string { return state.Truncate(list, maxListBytes, "...") }

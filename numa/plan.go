@@ -3,6 +3,7 @@ package numa
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -171,7 +172,7 @@ func (l *Ledger) carryOut(s step) Move {
 	l.Add(s.arrived(l))
 	m.Gain = gainText(s.before, s.after, sizes, l.counts())
 	m.Cost = fmt.Sprintf("copies up to %s of memory from node %s to node %d",
-		sizeText(s.bytes, roundUp), m.From.Minus(l.accounts[s.to].alone), m.To)
+		sizeText(s.bytes, math.Ceil), m.From.Minus(l.accounts[s.to].alone), m.To)
 	return m
 }
 
@@ -265,7 +266,7 @@ func (l *Ledger) counts() [usualSizes]int64 {
 func gainText(before, after strain, had, has [usualSizes]int64) string {
 	var gains []string
 	if n := before.memory - after.memory; n > 0 {
-		gains = append(gains, sizeText(n, roundUp)+" of memory is no longer overcommitted")
+		gains = append(gains, sizeText(n, math.Ceil)+" of memory is no longer overcommitted")
 	}
 	if n := before.cpu - after.cpu; n > 0 {
 		gains = append(gains, fmt.Sprintf("%dm CPU is no longer overcommitted", n))
@@ -274,12 +275,12 @@ func gainText(before, after strain, had, has [usualSizes]int64) string {
 		gains = append(gains, "it is separated from other instances of its cluster")
 	}
 	if n := before.spread - after.spread; n > 0 {
-		gains = append(gains, sizeText(n, roundUp)+" of its memory is no longer on a remote node")
+		gains = append(gains, sizeText(n, math.Ceil)+" of its memory is no longer on a remote node")
 	}
 	for size := usualSizes - 1; size >= 0; size-- {
 		if n := has[size] - had[size]; n > 0 {
 			gains = append(gains, fmt.Sprintf("capacity for instances of %d CPUs and %s grows by %d",
-				usualCPU/1000<<size, sizeText(usualMemory<<size, roundDown), n))
+				usualCPU/1000<<size, sizeText(usualMemory<<size, math.Floor), n))
 			break
 		}
 	}

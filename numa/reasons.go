@@ -2,8 +2,11 @@ package numa
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
+
+	"github.com/mooring-dev/mooring/agent/state"
 )
 
 // NoRoomError says that no node can take a workload, and why each cannot.
@@ -57,9 +60,9 @@ func (r Rejection) String() string {
 	}
 	var lacks, all []string
 	if r.MemoryBytes > 0 {
-		memory := sizeText(r.MemoryBytes, roundUp) + " of memory"
+		memory := sizeText(r.MemoryBytes, math.Ceil) + " of memory"
 		if r.HugeBytes > 0 {
-			memory += fmt.Sprintf(" (%s of huge pages would have to be allocated there)", sizeText(r.HugeBytes, roundUp))
+			memory += fmt.Sprintf(" (%s of huge pages would have to be allocated there)", sizeText(r.HugeBytes, math.Ceil))
 		}
 		lacks = append(lacks, memory)
 	}
@@ -177,7 +180,7 @@ func (l *Ledger) reason(i int, w *Workload, parts int64) string {
 	if w.Near.Contains(a.node.ID) {
 		name += " (local to its devices)"
 	}
-	memory := sizeText(a.memoryFor(w, parts)-part(w.MemoryBytes, parts), roundDown)
+	memory := sizeText(a.memoryFor(w, parts)-part(w.MemoryBytes, parts), math.Floor)
 	if w.Cores != SharedCores {
 		taken := wholeCores(a.node, l.cpusFor(i, w, parts)).Len()
 		return fmt.Sprintf("%s would have %s of memory and %dm CPU left outside the dedicated cores", name, memory, a.cpu-int64(taken)*1000)
@@ -189,23 +192,8 @@ func (l *Ledger) reason(i int, w *Workload, parts int64) string {
 	return left
 }
 
-type rounding bool
-
-const (
-	roundDown rounding = false
-	roundUp   rounding = true
-)
-
-// sizeText writes a size in the largest of MiB and GiB that is whole, rounded
-// to MiB. What is missing is rounded up, so that it never reads as nothing.
-func sizeText(bytes int64, r rounding) string {
-	const mib, gib = 1 << 20, 1 << 30
-	n := bytes / mib
-	if r == roundUp && bytes%mib > 0 {
-		n++
-	}
-	if n > 0 && n%(gib/mib) == 0 {
-		return fmt.Sprintf("%dGi", n/(gib/mib))
-	}
-	return fmt.Sprintf("%dMi", n)
+// sizeText rounds a size to whole Mi with math.Floor or math.Ceil. Callers round a shortage up, so
+// that it never appears as zero.
+func sizeText(bytes int64, round func(float64) float64) string {
+	return state.FormatBytes(round(float64(bytes)/(1<<20))*(1<<20), nil)
 }

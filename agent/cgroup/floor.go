@@ -3,6 +3,8 @@ package cgroup
 import (
 	"fmt"
 	"math"
+
+	"github.com/mooring-dev/mooring/agent/state"
 )
 
 // minHeadroom is the least that a memory limit leaves above what is in use: a
@@ -51,19 +53,15 @@ func CheckMemory(s Stat, newLimit int64, force bool) error {
 		sizeText(newLimit), inUseText(s), sizeText(headroom(s)))
 }
 
-// sizeText writes bytes in the largest unit in which they are whole, or else
-// in MiB with the rest dropped.
+// sizeText formats a size or a limit. From 1Mi up, it rounds down to whole Mi.
 func sizeText(n int64) string {
-	switch {
-	case n == 0:
+	if n == 0 {
 		return "none"
-	case n%(1<<30) == 0:
-		return fmt.Sprintf("%dGi", n>>30)
-	case n >= 1<<20:
-		return fmt.Sprintf("%dMi", n>>20)
-	default:
-		return fmt.Sprintf("%d bytes", n)
 	}
+	if n >= 1<<20 {
+		n = n >> 20 << 20
+	}
+	return state.FormatBytes(float64(n), nil)
 }
 
 func roundUpMiB(n int64) int64 {

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/mooring-dev/mooring/agent/state"
 )
 
 // Resource is what a LoadRule uses up.
@@ -178,12 +180,7 @@ func thousandths(n int64) string {
 	return strings.TrimSuffix(strings.TrimRight(s, "0"), ".")
 }
 
-// FormatBytes writes a size in the units of Kubernetes, rounded to two decimals: 512Mi, 1.5Gi, 100 bytes.
+// FormatBytes formats a size in the units of Kubernetes, rounded to two decimals: 512Mi, 1.5Gi, 100 bytes.
 func FormatBytes(n int64) string {
-	for i, unit := range []string{"Ti", "Gi", "Mi", "Ki"} {
-		if one := int64(1) << (40 - 10*i); n >= one {
-			return strconv.FormatFloat(math.Round(float64(n)/float64(one)*100)/100, 'f', -1, 64) + unit
-		}
-	}
-	return fmt.Sprintf("%d bytes", n)
+	return state.FormatBytes(float64(n), func(v float64) string { return strconv.FormatFloat(math.Round(v*100)/100, 'f', -1, 64) })
 }

@@ -5,6 +5,8 @@ import (
 	"math"
 	"strings"
 	"time"
+
+	"github.com/mooring-dev/mooring/agent/state"
 )
 
 // duration writes three digits at most.
@@ -45,15 +47,7 @@ func percent(share float64) string { return digits(share*100) + "%" }
 // rate writes something per second.
 func rate(f float64) string { return digits(f) + "/s" }
 
-// bytes writes sizes as Kubernetes does.
-func bytes(b int64) string {
-	const units = "KMGTPE"
-	f, unit := float64(b), ""
-	for i := 0; f >= 1024 && i < len(units); i++ {
-		f, unit = f/1024, units[i:i+1]+"i"
-	}
-	return digits(f) + unit + "B"
-}
+func bytes(b int64) string { return state.FormatBytes(float64(b), digits) }
 
 // cores writes a number of CPUs.
 func cores(f float64) string {

@@ -3,9 +3,12 @@ package profile
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/mooring-dev/mooring/agent/state"
 )
 
 // The thresholds of advice. Each has its reason.
@@ -141,8 +144,8 @@ func adviseMemory(s Subject, p, set peak, mayLower bool) []Advice {
 	if p.max >= raiseFrom*float64(s.MemoryBytes) && a.Proposed > a.Limit {
 		a.Kind = Raise
 		a.Evidence = []string{
-			fmt.Sprintf("up to %s of %s could not be reclaimed", mebibytes(p.max), mebibytes(float64(s.MemoryBytes))),
-			fmt.Sprintf("%s plus a %.0f%% margin is %s", mebibytes(p.max), 100*memoryMargin, mebibytes(float64(a.Proposed))),
+			fmt.Sprintf("up to %s of %s could not be reclaimed", sizeText(p.max), sizeText(float64(s.MemoryBytes))),
+			fmt.Sprintf("%s plus a %.0f%% margin is %s", sizeText(p.max), 100*memoryMargin, sizeText(float64(a.Proposed))),
 			days(p.known),
 		}
 		return []Advice{a}
@@ -156,8 +159,8 @@ func adviseMemory(s Subject, p, set peak, mayLower bool) []Advice {
 		return nil
 	}
 	a.Evidence = []string{
-		fmt.Sprintf("the working set, including file pages, never exceeded %s of %s", mebibytes(most), mebibytes(float64(s.MemoryBytes))),
-		fmt.Sprintf("%s plus a %.0f%% margin is %s", mebibytes(most), 100*memoryMargin, mebibytes(float64(a.Proposed))),
+		fmt.Sprintf("the working set, including file pages, never exceeded %s of %s", sizeText(most), sizeText(float64(s.MemoryBytes))),
+		fmt.Sprintf("%s plus a %.0f%% margin is %s", sizeText(most), 100*memoryMargin, sizeText(float64(a.Proposed))),
 		days(p.known),
 	}
 	return []Advice{a}
@@ -293,11 +296,12 @@ func cores(millicores float64) string {
 	return s + " CPUs"
 }
 
-func mebibytes(b float64) string {
+// sizeText rounds to whole Mi, or to one decimal from 10Gi up.
+func sizeText(b float64) string {
 	if b >= 10<<30 {
-		return fmt.Sprintf("%.1fGi", b/(1<<30))
+		return state.FormatBytes(b, func(v float64) string { return fmt.Sprintf("%.1f", v) })
 	}
-	return fmt.Sprintf("%.0fMi", b/(1<<20))
+	return state.FormatBytes(math.Round(b/(1<<20))*(1<<20), nil)
 }
 
 // Sort puts what saves or hurts most first: raises, then lowers, then partners, the

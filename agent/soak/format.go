@@ -4,6 +4,8 @@ import (
 	"math"
 	"strconv"
 	"time"
+
+	"github.com/mooring-dev/mooring/agent/state"
 )
 
 // Text formats the value of a metric with its unit, or returns "not measured".
@@ -19,7 +21,7 @@ func (f Figure) Text(in Figures) string {
 	case P50, P99, Lag, RoundTrip:
 		return FormatSeconds(v)
 	case MemoryInUse, DiskReads:
-		return formatBytes(v)
+		return state.FormatBytes(v, FormatNumber)
 	}
 	return FormatNumber(v)
 }
@@ -70,17 +72,6 @@ func FormatSeconds(v float64) string {
 		return "−" + text
 	}
 	return text
-}
-
-// formatBytes formats a size in binary units.
-func formatBytes(v float64) string {
-	for _, unit := range []string{"B", "KiB", "MiB", "GiB"} {
-		if math.Abs(v) < 1000 {
-			return FormatNumber(v) + " " + unit
-		}
-		v /= 1024
-	}
-	return FormatNumber(v) + " TiB"
 }
 
 // errorsText is an error rate of which only a lower bound is known.

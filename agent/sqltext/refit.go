@@ -2,7 +2,8 @@ package sqltext
 
 import (
 	"bytes"
-	"unicode/utf8"
+
+	"github.com/mooring-dev/mooring/agent/state"
 )
 
 // Shorten fits a text that is already normalized into limit bytes, by the rules of AppendShortened.
@@ -15,11 +16,7 @@ func Shorten(normalized string, limit int) string {
 	}
 	clauses := clausesOf([]byte(normalized))
 	if len(clauses) == 1 || limit < len(clauses)*minClause {
-		end := limit - len(mark)
-		for end > 0 && !utf8.RuneStart(normalized[end]) {
-			end--
-		}
-		return normalized[:end] + mark
+		return state.Truncate(normalized, limit-len(mark), mark)
 	}
 	allot(clauses, limit)
 	var out []byte

@@ -40,7 +40,7 @@ func TestTheFleetByHost(t *testing.T) {
 	f.By = page.ByHost
 	text := textOf(t, f.Main())
 	for _, says := range []string{
-		"db-host-1|1 of 3 with problems|3|2.6 of 12|22 GiB of 48 GiB|2400|4.2 ms|0|0 s|",
+		"db-host-1|1 of 3 with problems|3|2.6 of 12|22Gi of 48Gi|2400|4.2 ms|0|0 s|",
 		"db-host-2|fault: net-delay CPU above the red threshold|2|",
 		"db-host-3|ready|2|", // above the blue line, which is no trouble
 		"db-host-4|its agent does not answer|0|–|",
@@ -60,7 +60,7 @@ func TestDataNodesAndGatewaysAreApart(t *testing.T) {
 	f.By = page.ByData
 	text := textOf(t, f.Main())
 	require.Contains(t, text, "orders|1 of 3 with problems, primary unknown|core-banking|3 instances|")
-	require.Contains(t, text, "ledger|fault: net-delay |core-banking|3 instances|||3.9 of 12|33 GiB of 48 GiB|3900|12.6 ms|0|400 ms|")
+	require.Contains(t, text, "ledger|fault: net-delay |core-banking|3 instances|||3.9 of 12|33Gi of 48Gi|3900|12.6 ms|0|400 ms|")
 	require.Less(t, strings.Index(text, "orders-postgresql-2"), strings.Index(text, "ledger-postgresql-0"), "the cluster in trouble comes first, whole")
 	f.Host = "db-host-3"
 	f.Instances = f.Instances[3:6]

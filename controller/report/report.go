@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -371,15 +371,5 @@ func clipped(in []string) []string {
 	return out
 }
 
-// clip cuts a text to what a report takes over.
-func clip(s string) string {
-	s = strings.ToValidUTF8(s, "\uFFFD")
-	if len(s) <= maxText {
-		return s
-	}
-	n := maxText
-	for !utf8.RuneStart(s[n]) {
-		n--
-	}
-	return s[:n] + "…"
-}
+// clip truncates a text that a report copies from another source.
+func clip(s string) string { return state.Truncate(s, maxText, "…") }

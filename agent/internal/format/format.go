@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -22,18 +21,6 @@ func OneLine(err error) string {
 	return strings.Join(strings.FieldsFunc(errors.Join(err).Error(), func(r rune) bool { return r == '\n' }), "; ")
 }
 
-// Truncate shortens s to at most n bytes of valid UTF-8.
-func Truncate(s string, n int) string {
-	s = strings.ToValidUTF8(s, "\uFFFD")
-	if len(s) <= n {
-		return s
-	}
-	for n > 0 && !utf8.RuneStart(s[n]) {
-		n--
-	}
-	return s[:n]
-}
-
 // CPU renders millicores as a number of CPUs.
 func CPU(millicores int64) string {
 	if millicores == 1000 {
@@ -43,12 +30,7 @@ func CPU(millicores int64) string {
 }
 
 // Memory renders bytes. It rounds down to whole Mi, so that a reported maximum is always a valid request.
-func Memory(bytes int64) string {
-	if mi := bytes >> 20; mi == 0 || mi%1024 != 0 {
-		return fmt.Sprintf("%dMi", mi)
-	}
-	return fmt.Sprintf("%dGi", bytes>>30)
-}
+func Memory(bytes int64) string { return state.FormatBytes(float64(bytes>>20<<20), nil) }
 
 // Size renders CPU and memory limits. A limit of 0 means unlimited.
 func Size(s cgroup.Size) string {

@@ -41,7 +41,7 @@ func CoresValues() []string { return slices.Clone(coresValues) }
 
 // Ignored explains why a declaration is ignored.
 func Ignored(d state.Declared, why error) string {
-	return format.Truncate(fmt.Sprintf("pod %q, declared by policy %q, is ignored: %s", d.Namespace+"/"+d.Pod, d.Policy, format.OneLine(why)), maxLeftOutText)
+	return state.Truncate(fmt.Sprintf("pod %q, declared by policy %q, is ignored: %s", d.Namespace+"/"+d.Pod, d.Policy, format.OneLine(why)), maxLeftOutText, "")
 }
 
 func (p *document) equal(o *document) bool {
@@ -92,7 +92,7 @@ func (p *document) sift() {
 	})
 	if p.Lines != nil {
 		if err := p.Lines.Check(); err != nil || p.Lines.Class == "" {
-			p.LeftOut = append(p.LeftOut, format.Truncate(fmt.Sprintf("the thresholds of NodePool %q are ignored: %s", p.Lines.From, format.OneLine(cmp.Or(err, errors.New("no density class is specified")))), maxLeftOutText))
+			p.LeftOut = append(p.LeftOut, state.Truncate(fmt.Sprintf("the thresholds of NodePool %q are ignored: %s", p.Lines.From, format.OneLine(cmp.Or(err, errors.New("no density class is specified")))), maxLeftOutText, ""))
 			p.Lines = nil
 		}
 	}

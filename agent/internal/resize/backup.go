@@ -45,10 +45,7 @@ func (si *serverInspector) backedUp(in *state.Instance, own []int) string {
 	if text == "" || ago > backupPause && !si.openSince(in, ago) {
 		return ""
 	}
-	if len(text) > 80 {
-		text = strings.ToValidUTF8(text[:80], "") + "…"
-	}
-	return fmt.Sprintf("a backup is running (%v ago a client sent: %s)", ago.Round(time.Second), text)
+	return fmt.Sprintf("a backup is running (%v ago a client sent: %s)", ago.Round(time.Second), state.Truncate(text, 80, "…"))
 }
 
 // podProcesses are those of an instance's pod, its other containers among them. Where it has none,

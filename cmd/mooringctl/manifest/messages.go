@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"github.com/mooring-dev/mooring/agent/state"
 )
 
 // maxProblems limits the errors that are reported for one document.
@@ -60,13 +62,7 @@ func editDistance(a, b string) int {
 	return row[len(b)]
 }
 
-func quote(text string) string {
-	const limit = 60
-	if len(text) > limit {
-		text = strings.ToValidUTF8(text[:limit], "") + "..."
-	}
-	return strconv.Quote(text)
-}
+func quote(text string) string { return strconv.Quote(state.Truncate(text, 60, "...")) }
 
 func show(value any) string {
 	switch value := value.(type) {

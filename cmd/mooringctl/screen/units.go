@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/mooring-dev/mooring/agent/state"
 )
 
 // Size formats bytes with a Kubernetes suffix. It uses the largest unit that is exact or leaves at least two digits.
@@ -11,15 +13,12 @@ func Size(bytes int64) string {
 	if bytes == 0 {
 		return "0"
 	}
-	for _, u := range []struct {
-		suffix string
-		size   int64
-	}{{"Gi", 1 << 30}, {"Mi", 1 << 20}, {"Ki", 1 << 10}} {
-		if bytes >= 10*u.size || bytes%u.size == 0 {
-			return fmt.Sprint(bytes/u.size, u.suffix)
-		}
+	shift := 30
+	for shift > 0 && bytes < 10<<shift {
+		shift -= 10
 	}
-	return fmt.Sprint(bytes, "B")
+	// Without a space, the size stays one field of a table row.
+	return strings.Replace(state.FormatBytes(float64(bytes>>shift<<shift), nil), " bytes", "B", 1)
 }
 
 // Duration formats d without trailing zero units: 2h instead of 2h0m0s.

@@ -3,9 +3,10 @@ package kube
 import (
 	"fmt"
 	"time"
-	"unicode/utf8"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/mooring-dev/mooring/agent/state"
 )
 
 // A Rejection explains why a request cannot proceed, in the form of a condition.
@@ -46,11 +47,7 @@ func Truncate(s string, most int) string {
 	if len(s) <= most {
 		return s
 	}
-	s = s[:most-len("…")]
-	for !utf8.ValidString(s) {
-		s = s[:len(s)-1]
-	}
-	return s + "…"
+	return state.Truncate(s, most-len("…"), "…")
 }
 
 // maxListBytes keeps an experiment with 128 targets, each with two lists, below etcd's limit of 1.5 MiB.

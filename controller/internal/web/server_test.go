@@ -165,7 +165,7 @@ func TestThePageShowsWhatSomebodyMaySee(t *testing.T) {
 		{"db", "/?by=data", 200, []string{"orders", "3 instances"}, nil},
 		{"db", "/?by=gateway", 200, []string{"No gateways found"}, []string{"pg-0"}},
 		{"db", "/?namespace=else", 404, []string{"Not found"}, nil},
-		{"all", "/nodes", 200, []string{"n0", "n2", "NUMA node 1, CPUs 4-7", "6 GiB of 8 GiB"}, nil},
+		{"all", "/nodes", 200, []string{"n0", "n2", "NUMA node 1, CPUs 4-7", "6Gi of 8Gi"}, nil},
 		{"all", "/nodes?node=n1", 200, []string{"n1", "CPU committed: 80 %", "memory committed: 50 %"}, []string{"n2"}},
 		{"all", "/nodes?node=n9", 404, nil, nil},
 		{"db", "/nodes", 404, nil, []string{"n0"}},
