@@ -17,17 +17,17 @@ const (
 	separator   = "; "
 	// omitted stands for text that is not shown or not known.
 	omitted = "…"
-	// maxNamed is how many members a batch names, so that each has room for a useful text.
+	// maxNamed limits how many members appear in a batch's text, so that each one stays readable.
 	maxNamed = 16
 )
 
-// Member names a statement of a batch: by its digest's number, or by its text's hash if Number is 0.
+// Member identifies a statement in a batch: by its digest number, or by its text hash if Number is 0.
 type Member struct {
 	Number uint32
 	Hash   uint64
 }
 
-// batch returns the digest of a batch. It holds no audit class: the kernel judges the members.
+// batch returns the digest of a batch. It has no audit class, because the kernel classifies the members.
 func (t *Table) batch(in *instance, x Text) Kept {
 	b := Kept{Operation: state.OperationBatch}
 	texts, incomplete := map[uint64]string{}, x.MoreMembers
@@ -53,7 +53,8 @@ func (t *Table) batch(in *instance, x Text) Kept {
 	return b
 }
 
-// batchText joins sorted texts within maxText. Short ones leave their room to long ones.
+// batchText joins sorted texts into at most maxText bytes. Long texts get the space that short ones do
+// not use.
 func batchText(texts []string, incomplete bool) string {
 	members := len(texts)
 	texts = slices.DeleteFunc(texts, func(text string) bool { return text == "" })

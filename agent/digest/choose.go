@@ -8,16 +8,16 @@ import (
 )
 
 const (
-	// halfLife is how fast what decides about being shown fades, and how long a
-	// longest statement counts for that.
+	// halfLife is the half-life of the time and error scores that rank digests. A latency peak also
+	// expires after this time.
 	halfLife = time.Hour
-	// chooseEvery is how often a list without new digests is looked at again.
+	// chooseEvery is how often the top list is recomputed when there are no new digests.
 	chooseEvery = 10 * time.Second
-	// batchedWeight ranks a call without a time of its own like a fast statement.
+	// batchedWeight is the duration that the ranking assumes for a batched call, which is not timed.
 	batchedWeight = 10 * time.Microsecond
 )
 
-// What a digest can be shown for.
+// The reasons for which a digest can be in the top list.
 const (
 	forTime = iota
 	forErrors
@@ -25,9 +25,9 @@ const (
 	reasons
 )
 
-// What a scrape of a node in a text format is to have at most, in samples, and what
-// of it is the node's, each instance's besides its digests, and each digest's.
-// Package exporter holds them to it, and serves the digests' time split with what is left.
+// The sample limit of one text-format scrape of a node, and the samples needed for the node, for each
+// instance (without digests) and for each digest. Package exporter stays within these numbers, and uses
+// the remaining samples for the digests' time split.
 const (
 	maxSamples        = 30_000
 	samplesOfNode     = 440
@@ -35,14 +35,14 @@ const (
 	samplesOfDigest   = 5
 )
 
-// MostShown is how many digests a node with so many instances shows at most.
+// MostShown returns the maximum number of digests shown on a node with the given number of instances.
 func MostShown(instances int) int {
 	left := maxSamples - samplesOfNode - instances*samplesOfInstance
 	return min(maxShown, max(left/samplesOfDigest, instances*leastShown))
 }
 
-// budget shares what a node shows among its instances: each gets what it wants,
-// or an equal share where there is not enough for all.
+// budget divides the node's limit of shown digests among its instances. Each instance gets what it
+// needs, or an equal share if the limit is too low for all.
 func (t *Table) budget() map[*instance]int {
 	want := make(map[*instance]int, len(t.instances))
 	order := make([]*instance, 0, len(t.instances))
@@ -61,7 +61,7 @@ func (t *Table) budget() map[*instance]int {
 	return want
 }
 
-// wants is how many digests an instance would show if it were alone.
+// wants returns how many digests an instance would show without the node's limit.
 func (in *instance) wants() int {
 	if in.Off {
 		return 0
@@ -69,8 +69,8 @@ func (in *instance) wants() int {
 	return min(len(in.byKey), in.Top+2*min(in.Top, guaranteed))
 }
 
-// slots returns how many digests may be shown for each reason, budget in all. An
-// instance that gets what it wants has all of them.
+// slots divides a budget of shown digests among the reasons. If the budget covers the instance's demand,
+// each reason gets its full number of slots.
 func (in *instance) slots(budget int) [reasons]int {
 	extra := min(guaranteed, in.Top)
 	if budget >= in.wants() {
@@ -80,8 +80,9 @@ func (in *instance) slots(budget int) [reasons]int {
 	return [reasons]int{forTime: budget - 2*extra, forErrors: extra, forPeak: extra}
 }
 
-// choose decides what is shown. A digest keeps the slot it has for Sticky, unless a dominant
-// one needs it; the others go to those with the most time, errors and the longest statements.
+// choose selects the digests to show. A digest keeps its slot for the Sticky period, unless a dominant
+// digest needs it. The other slots go to the digests with the most time, the most errors and the longest
+// statements.
 func (in *instance) choose(budget int, now time.Time) {
 	if budget == in.budget && !in.grown && now.Sub(in.chosen) < chooseEvery {
 		return
@@ -130,14 +131,14 @@ func (in *instance) choose(budget int, now time.Time) {
 	}
 }
 
-// rank sorts by what counts for a reason.
+// rank sorts entries by their score for a reason, highest first.
 func rank(all []*entry, reason int) {
 	slices.SortFunc(all, func(a, b *entry) int {
 		return cmp.Or(cmp.Compare(b.score(reason), a.score(reason)), cmp.Compare(b.time, a.time), cmp.Compare(a.number, b.number))
 	})
 }
 
-// score is what counts for a reason; 0 is never shown for it.
+// score returns the value that ranks the digest for a reason. A digest with score 0 is not selected.
 func (e *entry) score(reason int) float64 {
 	switch reason {
 	case forErrors:
@@ -148,7 +149,7 @@ func (e *entry) score(reason int) float64 {
 	return e.time
 }
 
-// weigh adds what came since the last tick to what decides.
+// weigh adds the counts since the last tick to each digest's scores.
 func (in *instance) weigh(now time.Time) {
 	total := in.tickTime()
 	for _, e := range in.byKey {
@@ -158,9 +159,9 @@ func (in *instance) weigh(now time.Time) {
 			continue
 		}
 		e.fade(now)
-		// Without time, nothing was there to be shown before.
+		// A digest whose time score was zero becomes eligible now, so recompute the top list.
 		in.grown = in.grown || e.time == 0 || e.dominant && !e.shown
-		// One nanosecond more, so that a statement of no duration counts, too.
+		// Add one nanosecond, so that a statement with zero duration also counts.
 		e.time += float64(e.pending.sum+1) + float64(e.pending.batched)*float64(batchedWeight)
 		e.errors += float64(e.pending.errors)
 		if rank := top - lowestBucket + 1; timed && rank >= e.peak {
@@ -169,7 +170,7 @@ func (in *instance) weigh(now time.Time) {
 	}
 }
 
-// fade lets what was there before fade, to nothing in the end.
+// fade applies exponential decay to the scores. Very small scores become zero.
 func (e *entry) fade(now time.Time) {
 	factor := math.Exp2(-float64(now.Sub(e.faded)) / float64(halfLife))
 	e.time *= factor
@@ -186,7 +187,7 @@ func (e *entry) fade(now time.Time) {
 	}
 }
 
-// show puts a digest on the list or takes it off.
+// show adds a digest to the top list or removes it.
 func (in *instance) show(e *entry, shown bool, now time.Time) {
 	switch {
 	case shown == e.shown:

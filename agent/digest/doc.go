@@ -1,56 +1,57 @@
-// Package digest is the table of statement digests of each database instance:
-// which shapes of statement there are, what the kernel counts them under, and
-// which few of them are shown.
+// Package digest maintains the statement digests of each database instance. A digest groups statements
+// that have the same normalized text. The package assigns the numbers under which the kernel counts
+// digests, and selects the top digests to show.
 //
-// # What is counted where
+// # Counting
 //
-// The kernel names a text by a hash and counts a statement under the number its
-// hash was given. A text without a number comes here once (Table.Text); its key,
-// the same for all texts of one shape, gets a number, and the kernel is told.
-// Statements that ended before that was done come as records, and Table.Count
-// counts them. Table.Tick puts both together.
+// The kernel identifies a statement text by a hash, and counts the statement under the number that is
+// mapped to this hash. It sends a text without a number to Table.Text once. The table computes the
+// digest key, assigns a number to the key, and stores the mapping in the kernel. Statements that finish
+// before the mapping exists arrive as records, which Table.Count counts. Table.Tick merges both counts.
 //
-// # What is shown
+// # The top list
 //
-// An instance shows the digests that took the most time (100 of them, or what
-// its Server.Top says), and besides those the twenty with the most errors and
-// the twenty with the longest statement. Time and errors fade with a half-life
-// of an hour, so that the list is of what is heavy now. A digest that is on the
-// list stays for Sticky, whatever it does: a list that changes all the time makes
-// series that nobody can read. Only a digest that dominates a tick displaces the lightest
-// one sooner. Everything else is "other". A node shows at most
-// maxShown digests, and fewer the more instances it has, so that a scrape stays within
-// what Prometheus is planned for (MostShown); where that binds, instances share it
-// evenly and a digest may leave before Sticky.
+// An instance shows the digests with the most total time (Server.Top, 100 by default), plus the twenty
+// with the most errors and the twenty with the longest statement. Time and errors decay with a half-life
+// of one hour, so the list reflects the current load. All remaining digests count as "other".
+//
+// A digest stays in the list for at least the Sticky period, because frequent changes produce fragmented
+// time series. Only a digest that dominates a tick replaces the lightest one sooner.
+//
+// A node shows at most maxShown digests, and fewer if it has many instances, to limit the size of a
+// Prometheus scrape (see MostShown). At that limit, instances get equal shares, and a digest can leave
+// the list early.
 //
 // # Sums
 //
-// What a statement took is added to one digest once and for all: to the one that
-// is shown at that time, else to "other". A digest that comes onto the list counts
-// from then on (state.Digest.Since). What one that leaves had counted leaves with
-// it: it was an increase of that digest when it happened, and in "other" it would
-// be one again, a load that never was. So no count of a digest falls while it is
-// shown, that of "other" never, and from one Tick to the next the increases of an
-// instance's digests add up to its statements plus its batches, where one with another Since than
-// before grew from nothing and one that left did not grow. Prometheus does not know of
-// Since: for it package exporter serves a digest that is new on the list with zeros first.
+// Each statement is added to exactly one digest: its own if that is shown at the time, otherwise
+// "other". A digest counts from the time it enters the list (state.Digest.Since). When it leaves, its
+// counts are discarded. Moving them to "other" would report the same load twice.
+//
+// As a result, the counters of a digest never decrease while it is shown, and those of "other" never
+// decrease. Between two ticks, the increases of an instance's digests add up to its statements plus its
+// batches. In this sum, a digest with a new Since starts at zero, and one that left the list adds
+// nothing. Prometheus does not see Since, so package exporter first serves a new digest with zero
+// values.
 //
 // # Batches
 //
-// If a server answers different pipelined statements together, each counts as a call without
-// time under its own digest. Their time, rows and errors count under a batch: a digest whose
-// key is that of the set of its members.
+// If a server answers different pipelined statements together, each counts as an untimed call of its own
+// digest. Their time, rows and errors count under a batch digest, whose key is derived from the set of
+// its members.
 //
-// # Bounds
+// # Limits
 //
-// An instance has at most maxNumbers digests and a node maxNodeNumbers, shared
-// evenly. Past that, digests that were idle for idleAfter are given up; a key seen
-// a second time may take the place of one idle for replaceAfter; everything else
-// counts as "other". The kernel does that by itself for texts that came twice, until
-// there is room again: then it is made to tell of their next statements, and the busiest
-// get it. If such statements dominate a tick, the heaviest get room immediately (promote).
-// One that was given up is made anew when its text comes again, or, as that of a
-// prepared statement does not, with the next execution, as long as it is remembered
-// (maxFormer). Texts are kept normalised, at most maxText bytes each, and never a byte
-// of what Table.Text was given.
+// An instance has at most maxNumbers digests. A node has at most maxNodeNumbers, shared evenly. In a
+// full table, digests that were idle for idleAfter are evicted. A key that is seen a second time can
+// also replace a digest that was idle for replaceAfter.
+//
+// All remaining statements count as "other". For texts that were seen twice, the kernel does this
+// without sending events. When the table has free capacity again, the kernel reports their next
+// statements, so the most frequent ones get a digest. If such statements dominate a tick, the heaviest
+// get a digest immediately (see promote).
+//
+// An evicted digest is recreated when its text arrives again. The text of a prepared statement arrives
+// only once, so its digest is recreated at the next execution if it is still cached (see maxFormer). The
+// table stores only normalized texts of at most maxText bytes, never the raw input of Table.Text.
 package digest

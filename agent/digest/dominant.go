@@ -9,27 +9,29 @@ import (
 
 const (
 	// A digest dominates a tick if it has dominantShare of the instance's statement time, and at least
-	// dominantTime: on an idle instance every statement would.
+	// dominantTime. Without that minimum, any statement would dominate an idle instance.
 	dominantShare = 0.35
 	dominantTime  = 50 * time.Millisecond
-	// promotedShare is the part of the candidates' time for which one of them displaces another digest.
+	// promotedShare is the share of all candidates' time that one candidate needs to replace a digest.
 	promotedShare = 0.1
-	// maxCandidates bounds the candidates of an instance in one tick. Long statements have as many again.
+	// maxCandidates limits the candidates of an instance per tick. The limit is doubled for long
+	// statements.
 	maxCandidates = 256
 	// maxOverflowed bounds each generation of Table.overflowed.
 	maxOverflowed = 1024
-	// While "other" dominates, the kernel reports sampleSize of its statements one by one, once in sampleEvery.
+	// While "other" dominates, the kernel reports sampleSize of its statements individually in each
+	// sampleEvery interval.
 	sampleSize  = 1000
 	sampleEvery = 2 * time.Second
 )
 
-// contest finds the heavy statements among those that a full table has no room for.
+// contest finds the heavy statements among those that have no digest because the table is full.
 type contest struct {
-	// candidates hold their counts until the next tick, by key.
+	// candidates accumulates counts by digest key until the next tick.
 	candidates map[uint64]*candidate
 	// otherTime and fixedTime are the time of "other" and of all fixed digests at the last tick.
 	otherTime, fixedTime time.Duration
-	// sampled is when the last sample began. remaining is how many statements it still lacks.
+	// sampled is the start of the last sample. remaining is how many statements that sample still needs.
 	sampled   time.Time
 	remaining int
 }
@@ -44,7 +46,7 @@ func dominates(part, total time.Duration) bool {
 	return part >= dominantTime && float64(part) >= dominantShare*float64(total)
 }
 
-// enter adds a statement to its candidate. It returns false if there are too many.
+// enter adds a statement to its candidate. It returns false if there are too many candidates.
 func (c *contest) enter(k Kept, hash uint64, one *counts) bool {
 	found := c.candidates[k.Key]
 	if found == nil {
@@ -61,8 +63,8 @@ func (c *contest) enter(k Kept, hash uint64, one *counts) bool {
 	return true
 }
 
-// countAsOther has the kernel count a text as "other". That would silence all such texts, so it waits for
-// the end of a sample.
+// countAsOther makes the kernel count a text as "other". It does nothing while a sample is in progress,
+// because the kernel would stop reporting all texts that count as "other".
 func (t *Table) countAsOther(in *instance, hash uint64, s sighting) {
 	if in.contest.remaining > 0 {
 		in.contest.remaining--
@@ -71,8 +73,8 @@ func (t *Table) countAsOther(in *instance, hash uint64, s sighting) {
 	t.mapped(t.kernel.MapText(in.ID, hash, NumberOther, s.holds))
 }
 
-// promote ends a tick's contest. If statements without a digest dominate, the heaviest take the place of
-// other digests. The rest count as "other".
+// promote processes the candidates at the end of a tick. If statements without a digest dominate, the
+// heaviest replace existing digests. The rest count as "other".
 func (t *Table) promote(in *instance, now time.Time) (err error) {
 	c := &in.contest
 	candidates := slices.SortedFunc(maps.Values(c.candidates), func(a, b *candidate) int {
@@ -102,7 +104,7 @@ func (t *Table) promote(in *instance, now time.Time) (err error) {
 	return t.dropStray(in, NumberOther)
 }
 
-// displace makes a digest of a candidate, at the cost of another one if the table is full.
+// displace creates a digest for a candidate. If the table is full, it evicts another digest first.
 func (t *Table) displace(in *instance, k *candidate) (*entry, error) {
 	if t.full(in) {
 		if err := t.evict(t.giver(in), 1); err != nil {

@@ -12,20 +12,20 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// Text is a text that the kernel has no number for.
+// Text is a statement text that has no digest number in the kernel yet.
 type Text struct {
 	ID   string
 	Hash uint64
-	// Text is read during the call only.
+	// Text is not retained after Table.Text returns.
 	Text []byte
-	// Operation is that of the statement, "" where the text tells it.
+	// Operation is the statement's operation. If it is empty, the table derives it from the text.
 	Operation string
-	// Prepared says that it will not come again with its executions.
+	// Prepared is true for a prepared statement, whose text is not sent again when it is executed.
 	Prepared bool
-	// Truncated says that Text is only the beginning of the statement.
+	// Truncated is true if Text is only the beginning of the statement.
 	Truncated bool
-	// Members is set instead of Text for a batch: different statements that the server answered together.
-	// MoreMembers says that the batch has others as well.
+	// Members is set instead of Text for a batch: different statements that the server answered
+	// together. MoreMembers is true if the list is incomplete.
 	Members     []Member
 	MoreMembers bool
 }
@@ -33,8 +33,8 @@ type Text struct {
 // Statement is one finished statement.
 type Statement struct {
 	ID string
-	// Hash names its text, Number is what the kernel counted it under. With
-	// Uncounted it counted nothing and Count does.
+	// Hash identifies the statement text. Number is the digest number under which the kernel counted the
+	// statement. If Uncounted is true, the kernel did not count it, and Table.Count does.
 	Hash      uint64
 	Number    uint32
 	Uncounted bool
@@ -42,8 +42,8 @@ type Statement struct {
 	Failed    bool
 	Duration  time.Duration
 	Rows      uint64
-	// Calls is how many executions share Duration; 0 counts as 1. Batched calls have no duration.
-	// The Rest of a command has a duration, but its call was counted before.
+	// Calls is how many executions share Duration; 0 counts as 1. Batched calls have no duration. Rest
+	// marks the continuation of a command: it adds time, but the call was already counted.
 	Calls     uint32
 	Rest      bool
 	Batched   bool
@@ -70,20 +70,20 @@ func (s *Statement) counts() counts {
 	return c
 }
 
-// Known is what the table knows of a statement's digest.
+// Known describes the digest of a statement.
 type Known struct {
-	// Digest is state.Digest.ID: of the statement itself, shown or not.
+	// Digest is the statement's own state.Digest.ID, even if that digest is not in the top list.
 	Digest string
-	// Text is without literals; empty where it is not known or not to be kept.
+	// Text is the normalized text. It is empty if the text is unknown or must not be stored.
 	Text string
-	// Privileges says that the statement changes who may do what. It is known
-	// where the text came here, whether that is kept or not.
+	// Privileges is true if the statement changes permissions. It is valid whenever the table has
+	// received the text, even if the text is not stored.
 	Privileges bool
-	// Holds are the classes of the statements in its texts, 0 where that is not known.
+	// Holds is the set of audit classes in the digest's statements, or 0 if unknown.
 	Holds state.Audit
 }
 
-// Text gives the text's digest a number, and the text that number in the kernel.
+// Text assigns a number to the text's digest, and maps the text's hash to that number in the kernel.
 func (t *Table) Text(x Text) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -102,14 +102,14 @@ func (t *Table) Text(x Text) {
 		}
 	}
 	e.active, e.hash = t.now(), x.Hash
-	// A whole and a truncated statement can have one key, and then the text must not look whole.
+	// A complete and a truncated statement can share a key. The text must then be marked as truncated.
 	if !e.described || x.Truncated && !e.truncated {
 		k := describe()
 		e.described, e.truncated, e.privileges = true, x.Truncated, e.privileges || k.Privileges
 		e.is(k.Operation)
 		in.name(e, k.Text)
 	}
-	// Texts of one digest may differ behind the place up to which they can be read.
+	// Texts of one digest can differ after the point where normalization stops, so merge their classes.
 	e.holds |= s.holds
 	s.privileges = e.privileges
 	t.recent.remember(in.serial, x.Hash, s)
@@ -119,7 +119,8 @@ func (t *Table) Text(x Text) {
 	t.mapped(t.kernel.MapText(x.ID, x.Hash, e.number, s.holds))
 }
 
-// identify returns the key and the audit classes of a text, and a function for the costlier description.
+// identify returns the key and audit classes of a text. The full description is expensive, so it is
+// returned as a function.
 func (t *Table) identify(in *instance, x Text) (sighting, func() Kept) {
 	if len(x.Members) > 0 || x.MoreMembers {
 		b := t.batch(in, x)
@@ -133,13 +134,13 @@ func (t *Table) identify(in *instance, x Text) (sighting, func() Kept) {
 	return s, func() Kept { return describe(lexer, x, s) }
 }
 
-// prepare remembers a text that comes once. Only a thousand other prepared ones of the
-// same instance push it out.
+// prepare caches a prepared statement, whose text arrives only once. The entry stays until the same
+// instance has prepared at least maxNumbers other statements.
 func (in *instance) prepare(hash uint64, s sighting) {
 	in.prepared.put(in.serial, hash, s, len(in.prepared.young) >= maxNumbers)
 }
 
-// sighting returns what is remembered of a text.
+// sighting returns the cached information about a text.
 func (t *Table) sighting(in *instance, hash uint64) (sighting, bool) {
 	if s, ok := t.recent.find(in.serial, hash); ok {
 		return s, true
@@ -147,10 +148,11 @@ func (t *Table) sighting(in *instance, hash uint64) (sighting, bool) {
 	return in.prepared.find(in.serial, hash)
 }
 
-// overflow counts a text for which there is no room as "other". One that is new
-// gets no number at first: most are never seen again, and one that is may take
-// the place of another digest. Nor does one that an audit of changes has: its record
-// needs the text, which the kernel tells each time as long as there is no number.
+// overflow handles a text that gets no digest because the table is full. It counts as "other".
+//
+// Two kinds of text get no number in the kernel, so that the kernel keeps sending them. One is a new
+// text: most never recur, and one that does can replace another digest. The other is audited DDL,
+// because each audit record needs the text.
 func (t *Table) overflow(in *instance, x Text, s sighting, describe func() Kept, again bool) {
 	t.stats.Overflowed++
 	k := describe()
@@ -166,7 +168,7 @@ func (t *Table) overflow(in *instance, x Text, s sighting, describe func() Kept,
 		k.Text = ""
 	}
 	t.overflowed.put(in.serial, s.key, k, len(t.overflowed.young) >= maxOverflowed)
-	_, same := t.recent.find(in.serial, x.Hash) // and not one of the same shape
+	_, same := t.recent.find(in.serial, x.Hash) // the same text, not only the same digest
 	t.recent.remember(in.serial, x.Hash, s)
 	if change || !again && !x.Prepared {
 		return
@@ -179,7 +181,7 @@ func (t *Table) overflow(in *instance, x Text, s sighting, describe func() Kept,
 	}
 }
 
-// mapped counts what became of a call of the kernel.
+// mapped counts a failed kernel call in the statistics.
 func (t *Table) mapped(err error) {
 	switch {
 	case err == nil:
@@ -190,7 +192,7 @@ func (t *Table) mapped(err error) {
 	}
 }
 
-// describe returns what a text tells of its digest.
+// describe derives a digest's description from a statement text.
 func describe(lexer Lexer, x Text, s sighting) Kept {
 	k := Kept{Key: s.key, Operation: x.Operation, Privileges: lexer.Privileges(x.Text), Holds: s.holds}
 	if lexer.Sensitive(x.Text) {
@@ -210,8 +212,8 @@ func describe(lexer Lexer, x Text, s sighting) Kept {
 	return k
 }
 
-// lookUp returns the digest that has a number, or else that of a text. The text is there even if the
-// policy hides it.
+// lookUp finds a digest by number, or else by text hash. The result includes the text even if the policy
+// hides it.
 func (t *Table) lookUp(in *instance, number uint32, hash uint64) (Kept, bool) {
 	e := in.byNumber[number]
 	if e == nil {
@@ -230,7 +232,7 @@ func (t *Table) lookUp(in *instance, number uint32, hash uint64) (Kept, bool) {
 	return k, true
 }
 
-// Describe returns what is known of the digest of a statement that has not finished.
+// Describe returns the digest of a statement that is still running.
 func (t *Table) Describe(id string, number uint32, hash uint64) Known {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -245,7 +247,7 @@ func (t *Table) Describe(id string, number uint32, hash uint64) Known {
 	return Known{Digest: fixedName(number)}
 }
 
-// fixedName is the digest of a number that no entry has.
+// fixedName returns the digest ID for a number that has no table entry.
 func fixedName(number uint32) string {
 	switch number {
 	case NumberNone:
@@ -260,8 +262,7 @@ func fixedName(number uint32) string {
 	return state.DigestOther
 }
 
-// Count counts a statement that the kernel did not, and returns what is known of
-// its digest in either case.
+// Count returns the digest of a statement. It also counts the statement if the kernel did not.
 func (t *Table) Count(s Statement) Known {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -304,13 +305,13 @@ func (t *Table) Count(s Statement) Known {
 	e.pending.add(&one)
 	e.active, e.hash = now, s.Hash
 	e.is(s.Operation)
-	// The kernel may never see the text again: that of a prepared statement comes once.
+	// Map the hash now, because a client sends the text of a prepared statement only once.
 	t.mapped(t.kernel.MapText(s.ID, s.Hash, e.number, sighted.holds))
 	return e.known()
 }
 
-// without returns what is known of a text that is without a digest because others needed
-// the room. It waits for one if the kernel counts it as "other".
+// without finds a text whose digest was evicted or not admitted because the table was full. waits is
+// true if the kernel counts the text as "other" until the table has capacity.
 func (t *Table) without(serial uint32, hash uint64) (k Kept, waits, found bool) {
 	if k, waits = t.waiting.find(serial, hash); waits {
 		return k, true, true
@@ -319,9 +320,9 @@ func (t *Table) without(serial uint32, hash uint64) (k Kept, waits, found bool) 
 	return k, false, found
 }
 
-// Audited says whether a text holds a statement of a class that is recorded of its
-// instance. It is for statements that the kernel did not know it of; found is false
-// where it did not come here either, and for a batch, whose members only the kernel has judged.
+// Audited reports whether a text contains a statement of a class that the instance audits. It is used
+// for statements that the kernel could not classify. found is false if the table has not seen the text.
+// It is also false for a batch, because only the kernel classifies batch members.
 func (t *Table) Audited(id string, hash uint64) (audited, found bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -337,20 +338,20 @@ func (t *Table) Audited(id string, hash uint64) (audited, found bool) {
 	return found && in.audits(s.holds), found
 }
 
-// audits says whether a text that holds such statements is recorded.
+// audits reports whether the instance audits a text that contains the given statement classes.
 func (in *instance) audits(holds state.Audit) bool {
 	classes := in.Audit &^ state.AuditSession
 	return classes != 0 && (classes&holds != 0 || (classes|holds)&state.AuditAll != 0)
 }
 
-// is notes the operation, where the text does not tell it.
+// is sets the operation unless a specific one is already known.
 func (e *entry) is(operation string) {
 	if e.operation == "" || e.operation == "other" {
 		e.operation = operation
 	}
 }
 
-// known looks a counted statement up.
+// known returns the digest of a statement that the kernel has counted.
 func (t *Table) known(in *instance, s Statement) Known {
 	if e, ok := in.byNumber[s.Number]; ok {
 		e.is(s.Operation)
@@ -369,11 +370,11 @@ func (e *entry) known() Known {
 	return Known{Digest: name(e.key), Text: e.text, Privileges: e.privileges, Holds: e.holds}
 }
 
-// name is state.Digest.ID of a key.
+// name formats a key as a state.Digest.ID.
 func name(key uint64) string { return fmt.Sprintf("%016x", key) }
 
-// maxRecent bounds each generation of recent, maxRecentTexts those of them that have
-// their text, maxFormer each generation of Table.former and maxWaiting of Table.waiting.
+// Limits per cache generation: maxRecent for Table.recent, maxRecentTexts for its entries that store a
+// text, maxFormer for the cache of evicted digests, and maxWaiting for Table.waiting.
 const (
 	maxRecent      = 16384
 	maxRecentTexts = 2048
@@ -381,14 +382,14 @@ const (
 	maxWaiting     = 4096
 )
 
-// recentKey is a text of an instance.
+// recentKey identifies a text of an instance.
 type recentKey struct {
 	serial uint32
 	hash   uint64
 }
 
-// sighting is what is remembered of a text. text is normalised, and there only where no
-// digest has it and an audit needs it.
+// sighting is the cached information about a text. The text field is normalized. It is set only if an
+// audit needs the text and no digest stores it.
 type sighting struct {
 	key        uint64
 	privileges bool
@@ -397,7 +398,7 @@ type sighting struct {
 	text       string
 }
 
-// sighted is what is known of a text that has no digest.
+// sighted describes a text that has no table entry.
 func (in *instance) sighted(s sighting) Known {
 	k := Known{Digest: name(s.key), Text: s.text, Privileges: s.privileges, Holds: s.holds}
 	if in.NoText {
@@ -406,10 +407,10 @@ func (in *instance) sighted(s sighting) Known {
 	return k
 }
 
-// generations are what is known of texts. The older half is forgotten at once.
+// generations is a cache with two generations. When the young one is full, the old one is discarded.
 type generations[V any] struct{ young, old map[recentKey]V }
 
-// put notes what is known of a text, in a new generation if the young one is full.
+// put stores a value. If full is true, it starts a new generation first.
 func (g *generations[V]) put(serial uint32, hash uint64, v V, full bool) {
 	if g.young == nil || full {
 		g.old, g.young = g.young, make(map[recentKey]V)
@@ -426,11 +427,11 @@ func (g *generations[V]) find(serial uint32, hash uint64) (V, bool) {
 	return v, ok
 }
 
-// recent remembers the texts that came lately, for records that are still under
-// way, and which keys found no room.
+// recent caches recently seen texts for statement records that have not arrived yet. It also tracks the
+// keys that were seen without a table entry.
 type recent struct {
 	generations[sighting]
-	texts int // how many of the young have theirs
+	texts int // entries of the young generation that store a text
 	doors [4096]recentKey
 }
 
@@ -445,8 +446,8 @@ func (r *recent) remember(serial uint32, hash uint64, s sighting) {
 	r.put(serial, hash, s, full)
 }
 
-// sighted notes a key without a digest and says whether it came before. It may
-// forget, and never says so of one that did not come.
+// sighted records a key that has no digest, and reports whether the key was seen before. False negatives
+// are possible, but false positives are not.
 func (r *recent) sighted(serial uint32, key uint64) bool {
 	k := recentKey{serial, key}
 	door := &r.doors[key%uint64(len(r.doors))]

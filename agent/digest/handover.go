@@ -2,19 +2,19 @@ package digest
 
 import "github.com/mooring-dev/mooring/agent/state"
 
-// Kept is a digest as the next agent's table is to know it, for statements whose texts it
-// will not be told because they were prepared before.
+// Kept is a digest that is saved across an agent restart. The new agent needs it for statements that
+// were prepared earlier, because clients do not send their texts again.
 type Kept struct {
 	Key uint64 `json:"key"`
-	// Text is without literals; empty where it is not known or not to be kept.
+	// Text is the normalized text. It is empty if the text is unknown or must not be stored.
 	Text       string      `json:"text,omitempty"`
 	Operation  string      `json:"operation,omitempty"`
 	Privileges bool        `json:"privileges,omitempty"`
 	Holds      state.Audit `json:"holds,omitempty"`
 }
 
-// Keep returns the digest of a server that has a number, or a key where the number is 0, and false
-// where none has.
+// Keep returns a server's digest by number, or by key if number is 0. It returns false if there is no
+// such digest.
 func (t *Table) Keep(id string, number uint32, key uint64) (Kept, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -41,15 +41,15 @@ func (k *Kept) sighting() sighting {
 	return sighting{key: k.Key, privileges: k.Privileges, batch: batch, holds: k.Holds, text: k.Text}
 }
 
-// resume gives a new digest what was kept of it.
+// resume restores a saved description into a new entry.
 func (in *instance) resume(e *entry, k Kept) {
 	e.operation, e.privileges, e.holds = k.Operation, k.Privileges, k.Holds
 	e.described = k.Text != ""
 	in.name(e, k.Text)
 }
 
-// Resume goes on with what another table kept of a server that is watched here. The kernel
-// is to name texts of these digests by their keys, and is told the numbers when it asks.
+// Resume restores the digests that a previous table saved for a watched server. The kernel must use the
+// digest keys as the hashes of these texts. Count maps each hash to its number on first use.
 func (t *Table) Resume(id string, all []Kept) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

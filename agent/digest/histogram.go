@@ -7,15 +7,15 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// The buckets that exist, those of the kernel: the first is everything up to
-// 2^-20 s, the last everything above 128 s.
+// The bucket range, which matches the kernel's. The first bucket covers durations up to 2^-20 s, and the
+// last covers those above 128 s.
 const (
 	lowestBucket  = -40
 	highestBucket = 15
 )
 
-// bucketBounds are the upper bounds of all buckets but the last, in nanoseconds.
-// A duration is a whole number of those, so that cutting the fraction off is exact.
+// bucketBounds returns the upper bounds of all buckets except the last, in nanoseconds. Durations are
+// whole nanoseconds, so rounding the bounds down does not change any comparison.
 func bucketBounds() [highestBucket - lowestBucket]int64 {
 	var out [highestBucket - lowestBucket]int64
 	for i := range out {
@@ -26,7 +26,7 @@ func bucketBounds() [highestBucket - lowestBucket]int64 {
 
 var bounds = bucketBounds()
 
-// bucketOf returns the index of d in schema 1.
+// bucketOf returns the bucket index of d in a Prometheus native histogram with schema 1.
 func bucketOf(d time.Duration) int {
 	low, high := 0, len(bounds)
 	for low < high {
@@ -39,8 +39,8 @@ func bucketOf(d time.Duration) int {
 	return lowestBucket + low
 }
 
-// histogram counts by bucket, from low on without a gap. Statements of one digest
-// take similar times: most fill a few buckets.
+// histogram stores the counts of consecutive buckets, starting at index low. Statements of one digest
+// have similar durations, so most histograms need only a few buckets.
 type histogram struct {
 	low int
 	n   []uint64
@@ -72,17 +72,16 @@ func (h *histogram) at(i int) uint64 {
 	return h.n[i-h.low]
 }
 
-// counts is what is counted of a digest.
+// counts contains the counters of a digest.
 type counts struct {
 	errors, rows uint64
 	sum          time.Duration
 	buckets      histogram
-	// batched calls are in no bucket.
+	// batched calls are untimed, so they are not in the histogram.
 	batched, abandoned uint64
 	split              state.TimeSplit
 }
 
-// add adds all of d.
 func (c *counts) add(d *counts) {
 	c.errors += d.errors
 	c.rows += d.rows
@@ -103,7 +102,7 @@ func (c *counts) total() uint64 {
 	return t
 }
 
-// highest returns the highest bucket that has a count, and false where none has.
+// highest returns the highest non-empty bucket, or false if all are empty.
 func (c *counts) highest() (int, bool) {
 	for i := len(c.buckets.n) - 1; i >= 0; i-- {
 		if c.buckets.n[i] > 0 {
@@ -113,10 +112,10 @@ func (c *counts) highest() (int, bool) {
 	return 0, false
 }
 
-// since returns what came to c after before was read of the same counters. Where
-// any of them has fallen they began anew, and all of c is new.
+// since returns the increase from an earlier reading of the same counters. If any counter decreased, the
+// counters were reset, and the increase is all of c.
 func (c *counts) since(before *counts) *counts {
-	// The sum of thousands of sessions runs over within months, and their difference stays right.
+	// With thousands of sessions, sum overflows within months. The difference is still correct.
 	fell := c.errors < before.errors || c.rows < before.rows || c.sum-before.sum < 0 ||
 		c.batched < before.batched || c.abandoned < before.abandoned
 	for i, n := range before.buckets.n {
@@ -136,7 +135,6 @@ func (c *counts) since(before *counts) *counts {
 	return d
 }
 
-// isZero says that there is nothing in c.
 func (c *counts) isZero() bool {
 	return c.errors == 0 && c.rows == 0 && c.sum == 0 && c.total() == 0 && c.batched == 0 && c.abandoned == 0 &&
 		c.split == state.TimeSplit{}

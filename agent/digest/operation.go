@@ -2,9 +2,9 @@ package digest
 
 import "strings"
 
-// operationOf returns the operation of a normalised text by its first word, as
-// the kernel tells it (bpf/headers/query_text.h), until a record says it. The
-// words are those of SQL; anything else is "other".
+// operationOf derives the operation from the first SQL keyword of a normalized text, as the kernel does
+// (bpf/headers/query_text.h). It returns "other" for any other text. A statement record can supply the
+// operation later.
 func operationOf(normalized []byte) string {
 	text := strings.TrimLeft(string(normalized[:min(len(normalized), 32)]), " (")
 	end := strings.IndexFunc(text, func(r rune) bool { return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') })

@@ -7,15 +7,16 @@ import (
 	"time"
 )
 
-// room is how many digests an instance may have.
+// room returns the maximum number of digests per instance.
 func (t *Table) room() int { return min(maxNumbers, maxNodeNumbers/max(1, len(t.instances))) }
 
-// full says that an instance can have another digest only in the place of one.
+// full reports whether a new digest for the instance requires an eviction.
 func (t *Table) full(in *instance) bool {
 	return len(in.byKey) >= t.room() || t.numbers >= maxNodeNumbers
 }
 
-// offers says, once in replaceAfter, whether there is room for a digest whose key came again.
+// offers reports whether the table could admit a recurring key. It checks at most once per replaceAfter,
+// and returns false in between.
 func (t *Table) offers(in *instance) bool {
 	now := t.now()
 	if in.Off || now.Sub(in.offered) < replaceAfter {
@@ -25,8 +26,8 @@ func (t *Table) offers(in *instance) bool {
 	return !t.full(in) || len(t.giver(in).idle(now, replaceAfter, 1)) > 0
 }
 
-// admit makes a digest, false where there is no room for it. One whose key came
-// again may take the place of one that was not at work for a while.
+// admit creates a digest, or returns false if the table stays full. A recurring key (again) can replace
+// a digest that has been idle for replaceAfter.
 func (t *Table) admit(in *instance, key uint64, again bool) (*entry, bool) {
 	if t.full(in) && !t.makeRoom(in, again) {
 		return nil, false
@@ -40,7 +41,7 @@ func (t *Table) admit(in *instance, key uint64, again bool) (*entry, bool) {
 	return e, true
 }
 
-// revive makes a digest anew that was given up, false where there is no room for it.
+// revive recreates an evicted digest. It returns false if the table stays full.
 func (t *Table) revive(in *instance, k Kept) (*entry, bool) {
 	e, ok := t.admit(in, k.Key, true)
 	if ok {
@@ -49,8 +50,8 @@ func (t *Table) revive(in *instance, k Kept) (*entry, bool) {
 	return e, ok
 }
 
-// giver is the instance whose digests are given up for one of this one's: another one only
-// where the node is full and that has more than its share.
+// giver returns the instance that must evict a digest so that the given instance can add one. This is
+// the instance itself if it has used its share, and otherwise the instance with the most digests.
 func (t *Table) giver(in *instance) *instance {
 	if len(in.byKey) < t.room() {
 		return t.largest()
@@ -58,7 +59,8 @@ func (t *Table) giver(in *instance) *instance {
 	return in
 }
 
-// makeRoom gives up digests that are idle, or stale ones for one that came again.
+// makeRoom evicts digests that were idle for idleAfter, or for replaceAfter if the new key is recurring.
+// It reports whether it evicted any.
 func (t *Table) makeRoom(in *instance, again bool) bool {
 	from := t.giver(in)
 	if !from.noIdle {
@@ -74,7 +76,7 @@ func (t *Table) makeRoom(in *instance, again bool) bool {
 	return !from.noStale
 }
 
-// giveUp drops up to n digests that were idle for so long and returns how many.
+// giveUp evicts up to n digests that were idle for the given duration, and returns how many it evicted.
 func (t *Table) giveUp(in *instance, after time.Duration, n int) int {
 	var dropped int
 	for _, e := range in.idle(t.now(), after, n) {
@@ -97,8 +99,8 @@ func (t *Table) largest() *instance {
 	return most
 }
 
-// idle returns up to n digests that were not at work for so long, those that are
-// not shown first, then the longest idle. One that is shown stays for Sticky.
+// idle returns up to n digests that were idle for the given duration: hidden ones first, then by idle
+// time. It skips digests that have been shown for less than Sticky.
 func (in *instance) idle(now time.Time, after time.Duration, n int) []*entry {
 	var out []*entry
 	for _, e := range in.byKey {
@@ -122,8 +124,7 @@ func compareBool(a, b bool) int {
 	return 1
 }
 
-// trim gives up what an instance has more than its share, as the number of
-// instances grew: idle ones first.
+// trim evicts the digests that exceed an instance's share, which shrinks when instances are added.
 func (t *Table) trim(in *instance) error {
 	over := len(in.byKey) - t.room()
 	if in.Off {
@@ -135,7 +136,7 @@ func (t *Table) trim(in *instance) error {
 	return t.evict(in, over)
 }
 
-// evict gives up n digests: those that are not shown first, then the longest idle.
+// evict removes n digests: hidden ones first, then those that were idle the longest.
 func (t *Table) evict(in *instance, n int) error {
 	all := make([]*entry, 0, len(in.byKey))
 	for _, e := range in.byKey {
@@ -153,8 +154,8 @@ func (t *Table) evict(in *instance, n int) error {
 	return nil
 }
 
-// drop gives a digest up; what came since the last tick goes to "other", and what
-// was shown goes with it. Where the kernel does not let go of it, it stays.
+// drop removes a digest. Its counts since the last tick move to "other", and its published counts are
+// discarded. If the kernel call fails, the digest stays.
 func (t *Table) drop(in *instance, e *entry) error {
 	last, err := t.kernel.DropDigest(in.ID, e.number)
 	if err != nil {

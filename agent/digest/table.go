@@ -9,8 +9,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// Numbers that the kernel counts under, those of package bpf. It gives all but
-// NumberOther itself; named digests are numbered from FirstNumber up.
+// Reserved digest numbers, which match those in package bpf. The kernel assigns all of them except
+// NumberOther. Regular digests are numbered from FirstNumber.
 const (
 	NumberNone      uint32 = 1
 	NumberTLS       uint32 = 2
@@ -20,45 +20,46 @@ const (
 	FirstNumber     uint32 = 16
 )
 
-// DefaultTop is how many digests an instance shows for the time they take, and
-// MaxTop the most it may.
+// DefaultTop and MaxTop are the default and maximum number of digests that an instance shows by total
+// time.
 const (
 	DefaultTop = 100
 	MaxTop     = state.MaxTop
 )
 
-// Sticky is how long a digest stays shown at least.
+// Sticky is the minimum time that a digest stays in the top list.
 const Sticky = 30 * time.Minute
 
 const (
-	// guaranteed is how many digests are shown for their errors, and how many
-	// for their longest statement.
+	// guaranteed is the number of extra slots for the digests with the most errors. The digests with the
+	// longest statements get the same number.
 	guaranteed = 20
-	// maxShown bounds the digests that a node shows, MostShown those of one with
-	// many instances, of which each may show leastShown whatever that makes.
+	// maxShown limits the digests that a node shows. MostShown lowers this limit on a node with many
+	// instances, but allows leastShown per instance even if the scrape then exceeds maxSamples.
 	maxShown   = 3000
 	leastShown = 10
-	// maxNumbers bounds the digests of an instance, maxNodeNumbers those of all:
-	// the kernel has room for 16,384, in which the kernel's own must fit too.
+	// maxNumbers limits the digests per instance, and maxNodeNumbers per node. The kernel map has 16,384
+	// entries, which must also hold the reserved numbers.
 	maxNumbers     = 1000
 	maxNodeNumbers = 12000
-	// maxText bounds a normalised text, in bytes.
+	// maxText is the maximum length of a normalized text, in bytes.
 	maxText = 1024
-	// idleAfter is when a digest may be given up for another.
+	// idleAfter is the idle time after which any new key can replace a digest.
 	idleAfter = 10 * time.Minute
-	// replaceAfter is when it may be given up for one that came twice.
+	// replaceAfter is the idle time after which a key that was seen twice can replace a digest.
 	replaceAfter = time.Minute
-	// maxReplaced is how many are given up at once then, as looking is dear.
+	// maxReplaced is how many digests are evicted together for a recurring key, because the search is
+	// expensive.
 	maxReplaced = 16
 )
 
-// Kernel is the part of the statement timer that counts by number.
+// Kernel is the part of the statement probe that counts statements by digest number.
 type Kernel interface {
-	// MapText gives a text's hash a number, and says what an audit is to have it for.
+	// MapText maps a text hash to a digest number and to the text's audit classes.
 	MapText(id string, hash uint64, number uint32, holds state.Audit) error
 	// Digests returns all of a server's counters.
 	Digests(id string) ([]Counts, error)
-	// DropDigest removes a number and returns what it had counted.
+	// DropDigest removes a digest number and returns its final counts.
 	DropDigest(id string, number uint32) (Counts, error)
 }
 
@@ -66,9 +67,9 @@ type Kernel interface {
 type Counts struct {
 	Number       uint32
 	Errors, Rows uint64
-	// Sum is the time of all statements.
+	// Sum is the total duration of the statements.
 	Sum time.Duration
-	// Native counts statements by the buckets of schema 1.
+	// Native counts statements by Prometheus native histogram bucket (schema 1).
 	Native map[int]uint64
 	// Batched, Abandoned and Time are as in state.Digest.
 	Batched, Abandoned uint64
@@ -83,76 +84,76 @@ func (k *Counts) counts() *counts {
 	return c
 }
 
-// Lexer reads texts of one dialect. It must not keep them.
+// Lexer analyzes statement texts of one dialect. It must not retain them.
 type Lexer interface {
-	// Key is the same for texts that differ in literals, case and blanks alone.
+	// Key returns the same value for texts that differ only in literals, case and whitespace.
 	Key(text []byte) uint64
 	// AppendNormalized appends the text without literals, at most limit bytes.
 	AppendNormalized(dst, text []byte, limit int) []byte
-	// Sensitive says that the text carries a secret, such as CREATE USER.
+	// Sensitive reports whether the text can contain a secret, as CREATE USER does.
 	Sensitive(text []byte) bool
-	// Privileges says that the statement changes who may do what.
+	// Privileges reports whether the statement changes permissions.
 	Privileges(text []byte) bool
-	// Holds returns the classes that the statements of the text belong to, all of
-	// them: AuditAll where that cannot be told.
+	// Holds returns the audit classes of all statements in the text, or AuditAll if they cannot be
+	// determined.
 	Holds(text []byte) state.Audit
 }
 
-// Server is an instance and how its statements are treated.
+// Server contains the digest settings of one instance.
 type Server struct {
 	ID    string
 	Lexer Lexer
-	// WholeLexer, if set, reads the texts that are not truncated. It can rule out readings that leave a
-	// string open.
+	// WholeLexer, if set, is used for texts that are not truncated. It can reject interpretations of the
+	// quoting rules that leave a string unterminated.
 	WholeLexer Lexer
-	// Off shows no digests: everything with a text is "other" or "unsampled".
+	// Off disables digests. All statements with a text count as "other" or "unsampled".
 	Off bool
-	// Top is how many digests are shown, 0 to MaxTop; with 0 none is.
+	// Top is the number of digests to show, from 0 (none) to MaxTop.
 	Top int
-	// NoText shows no texts and hands none over.
+	// NoText omits statement texts from all output, including the state that is saved for the next
+	// agent.
 	NoText bool
-	// Audit is what of it is recorded: see Table.Audited.
+	// Audit is the set of audited classes. See Table.Audited.
 	Audit state.Audit
 }
 
-// Stats counts what a Table did since it was made.
+// Stats contains the counters of a Table since its creation.
 type Stats struct {
-	// Texts and Records came.
+	// Texts and Records count the calls of Table.Text and Table.Count.
 	Texts, Records uint64
-	// Overflowed texts counted as "other" for lack of room.
+	// Overflowed counts the texts that were assigned to "other" because the table was full.
 	Overflowed uint64
-	// Evicted digests were given up for others.
+	// Evicted counts the digests that were removed to free capacity.
 	Evicted uint64
-	// KernelFull is how often the kernel had no room for a text, KernelErrors how
-	// often it refused something for another reason.
+	// KernelFull counts the kernel calls that failed because a map was full. KernelErrors counts all
+	// other failed calls.
 	KernelFull, KernelErrors uint64
-	// Numbers are the digests that have a number now, Shown those shown.
+	// Numbers is the current number of digests. Shown is how many of them are in a top list.
 	Numbers, Shown int
 }
 
-// Table is all digests of a node. It is safe for concurrent use: events come
-// from one goroutine, ticks from another. Each call blocks for short calls of the
-// kernel alone.
+// Table contains all digests of a node. It is safe for concurrent use: events and ticks come from
+// different goroutines. Its methods block only for short kernel calls.
 type Table struct {
 	kernel Kernel
 	now    func() time.Time
 
 	mu        sync.Mutex
 	instances map[string]*instance
-	// next is the next number. Numbers are not used again: a text that the
-	// kernel still holds under an old one must not count under another digest.
+	// next is the next digest number. Numbers are never reused, because the kernel may still map a text
+	// to an old number and would count it under the wrong digest.
 	next    uint32
-	serial  uint32 // of the next instance
-	numbers int    // of all instances
+	serial  uint32 // last serial number assigned to an instance
+	numbers int    // total digests of all instances
 	ticks   uint64
 	recent  recent
-	// former are digests that were given up, each by the text that came last. That of a
-	// prepared statement comes once, and it may be executed for days.
+	// former caches evicted digests by the hash of their latest text. The text of a prepared statement
+	// arrives only once, but the statement can be executed for days.
 	former generations[Kept]
-	// waiting are texts that came twice while there was no room. The kernel counts them as
-	// "other" and tells nobody of them, until it is made to: see offers.
+	// waiting caches texts that were seen twice while the table was full. The kernel counts them as
+	// "other" and does not report them until sweep finds free capacity.
 	waiting generations[Kept]
-	// overflowed describes the latest digests that found no room, by key.
+	// overflowed caches, by key, the latest digests that were not admitted because the table was full.
 	overflowed generations[Kept]
 	stats      Stats
 }
@@ -172,37 +173,37 @@ func New(kernel Kernel, opts ...Option) *Table {
 	return t
 }
 
-// instance is the digests of one Server.
+// instance contains the digests of one Server.
 type instance struct {
 	Server
 	serial   uint32
 	byKey    map[uint64]*entry
 	byNumber map[uint32]*entry
 	prepared generations[sighting]
-	// other, unsampled, tls, none and batch are shown; seen is what the kernel had
-	// counted under the numbers of no entry, when it was last read.
+	// other, unsampled, tls, none and batch are the fixed digests. seen stores the last kernel counts of
+	// each number that has no table entry.
 	other, unsampled, tls, none, batch counts
 	seen                               map[uint32]*stray
 	shown                              int
-	// listed is what all digests counted while they were on the list.
+	// listed sums the counts that digests collected while they were in the top list.
 	listed  Totals
 	contest contest
-	// noIdle and noStale say that nothing idle for idleAfter, or replaceAfter,
-	// was found since the last tick.
+	// noIdle and noStale are true if a search since the last tick found no digest that was idle for
+	// idleAfter or replaceAfter, respectively.
 	noIdle, noStale bool
-	// offered is when it was last looked whether there is room for those that wait.
+	// offered is the time of the last capacity check for the texts in Table.waiting.
 	offered time.Time
-	// budget and chosen are of the last choice; grown says that there are other
-	// digests since.
+	// budget and chosen are the size limit and time of the last top-list selection. grown is true if the
+	// set of eligible digests has changed since then.
 	budget int
 	chosen time.Time
 	grown  bool
 }
 
-// stray is a number that no entry has.
+// stray stores the kernel counts of a number that has no table entry.
 type stray struct {
 	counts
-	read uint64 // Table.ticks
+	read uint64 // value of Table.ticks at the last read
 }
 
 // entry is one digest.
@@ -211,37 +212,37 @@ type entry struct {
 	number    uint32
 	text      string
 	operation string
-	hash      uint64 // of the text that came last
-	// withheld is the text while none is shown. The kernel would not tell it again.
+	hash      uint64 // hash of the most recent text
+	// withheld stores the text while the policy hides it, because the kernel does not send it again.
 	withheld string
-	// described says that text and operation are what can be known of them.
+	// described is true once text and operation have been derived from a statement text.
 	described bool
-	// truncated says that the kernel read only the beginning of one of its statements.
+	// truncated is true if the kernel read only the beginning of one of the digest's statements.
 	truncated bool
-	// dominant says that it took a large part of the time since the last tick.
+	// dominant is true if the digest used a large share of the statement time since the last tick.
 	dominant bool
-	// privileges says that it changes who may do what; holds is of all its texts.
+	// privileges is true if the statement changes permissions. holds is the set of audit classes of all
+	// the digest's texts.
 	privileges bool
 	holds      state.Audit
-	// kernel is what the kernel had counted when it was last read, pending what
-	// came since the last tick, counted what is shown.
+	// kernel is the last reading of the kernel's counters, pending is the increase since the last tick,
+	// and counted is the published total.
 	kernel, pending, counted counts
-	read                     uint64 // Table.ticks
+	read                     uint64 // value of Table.ticks at the last read
 	shown                    bool
-	reason                   int // to be shown
+	reason                   int // why the digest is in the top list
 	since                    time.Time
-	active                   time.Time // last seen at work
-	// time, errors and peak (of the longest statement's bucket, from 1) decide
-	// what is shown; the first two fade.
+	active                   time.Time // time of the last activity
+	// time, errors and peak are the ranking scores. The first two decay. peak is the bucket of the
+	// longest statement, counted from 1.
 	time, errors float64
 	faded        time.Time
 	peak         int
 	peaked       time.Time
 }
 
-// Watch says which instances there are. Those that are gone are forgotten, and
-// settings may have changed. The kernel is told of new ones afterwards, so that no
-// event comes of one that is not known here.
+// Watch sets the current instances and their settings, and forgets all other instances. Call it before
+// adding a new instance to the kernel probe, so that no event arrives for an unknown instance.
 func (t *Table) Watch(servers []Server) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -264,7 +265,7 @@ func (t *Table) Watch(servers []Server) error {
 	return nil
 }
 
-// set makes an instance or changes its settings.
+// set creates an instance or updates its settings.
 func (t *Table) set(s Server) {
 	in, ok := t.instances[s.ID]
 	if !ok {
@@ -282,7 +283,7 @@ func (t *Table) set(s Server) {
 	in.Server = s
 }
 
-// name gives a digest its normalised text, which is shown unless that is not wanted.
+// name sets a digest's normalized text, and hides it if the settings require that.
 func (s *Server) name(e *entry, text string) {
 	e.text, e.withheld = text, ""
 	if s.NoText || s.Off {
@@ -290,8 +291,7 @@ func (s *Server) name(e *entry, text string) {
 	}
 }
 
-// Numbers returns the numbers under which the kernel counts the digests of a server
-// whose text is one of those wanted.
+// Numbers returns the kernel numbers of a server's digests whose text matches wanted.
 func (t *Table) Numbers(id string, wanted func(text string) bool) map[uint32]bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -306,8 +306,8 @@ func (t *Table) Numbers(id string, wanted func(text string) bool) map[uint32]boo
 	return numbers
 }
 
-// Latest returns the text of a server that was at work last, of those wanted, and when that was; ""
-// where none was.
+// Latest returns the most recently executed text of a server that matches wanted, and the time of that
+// execution. The text is empty if none matches.
 func (t *Table) Latest(id string, wanted func(text string) bool) (text string, at time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -321,7 +321,7 @@ func (t *Table) Latest(id string, wanted func(text string) bool) (text string, a
 	return text, at
 }
 
-// Stats returns what was done so far.
+// Stats returns the table's counters.
 func (t *Table) Stats() Stats {
 	t.mu.Lock()
 	defer t.mu.Unlock()

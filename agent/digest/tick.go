@@ -10,11 +10,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// Tick reads the kernel's counters and returns each instance's digests, by its
-// ID: those shown, heaviest first, "other", "unsampled", "tls" and "none", and
-// "batch" once it has counts.
-// An instance whose counters could not be read keeps what it had, and the error
-// says so.
+// Tick reads the kernel's counters and returns the digests by instance ID. Each list has the top
+// digests, heaviest first, followed by "other", "unsampled", "tls", "none" and, if it has counts,
+// "batch". If an instance's counters cannot be read, Tick returns its previous values and an error.
 func (t *Table) Tick() (map[string][]state.Digest, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -49,7 +47,7 @@ func (t *Totals) add(c *counts) {
 	t.Time = t.Time.Plus(c.split)
 }
 
-// Totals returns an instance's totals as of the last Tick. They never fall.
+// Totals returns an instance's totals as of the last Tick. They never decrease.
 func (t *Table) Totals(id string) Totals {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -64,7 +62,7 @@ func (t *Table) Totals(id string) Totals {
 	return totals
 }
 
-// fixedDigest is a digest that stands for no one text.
+// fixedDigest is a digest with a reserved ID, such as "other", that does not represent a single text.
 type fixedDigest struct {
 	id string
 	*counts
@@ -77,7 +75,7 @@ func (in *instance) fixed() []fixedDigest {
 	}
 }
 
-// read takes the kernel's counters of one instance.
+// read collects the kernel's counters for one instance.
 func (t *Table) read(in *instance, now time.Time) error {
 	all, err := t.kernel.Digests(in.ID)
 	if err != nil {
@@ -105,7 +103,7 @@ func (t *Table) read(in *instance, now time.Time) error {
 	return t.sweep(in)
 }
 
-// forget begins anew with counters that the kernel no longer has.
+// forget resets the last reading of each counter that no longer exists in the kernel.
 func (in *instance) forget(tick uint64) {
 	for _, e := range in.byNumber {
 		if e.read != tick {
@@ -119,8 +117,8 @@ func (in *instance) forget(tick uint64) {
 	}
 }
 
-// kind is what the statements of a number that no entry has count as. A number
-// from FirstNumber up is one that was given up while a statement was under way.
+// kind returns the fixed digest for a number that has no table entry. A number of at least FirstNumber
+// belongs to a digest that was evicted while one of its statements was running.
 func (in *instance) kind(number uint32) *counts {
 	switch number {
 	case NumberNone:
@@ -135,9 +133,9 @@ func (in *instance) kind(number uint32) *counts {
 	return &in.other
 }
 
-// sweep gives up numbers that no digest has, and that of "other" where there is room for
-// texts that it stands for: their next statements come as records then (Count), the busiest
-// first.
+// sweep removes unused digest numbers from the kernel. If the table has capacity, it also removes
+// NumberOther. The kernel then reports the statements of "other" individually to Count, so the most
+// frequent ones get a digest first.
 func (t *Table) sweep(in *instance) error {
 	for number := range in.seen {
 		if number < FirstNumber && (number != NumberOther || !t.offers(in)) {
@@ -150,7 +148,7 @@ func (t *Table) sweep(in *instance) error {
 	return nil
 }
 
-// dropStray gives up a number of in.seen.
+// dropStray removes a number from the kernel and from in.seen.
 func (t *Table) dropStray(in *instance, number uint32) error {
 	last, err := t.kernel.DropDigest(in.ID, number)
 	if err != nil {
@@ -162,7 +160,7 @@ func (t *Table) dropStray(in *instance, number uint32) error {
 	return nil
 }
 
-// settle adds what came since the last tick to where it is shown.
+// settle adds each digest's pending counts to its published total, or to "other" if it is not shown.
 func (in *instance) settle() {
 	for _, e := range in.byKey {
 		if e.shown {
@@ -176,7 +174,7 @@ func (in *instance) settle() {
 	in.contest.otherTime, in.contest.fixedTime = in.other.sum, in.fixedTime()
 }
 
-// digests copies what is shown.
+// digests returns a copy of the top digests and the fixed digests.
 func (in *instance) digests() []state.Digest {
 	entries := make([]*entry, 0, in.shown)
 	for _, e := range in.byKey {
