@@ -10,7 +10,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/trend"
 )
 
-// checked are the window's figures, those that were measured.
+// checked lists the metrics that were measured in the window.
 func (v *view) checked() []string {
 	s := &v.window
 	out := []string{}
@@ -52,7 +52,7 @@ func (v *view) checked() []string {
 	return out
 }
 
-// notMeasured says what the page knows nothing about, and why.
+// notMeasured lists the metrics that are unavailable, each with the reason.
 func (v *view) notMeasured() []string {
 	s := &v.window
 	var out []string
@@ -92,7 +92,7 @@ func (v *view) notMeasured() []string {
 	return out
 }
 
-// Verdict is the page in one line.
+// Verdict returns a one-line summary of the page.
 func (p *Page) Verdict() string {
 	window := duration(p.To.Sub(p.From))
 	if len(p.Findings) == 0 {

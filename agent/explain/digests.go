@@ -9,11 +9,11 @@ import (
 	"github.com/mooring-dev/mooring/agent/trend"
 )
 
-// most is how many digests a page names for one reason.
+// most is the maximum number of digests reported for one kind of finding.
 const most = 3
 
-// named leaves out what stands for texts of all sorts: its mean moves with the
-// mixture. Encrypted statements are all an instance may have, and stay.
+// named returns false for digests that mix unrelated statements, because their mean latency changes with
+// the mix. The "tls" digest is an exception, because it can be the only digest of an instance.
 func named(id string) bool {
 	return id != state.DigestOther && id != state.DigestUnsampled && id != state.DigestNone && id != state.DigestBatch
 }
@@ -27,8 +27,8 @@ func digestOf(p *trend.Summary, id string) *trend.DigestSummary {
 	return nil
 }
 
-// digestNormal is a digest's usual mean: the lower quartile of its points, or
-// what it was before the history began, whichever is less.
+// digestNormal returns a digest's baseline mean latency: the lower quartile of its points, or its mean
+// before the history started, whichever is less.
 func (v *view) digestNormal(id string) normal {
 	n := v.usual(0.25, func(p *trend.Summary) (float64, bool) {
 		if d := digestOf(p, id); d != nil {
@@ -50,7 +50,7 @@ func (v *view) digestNormal(id string) normal {
 	return n
 }
 
-// slowed is one digest that takes longer than it used to.
+// slowed describes a digest that is slower than its baseline.
 type slowed struct {
 	id     string
 	normal float64
@@ -76,8 +76,8 @@ func (v *view) slowed(id string) (slowed, bool) {
 	return out, out.in != nil
 }
 
-// slowDigests names digests that became slow. When one of the causes told
-// already coincides and most digests are slow, they suffer and are no cause.
+// slowDigests reports digests that became slow. If at least half of the digests are slow and an earlier
+// finding explains the same period, they are reported as symptoms of that finding.
 func (v *view) slowDigests(told []Finding) []Finding {
 	var all []slowed
 	judged := 0
@@ -104,13 +104,13 @@ func (v *view) slowDigests(told []Finding) []Finding {
 	return heaviest(out)
 }
 
-// heaviest keeps those that cost most.
+// heaviest returns the findings with the highest impact.
 func heaviest(f []Finding) []Finding {
 	slices.SortStableFunc(f, func(a, b Finding) int { return cmp.Or(cmp.Compare(b.impact, a.impact), cmp.Compare(a.Title, b.Title)) })
 	return f[:min(len(f), most)]
 }
 
-// coincides names a cause among the findings that shares time with a run.
+// coincides returns the kind of a root-cause finding that overlaps r, or "" if there is none.
 func coincides(told []Finding, r run) string {
 	causes := []string{KindThrottled, KindMemory, KindIO, KindLock, KindHeavy, KindQueue, KindClient}
 	for _, f := range told {
@@ -155,7 +155,7 @@ func (v *view) slowDigest(s slowed) Finding {
 	return v.finding(s.run, f)
 }
 
-// details are the time split and the text of a digest, as far as they are known.
+// details returns the time split and the text of a digest, if they are known.
 func (v *view) details(d *trend.DigestSummary) []string {
 	if d.Time.Total() <= 0 {
 		return v.text(d.ID)
@@ -170,10 +170,9 @@ func (v *view) text(id string) []string {
 	return nil
 }
 
-// newDigests names digests that take a large part of the load and were not among
-// the heaviest before. Whether they were called at all then is not known: their
-// counts begin when they are shown. Of a history that is hardly longer than the
-// window nothing is new.
+// newDigests reports digests that cause a large share of the load and were not in the top list before.
+// They may have run earlier, because a digest is counted only while it is in that list. If there is too
+// little history before the window, nothing is reported.
 func (v *view) newDigests() []Finding {
 	if v.first == 0 || float64(v.first) < normalPoints.value() && v.points[v.first].Start.Sub(v.points[0].Start) < DefaultSince {
 		return nil

@@ -8,7 +8,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/trend"
 )
 
-// Severity says how soon to act.
+// Severity is the urgency of a finding.
 type Severity int
 
 // The severities.
@@ -31,7 +31,7 @@ func (s Severity) String() string {
 	return "unknown"
 }
 
-// Kinds of findings, causes before what they make others suffer.
+// Kinds of findings. Causes are listed before symptoms.
 const (
 	KindOOM         = "oom-kill"
 	KindRestart     = "restarted"
@@ -57,23 +57,23 @@ const (
 var order = []string{KindOOM, KindRestart, KindThrottled, KindMemory, KindIO, KindLock, KindHeavy, KindQueue, KindClient,
 	KindAbandoned, KindRunning, KindRemote, KindSlowDigest, KindNewDigest, KindTransaction, KindReplication, KindErrors, KindCoverage}
 
-// Finding is one thing that is wrong.
+// Finding is one detected problem.
 type Finding struct {
 	Kind     string
 	Severity Severity
-	// Title says it in one line.
+	// Title is a one-line summary.
 	Title string
-	// Since is when it began. SinceAtLeast means that it is as old as what is
-	// remembered, and may be older.
+	// Since is when the problem started. If SinceAtLeast is true, there is no earlier data, and the
+	// problem may be older.
 	Since        time.Time
 	SinceAtLeast bool
-	// Until is when it was over; zero while it goes on.
+	// Until is when the problem ended, or zero if it is ongoing.
 	Until time.Time
-	// Evidence are figures with their units and the time they are taken over.
+	// Evidence lists measurements with their units and periods.
 	Evidence []string
-	// Next is what to do or look at next.
+	// Next is the recommended next step.
 	Next string
-	// impact ranks findings of one kind: average sessions that it costs.
+	// impact ranks findings of one kind. It is the average number of sessions that the problem occupies.
 	impact float64
 	run    run
 	// added is the load, in sessions, that the time split or the running statements attribute to this cause.
@@ -82,30 +82,30 @@ type Finding struct {
 	leads bool
 }
 
-// Page is all that can be said of one instance.
+// Page is the diagnosis of one instance.
 type Page struct {
 	ID, Name, Engine string
-	// From and To bound what was asked about; History is how far back before To
-	// the begin of a finding can be told.
+	// From and To delimit the requested window. History is the length of the available history before
+	// To, which limits how early a finding can start.
 	From, To time.Time
 	History  time.Duration
 	Findings []Finding
-	// Checked are the figures that were looked at, NotMeasured what is not
-	// measured for this instance or on this node, with the reason.
+	// Checked lists the metrics that were examined. NotMeasured lists the metrics that are unavailable
+	// for this instance or node, with the reason.
 	Checked     []string
 	NotMeasured []string
 }
 
-// Options are what a page is asked for.
+// Options selects the time window to analyze.
 type Options struct {
 	Now   time.Time
 	Since time.Duration
 }
 
-// DefaultSince is how far back a page looks unless it is told.
+// DefaultSince is the default length of the window.
 const DefaultSince = 5 * time.Minute
 
-// Explain judges a history.
+// Explain analyzes a history and returns its findings.
 func Explain(h trend.History, o Options) Page {
 	if o.Since <= 0 {
 		o.Since = DefaultSince
@@ -121,7 +121,7 @@ func Explain(h trend.History, o Options) Page {
 	return p
 }
 
-// findings are all of them, in the order in which a person should read them.
+// findings returns all findings, most important first.
 func (v *view) findings() []Finding {
 	var all []Finding
 	for _, judge := range []func() []Finding{

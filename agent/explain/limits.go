@@ -67,7 +67,7 @@ type Limit struct {
 	Why  string
 }
 
-// limits is the one table of thresholds.
+// limits defines all thresholds.
 var limits = [limitCount]Limit{
 	lasting:      {"minimum duration of a finding", 30, "s", "three samples; one alone may be a checkpoint, a backup starting or a burst"},
 	normalPoints: {"samples required for a baseline", 6, "", "one minute; with fewer, one sample decides the quartile"},
@@ -134,7 +134,7 @@ func (l limit) time() time.Duration { return time.Duration(limits[l].Value * flo
 // Limits lists the thresholds with their reasons.
 func Limits() []Limit { return append([]Limit(nil), limits[:]...) }
 
-// String is one line of a list.
+// String formats the threshold and its reason on one line.
 func (l Limit) String() string {
 	value := fmt.Sprintf("%g", l.Value)
 	switch l.Unit {

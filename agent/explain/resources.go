@@ -9,7 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/trend"
 )
 
-// throttled is the share of the CPU time wanted that cpu.max withheld.
+// throttled returns the share of CPU demand that cpu.max throttled.
 func throttled(p *trend.Summary) float64 {
 	w := p.Waits[trend.Throttled]
 	if !w.Known || !p.CPU.Known {
@@ -40,16 +40,16 @@ func (v *view) throttling() []Finding {
 	}
 	if m := s.Limits.CPUMillicores; m > 0 {
 		f.Evidence = append(f.Evidence, fmt.Sprintf("cpu.max allows %s", cores(float64(m)/1000)))
-		// What was withheld is wanted on top, but a queue that runs dry wants less
-		// than it did: never suggest more than double.
+		// Add the throttled demand to the limit. Suggest at most double, because demand drops once the
+		// backlog is processed.
 		want := min(2, 1/(1-min(share, 0.5))) * float64(m)
 		f.Next = fmt.Sprintf("raise the limit: %s; or find the expensive statements with mooringctl top", v.resize(fmt.Sprintf("--cpu %dm", int64(math.Ceil(want/100))*100)))
 	}
 	return []Finding{v.finding(r, f)}
 }
 
-// resize is how the instance gets another limit: the agent does not write one
-// that is the kubelet's.
+// resize returns instructions for changing the instance's limits. They differ for limits that the
+// kubelet manages, because the agent does not write those.
 func (v *view) resize(flags string) string {
 	o := v.h.Owner
 	if !o.Kubelet {
@@ -62,7 +62,7 @@ func (v *view) resize(flags string) string {
 	return fmt.Sprintf("kubectl mooring resize -n %s --policy %s --pods %s %s", namespace, policy, o.Pod, flags)
 }
 
-// queued is the share of CPU time and the wait for it that was wait.
+// queued returns the share of runnable time that threads spent waiting for a CPU.
 func queued(p *trend.Summary) float64 {
 	w := p.Waits[trend.RunQueue]
 	if !w.Known || !p.CPU.Known {
@@ -71,8 +71,8 @@ func queued(p *trend.Summary) float64 {
 	return ratio(w.Total.Seconds(), (w.Total + p.CPU.Total).Seconds())
 }
 
-// isQueued leaves throttled points out: a throttled thread stays on its run
-// queue, and its wait is counted there, too.
+// isQueued reports CPU contention. It excludes throttled points, because throttled time also counts as
+// run queue delay.
 func isQueued(p *trend.Summary) bool {
 	return queued(p) >= queueShare.value() && p.Load(p.Waits[trend.RunQueue].Total) >= queueLoad.value() && !isThrottled(p)
 }
@@ -102,7 +102,7 @@ func stalled(p *trend.Summary, w trend.Wait) float64 {
 	return min(1, p.Load(p.Waits[w].Total))
 }
 
-// slow says whether a latency is above its limits.
+// slow reports whether a mean latency exceeds the absolute threshold or is far above its baseline.
 func slow(q trend.Quick, usual normal, absolute float64) bool {
 	mean := q.Mean().Seconds()
 	if q.Count == 0 || !q.Known {
@@ -256,7 +256,8 @@ func (v *view) replication() []Finding {
 			Next:     "mooringctl instances --long shows the cause and the error number; SHOW REPLICA STATUS (SHOW SLAVE STATUS before MySQL 8.0.22) shows the error text",
 		})}
 	}
-	// A server that hears nothing has applied all that it has heard.
+	// A replica that receives nothing reports no lag, because it has applied everything that it
+	// received.
 	if last.Delay < replicaLate.time() {
 		return []Finding{v.finding(r, Finding{
 			Kind: KindReplication, Severity: Warning, impact: last.Silence.Seconds(),
@@ -280,10 +281,10 @@ func (v *view) replication() []Finding {
 	return []Finding{v.finding(r, f)}
 }
 
-// perSecond is d per second.
+// perSecond divides d by the length of the summary in seconds.
 func perSecond(s *trend.Summary, d time.Duration) time.Duration { return span(s.Load(d)) }
 
-// span converts seconds without overflow.
+// span converts seconds to a duration without overflow.
 func span(seconds float64) time.Duration {
 	switch ns := seconds * float64(time.Second); {
 	case !(ns > 0):

@@ -31,7 +31,8 @@ func splitText(t state.TimeSplit) string {
 	return strings.Join(parts, ", ")
 }
 
-// added is the load of a class above what as many calls usually cause. More calls alone add none.
+// added returns the load of a wait class above the baseline for the same number of calls. A higher call
+// rate alone does not increase it.
 func (v *view) added(p *trend.Summary, c state.WaitClass) float64 {
 	usual := v.perCall[c]
 	if !usual.known {
@@ -46,23 +47,25 @@ func (v *view) grew(p *trend.Summary, c state.WaitClass) bool {
 	return v.added(p, c) >= max(addedLoad.value(), addedShare.value()*p.Load(t.Total()), p.Load(t.Of(c))/2)
 }
 
-// awake reports whether the split rules a lock out: statements lost more time in another class than asleep.
+// awake reports whether the time split rules out a lock wait, because another wait class grew more than
+// sleep.
 func (v *view) awake(p *trend.Summary) bool {
 	lost := max(v.added(p, state.WaitAsleep), waiters(p)/2)
 	return slices.ContainsFunc([]state.WaitClass{state.WaitCPU, state.WaitRunQueue, state.WaitDisk, state.WaitClient},
 		func(c state.WaitClass) bool { return v.grew(p, c) && v.added(p, c) > lost })
 }
 
-// behindResource reports whether the added sleep is that of sessions waiting for a task that a resource delays,
-// such as a throttled lock holder or a log flusher.
+// behindResource reports whether a resource shortage explains the added sleep. Sessions then wait for a
+// delayed task, such as a throttled lock holder or a log flusher.
 func (v *view) behindResource(p *trend.Summary) bool {
 	least := holderShare.value() * v.added(p, state.WaitAsleep)
 	return isMemoryStalled(p) || isThrottled(p) && p.Load(p.Total.Time.RunQueue) >= least ||
 		v.isIOSlow(p) && max(v.added(p, state.WaitDisk), p.Load(p.Fsync.Sum)) >= least
 }
 
-// splitEpisode is like episode for a condition on finished statements. A statement's time counts when it
-// ends, so the points in which long ones are running belong to the run if the condition holds for all of it.
+// splitEpisode is like episode, for a condition on finished statements. A statement's time is counted
+// only when it ends. The run can therefore include points with long running statements, if the run as a
+// whole meets the condition.
 func (v *view) splitEpisode(met func(*trend.Summary) bool) (run, bool) {
 	if r, ok := v.episode(lasting.time(), met); ok {
 		return r, true
@@ -104,7 +107,7 @@ func (v *view) addedWaits(told []Finding) []Finding {
 	return out
 }
 
-// heavyStatements names digests that add CPU time with expensive calls.
+// heavyStatements reports digests whose expensive calls increased CPU usage.
 func (v *view) heavyStatements() []Finding {
 	var out []Finding
 	for _, d := range v.window.Digests {
@@ -144,7 +147,7 @@ func (v *view) heavyStatements() []Finding {
 	return heaviest(out)
 }
 
-// attribute gives each cause its part of the time split, and the digests that have it.
+// attribute adds to each cause the load of its wait class, and the digest that waited the most.
 func (v *view) attribute(all []Finding) {
 	for i := range all {
 		f := &all[i]
@@ -154,7 +157,7 @@ func (v *view) attribute(all []Finding) {
 		}
 		s := v.sum(f.run)
 		if t := s.Total.Time; t.Of(c) > 0 {
-			// The finding may be older than the slowdown, so its latest part is judged as well.
+			// The finding may be older than the slowdown, so also check its latest points separately.
 			for _, part := range []*trend.Summary{s, v.sum(run{max(f.run.from, f.run.to-2), f.run.to})} {
 				if v.grew(part, c) {
 					f.added = max(f.added, v.added(part, c))
@@ -189,8 +192,8 @@ func largest(all []trend.DigestSummary, value func(trend.DigestSummary) float64)
 	return &d
 }
 
-// lead marks the cause that added the most time, one that goes on before one that is over. It takes the severity
-// of its worst symptom, so that it is read before that.
+// lead marks the cause that added the most time, preferring ongoing causes. That cause gets the severity
+// of its worst symptom, so that it sorts before the symptom.
 func (v *view) lead(all []Finding) {
 	var cause *Finding
 	for i := range all {
@@ -211,7 +214,7 @@ func (v *view) lead(all []Finding) {
 			continue
 		}
 		if f.Kind == KindMemory && v.memoryShrank(f.run) {
-			return // reclaim shows as time on CPU and for disk
+			return // memory reclaim appears as CPU time and disk wait
 		}
 		if classOf[f.Kind] != "" || slices.Contains([]string{KindMemory, KindSlowDigest, KindErrors}, f.Kind) {
 			severity = max(severity, f.Severity)
@@ -220,7 +223,8 @@ func (v *view) lead(all []Finding) {
 	cause.leads, cause.Severity = true, severity
 }
 
-// memoryShrank tells a lack of memory from the stalls that slow reads of evicted pages cause.
+// memoryShrank reports whether the memory limit was lowered or usage rose close to it. This
+// distinguishes a memory shortage from stalls caused by slow reads of evicted pages.
 func (v *view) memoryShrank(r run) bool {
 	before, now := &v.points[max(0, r.from-2)], &v.points[r.to]
 	limit, was := now.Limits.MemoryBytes, before.Limits.MemoryBytes

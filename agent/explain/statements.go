@@ -9,7 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/trend"
 )
 
-// blocked is the share of statement time that clients did not take replies.
+// blocked returns the share of statement time spent waiting for clients to read replies.
 func blocked(p *trend.Summary) float64 {
 	if !p.Waits[trend.Client].Known {
 		return 0
@@ -39,7 +39,8 @@ func (v *view) client() []Finding {
 	})}
 }
 
-// hungClients tells of clients that have stopped reading. Their time is in no sum before they go on.
+// hungClients reports clients that have stopped reading. Their wait appears in the totals only after
+// they resume.
 func (v *view) hungClients(told []Finding) []Finding {
 	r, ok := v.episode(lasting.time(), func(p *trend.Summary) bool { return p.OldestBlocked >= clientHung.time() })
 	if !ok || slices.ContainsFunc(told, func(f Finding) bool { return f.Kind == KindClient && f.run.overlaps(r) }) {
@@ -56,19 +57,20 @@ func (v *view) hungClients(told []Finding) []Finding {
 
 func rowsPerCall(c trend.Counts) float64 { return ratio(float64(c.Rows), float64(c.Timed())) }
 
-// slower tells whether statements take as long as they do behind a lock.
+// slower reports whether mean latency is far enough above the baseline to suggest a lock wait.
 func (v *view) slower(p *trend.Summary) bool {
 	return v.meanNormal.known && p.Total.Mean().Seconds() >= max(lockFactor.value()*v.meanNormal.value, v.meanNormal.value+slowExcess.value())
 }
 
-// lockShaped is a wait that no resource explains: statements take far longer or
-// stand still, and neither CPU, I/O, memory nor clients are the reason.
+// lockShaped reports whether a point suggests lock contention: statements are much slower or stalled,
+// and CPU, I/O, memory and clients do not explain it.
 func (v *view) lockShaped(p *trend.Summary) bool {
 	atWork, oldest := float64(p.InFlight-p.Blocked), p.OldestInFlight
 	if p.Blocked > 0 {
 		oldest = p.OldestAtWork
 	}
-	// A run queue explains nothing if it is shorter than the queue of old statements.
+	// CPU contention is not the cause if far fewer threads wait for a CPU than there are stalled
+	// statements.
 	queued := isQueued(p) && p.Load(p.Waits[trend.RunQueue].Total) >= waiters(p)/2
 	if isThrottled(p) || queued || isMemoryStalled(p) || isBlocked(p) || v.isIOSlow(p) || atWork < lockInFlight.value() {
 		return false
@@ -76,7 +78,7 @@ func (v *view) lockShaped(p *trend.Summary) bool {
 	if v.awake(p) {
 		return false
 	}
-	// Without the CPU's figure more work cannot be told from a wait.
+	// CPU usage is needed to distinguish waiting from additional work.
 	if !p.CPU.Known || !v.cpuMedian.known || p.Load(p.CPU.Total) > lockCPU.value()*v.cpuMedian.value+queueLoad.value() {
 		return false
 	}
@@ -133,7 +135,7 @@ func lockQuery(engine string) string {
 	return "the database's lock views"
 }
 
-// transactions tells of an old transaction that no lock finding has told of.
+// transactions reports a long-running transaction, unless a lock finding already covers it.
 func (v *view) transactions(told []Finding) []Finding {
 	r, ok := v.episode(0, func(p *trend.Summary) bool { return p.OldestTransaction >= oldTransaction.time() })
 	if !ok || slices.ContainsFunc(told, func(f Finding) bool { return f.Kind == KindLock && f.run.overlaps(r) }) {
@@ -153,7 +155,8 @@ func errorRatio(p *trend.Summary) float64 {
 	return ratio(float64(p.Total.Errors), float64(p.Total.Calls))
 }
 
-// errorsText is the error ratio, or what is known of it if replies were not read.
+// errorsText formats the error ratio. If some replies were unreadable, it returns a lower bound or
+// "unknown".
 func errorsText(p *trend.Summary) string {
 	switch {
 	case !p.ErrorsUnknown():
@@ -164,7 +167,8 @@ func errorsText(p *trend.Summary) string {
 	return "at least " + percent(errorRatio(p))
 }
 
-// unread keeps a page from reporting no problems when errors cannot be seen.
+// unread returns a finding if the error rate is unknown, so that the page does not claim that there are
+// no problems.
 func (v *view) unread() []Finding {
 	s := &v.window
 	if !s.ErrorsUnknown() {
@@ -219,7 +223,8 @@ func (v *view) errors() []Finding {
 		codes = append(codes, fmt.Sprintf("%s %d times", c.Code, c.Count))
 		coded += c.Count
 	}
-	// A refused login has a code and is no statement. The two are not read at the same moment.
+	// A failed login has an error code but is not a statement. The tolerance is needed because the two
+	// counters are read at different times.
 	if coded > s.Total.Errors+s.Total.Errors/20+2 {
 		f.Evidence = append(f.Evidence, "by code, including failed logins: "+strings.Join(codes, ", "))
 	} else if len(codes) > 0 {
@@ -231,7 +236,7 @@ func (v *view) errors() []Finding {
 	return []Finding{v.finding(r, f)}
 }
 
-// share is the part of the window's calls that a digest has.
+// share returns a digest's share of the calls in the window.
 func (v *view) share(id string) float64 {
 	var own, all float64
 	for _, d := range v.window.Digests {
@@ -262,8 +267,8 @@ func (v *view) coverage() []Finding {
 	if len(evidence) == 0 {
 		return nil
 	}
-	// By itself this says nothing of this instance: it may be another's, whose
-	// statements were counted all the same.
+	// This counter covers the whole node, and the statements were still counted, so it is only
+	// supporting evidence.
 	if s.Lost.Partial > 0 {
 		evidence = append(evidence, fmt.Sprintf("statements were counted without their text, record or error code %s on this node", times(s.Lost.Partial)))
 	}
@@ -271,7 +276,7 @@ func (v *view) coverage() []Finding {
 		Kind: KindCoverage, Severity: Notice, impact: float64(len(evidence)),
 		Title: "monitoring data is incomplete", Evidence: evidence, Next: next,
 	})
-	// It was looked for in the window alone.
+	// Only the window was checked, so the problem may be older.
 	f.SinceAtLeast = true
 	return []Finding{f}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/trend"
 )
 
-// latest is the unfinished step if the history has one, otherwise the last point.
+// latest returns the interval in progress if the history has one, otherwise the last point.
 func (v *view) latest() *trend.Summary {
 	if v.h.Current.Statements {
 		return &v.h.Current
@@ -45,7 +45,7 @@ func waiters(p *trend.Summary) (n float64) {
 	return n
 }
 
-// longRunning reports old statements that no other finding names.
+// longRunning reports long-running statements that no other finding explains.
 func (v *view) longRunning(told []Finding) []Finding {
 	all := v.running()
 	if len(all) == 0 || all[0].Age < runningLong.time() {
@@ -70,7 +70,8 @@ func (v *view) longRunning(told []Finding) []Finding {
 	return []Finding{f}
 }
 
-// abandoned reports all abandoned statements of the window, however few: a client did not get its answer.
+// abandoned reports the abandoned statements in the window. There is no threshold, because each one
+// means that a client got no reply.
 func (v *view) abandoned() []Finding {
 	s := trend.Merge([]trend.Summary{v.window, v.h.Current}, 1<<30)
 	if s.Total.Abandoned == 0 {

@@ -9,15 +9,15 @@ import (
 	"github.com/mooring-dev/mooring/agent/trend"
 )
 
-// view is a history with the window that is asked about.
+// view combines a history with the requested window and the baselines.
 type view struct {
 	h      trend.History
 	points []trend.Summary
 	now    time.Time
-	// from is the window's begin and first its first point.
+	// from is the start of the window, and first is the index of its first point.
 	from  time.Time
 	first int
-	// window is what happened in it, in one.
+	// window merges all points in the window.
 	window trend.Summary
 
 	meanNormal, fsyncNormal, blockNormal, errorNormal, cpuMedian, inFlightNormal, rateNormal normal
@@ -25,7 +25,7 @@ type view struct {
 	perCall map[state.WaitClass]normal
 }
 
-// normal is what a figure usually is; unknown on a short history.
+// normal is the baseline value of a metric. It is unknown if the history is too short.
 type normal struct {
 	known bool
 	value float64
@@ -54,7 +54,7 @@ func newView(h trend.History, o Options) *view {
 	v.errorNormal = v.usual(0.25, func(p *trend.Summary) (float64, bool) {
 		return ratio(float64(p.Total.Errors), float64(p.Total.Calls)), p.Total.Calls > 0
 	})
-	// Of the times without the trouble, which may be the greater part.
+	// Exclude the slow periods from the CPU baseline, because they can cover most of the history.
 	v.cpuMedian = v.usual(0.5, func(p *trend.Summary) (float64, bool) { return p.Load(p.CPU.Total), p.CPU.Known && !v.slower(p) })
 	if !v.cpuMedian.known {
 		v.cpuMedian = v.usual(0.5, func(p *trend.Summary) (float64, bool) { return p.Load(p.CPU.Total), p.CPU.Known })
@@ -78,8 +78,7 @@ func (v *view) span() time.Duration {
 	return max(0, v.now.Sub(v.points[0].Start))
 }
 
-// usual is the quantile q of a figure over the history, points weighted by
-// their length.
+// usual returns the quantile q of a metric over the history. Points are weighted by their length.
 func (v *view) usual(q float64, figure func(*trend.Summary) (float64, bool)) normal {
 	type weighed struct{ value, seconds float64 }
 	var all []weighed
@@ -104,15 +103,14 @@ func (v *view) usual(q float64, figure func(*trend.Summary) (float64, bool)) nor
 	return normal{true, all[len(all)-1].value}
 }
 
-// run is a stretch of points, from the first to the last one included.
+// run is an inclusive range of point indexes.
 type run struct{ from, to int }
 
-// overlaps says that two runs share a point.
+// overlaps reports whether two runs share a point.
 func (r run) overlaps(o run) bool { return r.from <= o.to && o.from <= r.to }
 
-// episode finds the newest run that reaches into the window and in which the
-// condition is met for at least so long. A single point between in which it is
-// not met does not end a run; a gap does, of which nothing is known.
+// episode finds the newest run that overlaps the window and meets the condition for the given minimum
+// duration. A single point that fails the condition does not end a run, but a gap in the data does.
 func (v *view) episode(least time.Duration, met func(*trend.Summary) bool) (run, bool) {
 	for to := len(v.points) - 1; to >= v.first; to-- {
 		if !met(&v.points[to]) {
@@ -139,18 +137,18 @@ func (v *view) episode(least time.Duration, met func(*trend.Summary) bool) (run,
 	return run{}, false
 }
 
-// afterGap says that nothing is known of the time before a point.
+// afterGap reports whether data is missing immediately before point i.
 func (v *view) afterGap(i int) bool {
 	return i == 0 || v.points[i].Start.Sub(v.points[i-1].End()) > trend.MaxGap
 }
 
-// sum is what happened in the part of a run that lies in the window.
+// sum merges the points of a run that are inside the window.
 func (v *view) sum(r run) *trend.Summary {
 	s := trend.Merge(v.points[max(r.from, v.first):r.to+1], 1<<30)
 	return &s
 }
 
-// finding fills in when it was.
+// finding sets the start and end time of f from a run.
 func (v *view) finding(r run, f Finding) Finding {
 	f.run = r
 	f.Since, f.SinceAtLeast = v.points[r.from].Start, v.afterGap(r.from)
@@ -160,7 +158,7 @@ func (v *view) finding(r run, f Finding) Finding {
 	return f
 }
 
-// ratio is a/b, 0 where b is.
+// ratio returns a/b, or 0 if b is 0.
 func ratio(a, b float64) float64 {
 	if b == 0 {
 		return 0

@@ -9,7 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// duration writes three digits at most.
+// duration formats d with a suitable unit and about three significant digits.
 func duration(d time.Duration) string {
 	s := d.Seconds()
 	switch {
@@ -25,7 +25,7 @@ func duration(d time.Duration) string {
 	return digits(s*1e6) + " µs"
 }
 
-// digits writes at most three of them.
+// digits formats f with about three significant digits and no trailing zeros.
 func digits(f float64) string {
 	decimals := 0
 	switch a := math.Abs(f); {
@@ -44,12 +44,11 @@ func digits(f float64) string {
 
 func percent(share float64) string { return digits(share*100) + "%" }
 
-// rate writes something per second.
 func rate(f float64) string { return digits(f) + "/s" }
 
 func bytes(b int64) string { return state.FormatBytes(float64(b), digits) }
 
-// cores writes a number of CPUs.
+// cores formats a number of CPUs.
 func cores(f float64) string {
 	if f == 1 {
 		return "1 core"
