@@ -11,30 +11,30 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// The thresholds of advice. Each has its reason.
+// Thresholds for recommendations.
 const (
-	// WholeWeek is how many hours make a week: a node that was away for some hours does
-	// not hold advice back for another week.
+	// WholeWeek is how many hours with data count as a full week. The tolerance keeps a short node
+	// outage from delaying recommendations by another week.
 	WholeWeek = Hours - 8
-	// cpuMargin and memoryMargin are put on top of a peak. A minute hides bursts of CPU,
-	// so that it needs more; memory moves slowly.
+	// cpuMargin and memoryMargin are added to peak usage. CPU needs the larger margin, because
+	// one-minute averages hide bursts. Memory usage changes slowly.
 	cpuMargin    = 0.25
 	memoryMargin = 0.15
-	// lowerFrom is the share of the limit below which the size that is proposed is worth
-	// a change, raiseFrom that of the peak above which the limit is in the way.
+	// A lower limit is recommended if the proposed size is at most lowerFrom of the current limit. A
+	// higher limit is recommended if peak usage reaches raiseFrom of it.
 	lowerFrom = 0.7
 	raiseFrom = 0.85
-	// complement is the share of both peaks that two instances save together from which
-	// they are called partners, and partnerFrom the least peak, in millicores, that
-	// counts: what needs nothing goes with everybody.
+	// Two instances are partners if their combined peak is below the sum of their peaks by at least the
+	// share complement. partnerFrom is the minimum peak in millicores, because an idle instance fits
+	// with any other.
 	complement  = 0.25
 	partnerFrom = 100
-	// Sizes that are proposed are multiples of these.
+	// Proposed sizes are multiples of these steps.
 	cpuStep    = 100
 	memoryStep = 64 << 20
 )
 
-// Kind is what a piece of advice is about.
+// Kind is the type of a recommendation.
 type Kind string
 
 // The kinds of advice.
@@ -44,18 +44,18 @@ const (
 	Partner Kind = "partner"
 )
 
-// Subject is an instance as it is now. Limits are 0 where there are none.
+// Subject is the current configuration of an instance. A limit of 0 means unlimited.
 type Subject struct {
 	ID                         string
 	CPUMillicores, MemoryBytes int64
-	// Cluster is the database cluster, empty where that is not known.
+	// Cluster is the database cluster, or empty if unknown.
 	Cluster string
-	// Bursty is one whose size goes by its busiest minute: what is enough for most minutes of
-	// an hour would cut its bursts.
+	// Bursty sizes the instance by its busiest minute, because a limit based on p95 would throttle its
+	// bursts.
 	Bursty bool
 }
 
-// Advice is one proposal with the figures that lead to it. Nothing acts upon it.
+// Advice is one recommendation with its evidence. It is never applied automatically.
 type Advice struct {
 	Instance string
 	Kind     Kind
@@ -63,16 +63,16 @@ type Advice struct {
 	Resource Resource
 	// Limit and Proposed are sizes in millicores or bytes, 0 for a partner.
 	Limit, Proposed int64
-	// Partner is the ID of the other instance, and Complement the share of both
-	// peaks, 0 to 1, that the two of them do not need together.
+	// Partner is the ID of the other instance. Complement, from 0 to 1, is how far their combined peak
+	// is below the sum of their peaks.
 	Partner    string
 	Complement float64
 	Evidence   []string
 }
 
-// Advise returns what the profiles of the subjects say of the one of that ID, or of all
-// where it is empty; others are partners. What is known for less than a week is left
-// out unless early is set. Order is that of the subjects, sizes first.
+// Advise returns recommendations for the subject with the given ID, or for all subjects if id is empty.
+// The other subjects are candidate partners. Profiles with less than a week of data are skipped unless
+// early is set. Results are in subject order, with sizes before partners.
 func (b *Book) Advise(subjects []Subject, id string, early bool) []Advice {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -134,8 +134,9 @@ func adviseCPU(s Subject, p peak, mayLower bool) []Advice {
 	return []Advice{a}
 }
 
-// adviseMemory raises by what cannot be reclaimed, and lowers by the working set: file
-// pages fill any limit, but those in use are missed when they are gone.
+// adviseMemory recommends a higher limit based on unreclaimable memory, because page cache fills any
+// limit. It recommends a lower limit based on the working set, because the database needs its active
+// file pages.
 func adviseMemory(s Subject, p, set peak, mayLower bool) []Advice {
 	if s.MemoryBytes <= 0 {
 		return nil
@@ -166,14 +167,13 @@ func adviseMemory(s Subject, p, set peak, mayLower bool) []Advice {
 	return []Advice{a}
 }
 
-// curve is the CPU that an instance needs at each hour, by the 95th percentile; 0 where
-// that is not known.
+// curve is an instance's p95 CPU usage for each hour of the week. Hours without data are 0.
 type curve struct {
 	peak
 	hours [Hours]float32
 }
 
-// named is an instance's curve.
+// named is a curve with the ID and cluster of its instance.
 type named struct {
 	id, cluster string
 	*curve
@@ -189,7 +189,7 @@ func (w *week) curve() curve {
 	return c
 }
 
-// together is the highest hour of both.
+// together returns the peak of the sum of two curves, and its hour.
 func (c *curve) together(o *curve) (peak float64, hour int) {
 	var most float32
 	for h := range Hours {
@@ -212,7 +212,7 @@ func advisePartner(curves []named, i int) []Advice {
 			continue
 		}
 		sum := c.p95 + o.p95
-		// What the two need at each other's busiest hour is a bound that costs nothing.
+		// The combined usage at the two peak hours is a cheap lower bound for the combined peak.
 		if 1-float64(max(c.hours[c.hour]+o.hours[c.hour], c.hours[o.hour]+o.hours[o.hour]))/sum < best {
 			continue
 		}
@@ -235,18 +235,18 @@ func advisePartner(curves []named, i int) []Advice {
 	}}
 }
 
-// Sum is what several instances need together.
+// Sum is the combined CPU demand of several instances.
 type Sum struct {
-	// Instances is how many are known.
+	// Instances is the number of instances that have data.
 	Instances int
-	// Peak is what they need at the busiest hour of all, in millicores, and Hour which that
-	// is; Peaks is what their own busiest hours add up to.
+	// Peak is the highest combined demand in millicores, and Hour is when it occurs. Peaks is the sum of
+	// the individual peaks.
 	Peak, Peaks int64
 	Hour        int
 }
 
-// Together adds up the CPU that the subjects need at each hour. Of whom less than a week
-// is known counts with the hours that are.
+// Together sums the subjects' CPU demand for each hour. A subject with less than a week of data
+// contributes the hours that it has.
 func (b *Book) Together(subjects []Subject) Sum {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -273,7 +273,7 @@ func (b *Book) Together(subjects []Subject) Sum {
 	return s
 }
 
-// HourName writes an hour of the week, such as "Monday 14:00 UTC".
+// HourName formats an hour of the week, such as "Monday 14:00 UTC".
 func HourName(hour int) string {
 	return fmt.Sprintf("%s %02d:00 UTC", time.Weekday((hour/24+1)%7), hour%24)
 }
@@ -304,8 +304,8 @@ func sizeText(b float64) string {
 	return state.FormatBytes(math.Round(b/(1<<20))*(1<<20), nil)
 }
 
-// Sort puts what saves or hurts most first: raises, then lowers, then partners, the
-// larger part of the limit before the smaller.
+// Sort orders recommendations by kind: Raise, Lower, Partner. Within a kind, the largest relative change
+// comes first.
 func Sort(all []Advice) {
 	order := []Kind{Raise, Lower, Partner}
 	gain := func(a Advice) float64 {

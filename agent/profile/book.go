@@ -10,49 +10,48 @@ import (
 )
 
 const (
-	// every is how often a value is taken. Two looks that are less than shortest or more
-	// than longest apart have none between them.
+	// every is the sampling interval. If the time between two samples is outside the range below, that
+	// interval is not recorded.
 	every    = time.Minute
 	shortest = every * 3 / 4
 	longest  = 3 * every
-	// maxInstances bounds the book.
+	// maxInstances limits the number of profiles in a Book.
 	maxInstances = 256
 )
 
 // ErrUnknown is returned for an instance that has no profile yet.
 var ErrUnknown = errors.New("no profile yet")
 
-// look is what had been counted of an instance at one moment.
+// look is a reading of an instance's counters.
 type look struct {
 	at      time.Time
 	cgroup  uint64
 	mainPID int
-	// Counters; negative where they are not known.
+	// Cumulative counters. A negative value means unknown.
 	cpu, io, statements float64
 }
 
-// entry is one instance of the book.
+// entry is the profile and sampling state of one instance.
 type entry struct {
 	week
-	// cpu is drawn from week anew whenever that changes: partners are looked for among all
-	// instances at once.
+	// cpu is recomputed whenever week changes. It is cached because the partner search reads the curves
+	// of all instances.
 	cpu  curve
 	seen time.Time
-	// followed is when it last was a replica.
+	// followed is the last time that the instance was a replica.
 	followed time.Time
 	last     look
-	// calm says that the last minute was measured, and is quiet; see quiet.go.
+	// calm is true if the last minute was measured and had low CPU usage. See quiet.go.
 	calm bool
 }
 
-// follower says that an instance is a replica, or was within a week. What it needed as one
-// is no reason to give it less, or a partner: it has its primary's work to do, now or at
-// any time.
+// follower reports whether the instance was a replica at any time in the last week. A replica must be
+// able to take over its primary's load, so its own usage does not justify a lower limit or a partner.
 func (e *entry) follower() bool {
 	return !e.followed.IsZero() && e.seen.Sub(e.followed) < Hours*time.Hour
 }
 
-// isReplica goes by what its policy says; outside Kubernetes nothing does.
+// isReplica uses the role that the policy declares. Outside Kubernetes, no role is declared.
 func isReplica(in *state.InstanceStatus) bool {
 	return in.Declared != nil && in.Declared.Role == state.RoleReplica
 }
@@ -67,7 +66,7 @@ type Book struct {
 // NewBook returns an empty book.
 func NewBook() *Book { return &Book{entries: map[string]*entry{}} }
 
-// Add takes note of a snapshot. In most ticks it only looks at the clock.
+// Add samples each instance of a snapshot, at most once a minute. Most calls only compare timestamps.
 func (b *Book) Add(s *state.Snapshot) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -95,7 +94,8 @@ func (b *Book) Add(s *state.Snapshot) {
 	}
 }
 
-// room makes room for one more instance; there is none while all are here now.
+// room frees a slot for a new instance, if needed, by evicting the least recently seen one. It returns
+// false if the Book is full and all its instances are still present.
 func (b *Book) room(now time.Time) bool {
 	if len(b.entries) < maxInstances {
 		return true
@@ -113,7 +113,8 @@ func (b *Book) room(now time.Time) bool {
 	return oldest != ""
 }
 
-// look counts the minute since the last look, where it was an ordinary one.
+// look records the usage since the previous sample. It skips an interval with a restart, a fault or an
+// unusual length.
 func (e *entry) look(s *state.Snapshot, in *state.InstanceStatus) {
 	old := e.last
 	e.last, e.calm = lookAt(s.Time, in), false
@@ -161,8 +162,7 @@ func lookAt(at time.Time, in *state.InstanceStatus) look {
 	return l
 }
 
-// rate is by how much a counter grew a second; negative where that is not known, as it
-// is of one that was begun again.
+// rate returns a counter's increase per second, or -1 if the counter is unknown or was reset.
 func rate(old, now float64, since time.Duration) float64 {
 	if old < 0 || now < old {
 		return -1
@@ -170,8 +170,7 @@ func rate(old, now float64, since time.Duration) float64 {
 	return (now - old) / since.Seconds()
 }
 
-// broken says that a fault is in force on the instance: what it needs then is no need of
-// its own.
+// broken reports whether a fault is active on the instance. Usage during a fault is not representative.
 func broken(s *state.Snapshot, id string) bool {
 	for i := range s.Faults {
 		if f := &s.Faults[i]; f.Instance == id && f.Phase != state.FaultEnded {
@@ -181,13 +180,13 @@ func broken(s *state.Snapshot, id string) bool {
 	return false
 }
 
-// Profile is a week of one instance.
+// Profile is the weekly usage pattern of one instance.
 type Profile struct {
-	// Resources have an hour each from Monday 00:00 UTC.
+	// Resources has one value per resource and hour, starting on Monday at 00:00 UTC.
 	Resources [ResourceCount][Hours]Hour
 }
 
-// Known is how many hours of the week are known.
+// Known returns how many hours of the week have enough data for a resource.
 func (p *Profile) Known(r Resource) int {
 	n := 0
 	for _, h := range p.Resources[r] {
@@ -198,7 +197,7 @@ func (p *Profile) Known(r Resource) int {
 	return n
 }
 
-// Profile returns the week of the instance of that ID.
+// Profile returns the weekly profile of an instance.
 func (b *Book) Profile(id string) (*Profile, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -215,8 +214,7 @@ func (b *Book) Profile(id string) (*Profile, error) {
 	return p, nil
 }
 
-// Known is how many hours of the week are known of the CPU that the instance of that ID
-// needs.
+// Known returns how many hours of the week have enough CPU data for an instance.
 func (b *Book) Known(id string) int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -226,8 +224,7 @@ func (b *Book) Known(id string) int {
 	return 0
 }
 
-// CPUPeak is the 95th percentile, in millicores, of the hour at which the instance of that
-// ID needs most; 0 while nothing is known.
+// CPUPeak returns an instance's p95 CPU usage in its busiest hour, in millicores, or 0 without data.
 func (b *Book) CPUPeak(id string) int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -1,45 +1,40 @@
-// Package profile keeps what each instance needs at which hour of the week, and
-// makes advice of it: another size, and neighbours whose peaks lie elsewhere.
+// Package profile records each instance's resource usage by hour of the week. From these profiles it
+// recommends new limits, and neighbors whose peaks occur at different times.
 //
-// A Book takes one value a minute of each Resource and counts it under the hour of
-// the week, 168 of them from Monday 00:00. The hours are those of UTC, on every node
-// and whatever its zone: profiles of two nodes can be laid over each other, no hour is
-// there twice in a year, and no file of time zones is needed. Where clocks are
-// changed, a profile follows them within some weeks.
+// A Book samples each Resource once a minute, and adds the value to one of the 168 hours of the week,
+// starting on Monday at 00:00. All nodes use UTC, so profiles from different nodes are comparable, no
+// hour repeats, and no time zone database is needed. After a daylight saving change, a profile adapts
+// within a few weeks.
 //
-// What a minute hides, such as a burst of a second, is in no profile. Minutes in which
-// a fault is in force on the instance, or in which it was restarted, are left out.
+// Profiles do not show bursts that are shorter than a minute. They exclude minutes in which the instance
+// had an active fault or restarted.
 //
 // # Advice
 //
-// A limit is compared with the busiest hour and a margin, and is not proposed below the
-// busiest minute that is remembered. Memory is raised for what cannot be reclaimed and
-// lowered only as far as the working set allows. Partners are two instances that together
-// need less by a quarter at least than their peaks add up to: 1 - peak of the sum / sum of
-// the peaks. A replica has to be able to do its primary's work and is left out of all that
-// would take from it, also for a week after it was promoted.
+// A limit is compared with the busiest hour plus a margin. A proposed limit is never below the busiest
+// recorded minute. Memory is raised based on unreclaimable memory, and lowered based on the working set.
+// Two instances are partners if their combined peak is at least 25% below the sum of their peaks. A
+// replica must be able to take over its primary's load, so it gets neither a lower limit nor a partner
+// until a week after its promotion.
 //
-// # Bounds
+// # Limits
 //
-// Of each hour and resource a sketch keeps at most eight sizes with their weights, see
-// sketch. That is 21 KiB for an instance, for at most 256 of them; then the one that
-// was not seen for the longest gives way. A week later a minute counts seven tenths of
-// what it did, and after seven weeks nothing.
+// For each hour and resource, a sketch stores at most eight weighted values. This takes 21 KiB per
+// instance. Beyond 256 instances, the least recently seen one is evicted. The weight of a sample decays
+// to 70% after one week, and to zero after seven.
 //
 // # Identity
 //
-// A profile belongs to the instance's ID. For a declared pod that is namespace, pod and
-// container, so that a restarted container and a pod that its StatefulSet made again go
-// on with theirs. Where the ID is a cgroup's path that has a container's own number in
-// it, a new container begins anew.
+// A profile is keyed by instance ID. For a pod that a policy selects, the ID consists of namespace, pod
+// and container, so the profile survives container restarts and recreated StatefulSet pods. If the ID is
+// a cgroup path that contains the container ID, each new container starts a new profile.
 //
 // # Clocks
 //
-// How much was used between two looks is by the monotonic clock. A wall clock that was
-// set wrong puts minutes under the wrong hour, no more: however far it goes, old weeks
-// keep a quarter of their weight at least, and they weigh the same again once the
-// hour is lived through anew.
+// Rates use the monotonic clock. An incorrect wall clock only assigns samples to the wrong hour. After a
+// clock jump of any size, old data keeps at least a quarter of its weight, and normal weighting resumes
+// when the hour is sampled again.
 //
-// Encode and Decode are for whoever keeps the book over restarts. Nothing here reads
-// the kernel, writes a file, or acts upon advice.
+// The caller persists a Book with Encode and Decode. This package does not read from the kernel, write
+// files or apply recommendations.
 package profile

@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-// magic begins what Encode writes. A book of another form begins in another way.
+// magic is the header of the encoded data. It identifies the format version.
 const magic = "mooring profiles 2\n"
 
-// maxID is longer than a cgroup's path can be, in bytes.
+// maxID is the maximum length of an ID in bytes. It exceeds the longest possible cgroup path.
 const maxID = 8 << 10
 
-// Encode returns the whole book. Of 256 instances that is at most 5 MiB; the sum in
-// it tells Decode whether it is whole.
+// Encode serializes the Book. The result is at most 5 MiB for 256 instances, and includes a checksum
+// that Decode verifies.
 func (b *Book) Encode() ([]byte, error) {
 	type row struct {
 		id             string
@@ -59,8 +59,7 @@ func (b *Book) Encode() ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// Decode returns the book that Encode wrote. An error says that data is damaged, or of
-// another version.
+// Decode parses the output of Encode. It returns an error if the data is corrupt or has another version.
 func Decode(data []byte) (*Book, error) {
 	z, err := gzip.NewReader(bytes.NewReader(data))
 	if err != nil {
@@ -90,13 +89,13 @@ func Decode(data []byte) (*Book, error) {
 	return b, nil
 }
 
-// timesBytes is the size of the two moments before a week.
+// timesBytes is the size of the two timestamps that precede an encoded week.
 const timesBytes = 2 * 8
 
-// weekBytes is what binary.Size says of a week.
+// weekBytes equals binary.Size(week{}).
 const weekBytes = 2*Hours + int(ResourceCount)*Hours*bins*3
 
-// decode takes one instance from data and returns what is behind it.
+// decode reads one instance from data and returns the remaining bytes.
 func (e *entry) decode(data []byte) (id string, rest []byte, err error) {
 	if len(data) < 2 {
 		return "", nil, errors.New("the file is truncated")

@@ -3,21 +3,22 @@ package profile
 import "time"
 
 const (
-	// quietShare is the share of what the busiest hour needs up to which an hour is quiet.
+	// quietShare is the maximum CPU usage of a quiet hour, as a share of the busiest hour.
 	quietShare = 0.5
-	// quietBelow is the need, in millicores, that is quiet whatever the others are.
+	// quietBelow is the CPU usage, in millicores, up to which an hour is always quiet.
 	quietBelow = 100
 )
 
-// quiet says whether that much CPU, in millicores, is little for an instance.
+// quiet reports whether a CPU usage, in millicores, is low for this instance.
 func (e *entry) quiet(cpu float64) bool { return cpu <= max(quietBelow, quietShare*e.cpu.p95) }
 
-// QuietFrom is when the next quiet time of the instance of that ID begins, or began where
-// now is one: an hour that needs at most half the CPU of its busiest, and is followed by
-// another such, so that what is begun in its last minute has an hour left. The present hour is
-// one only while the last minute needs as little: past weeks may say nothing of today. It is
-// false where there is none, while less than a week is known, and for a week after an instance
-// was a replica: what it needed as one is not what it needs now.
+// QuietFrom returns the start of an instance's current or next quiet period. This is the first of two
+// consecutive hours that use at most half the CPU of the busiest hour. The second hour gives an
+// operation that starts late time to finish. The current hour qualifies only if the last minute was also
+// quiet, because today's load can differ from past weeks.
+//
+// It returns false if there is no quiet period or less than a week of data. It also returns false for a
+// week after a replica was promoted, because its load has changed.
 func (b *Book) QuietFrom(id string, now time.Time) (time.Time, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

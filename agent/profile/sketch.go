@@ -6,31 +6,30 @@ import (
 )
 
 const (
-	// bins is how many sizes a sketch keeps apart.
+	// bins is the number of distinct values that a sketch stores.
 	bins = 8
-	// unit is the weight of a minute in the week in which it was counted.
+	// unit is the weight of a new one-minute sample.
 	unit = 64
-	// least is the smallest weight that is kept; fading comes to it in seven weeks.
+	// least is the smallest weight that is kept. A sample decays to it in seven weeks.
 	least = 4
-	// fadeBy of 256 is what a week leaves: half is left after two.
+	// fadeBy/256 is the weekly decay factor, which gives a half-life of two weeks.
 	fadeBy = 181
-	// steps is how many sizes there are in a doubling.
+	// steps is the number of bins per power of two.
 	steps = 8
 )
 
-// sketch counts values by their size, rounded to an eighth of a doubling. Bins are in
-// ascending order and those in use come first; the others have no weight.
+// sketch is a sparse logarithmic histogram. The used bins come first, in ascending order. Unused bins
+// have weight 0.
 //
-// With more than eight sizes the two neighbours that this changes least become one, of
-// the larger size. So the largest value is always kept, and no quantile is below the true
-// one by more than the rounding.
+// When a ninth bin is needed, the two adjacent bins that cause the least error are merged into the
+// larger one. The maximum is therefore preserved, and a quantile is never underestimated by more than
+// the bin rounding.
 type sketch struct {
 	Bins    [bins]uint8
 	Weights [bins]uint16
 }
 
-// binOf is the size of a value in the unit of its resource; everything below 1 is
-// size 0.
+// binOf returns the bin of a value, given in the unit of its resource. Values below 1 are in bin 0.
 func binOf(v float64) uint8 {
 	if !(v >= 1) {
 		return 0
@@ -38,7 +37,7 @@ func binOf(v float64) uint8 {
 	return uint8(min(1+math.Floor(steps*math.Log2(v)), math.MaxUint8))
 }
 
-// valueOf is the middle of a size, within 4.5 % of all values of it.
+// valueOf returns the midpoint of a bin, which is within 4.5% of every value in the bin.
 func valueOf(bin uint8) float64 {
 	if bin == 0 {
 		return 0
@@ -53,7 +52,7 @@ func (s *sketch) used() int {
 	return bins
 }
 
-// add counts one minute.
+// add records a one-minute sample.
 func (s *sketch) add(bin uint8) {
 	n := s.used()
 	i, known := slices.BinarySearch(s.Bins[:n], bin)
@@ -64,7 +63,7 @@ func (s *sketch) add(bin uint8) {
 		s.Weights[i] += unit
 		return
 	}
-	// One more than there is room for.
+	// Insert into arrays with one extra slot, then merge two bins if needed.
 	var all [bins + 1]uint8
 	var weights [bins + 1]uint16
 	copy(all[:], s.Bins[:i])
@@ -79,8 +78,8 @@ func (s *sketch) add(bin uint8) {
 	copy(s.Weights[:], weights[:])
 }
 
-// join makes one of two neighbours, of the larger size: those for which weight times
-// distance is least.
+// join merges a bin into its larger neighbor. It picks the pair with the smallest product of weight and
+// distance.
 func join(all *[bins + 1]uint8, weights *[bins + 1]uint16) {
 	at, cost := 0, math.MaxInt
 	for i := range bins {
@@ -94,14 +93,14 @@ func join(all *[bins + 1]uint8, weights *[bins + 1]uint16) {
 	all[bins], weights[bins] = 0, 0
 }
 
-// halve makes room in the weights; their shares stay.
+// halve divides all weights by two, to prevent overflow.
 func (s *sketch) halve() {
 	for i, w := range s.Weights {
 		s.Weights[i] = w - w/2
 	}
 }
 
-// fade takes away what so many weeks do.
+// fade applies the decay for the given number of weeks.
 func (s *sketch) fade(weeks int) {
 	kept := sketch{}
 	n := 0
@@ -118,7 +117,7 @@ func (s *sketch) fade(weeks int) {
 	*s = kept
 }
 
-// minutes is the weight of all that is counted, in minutes of this week.
+// minutes returns the total weight, in units of one new sample.
 func (s *sketch) minutes() float64 {
 	sum := 0
 	for _, w := range s.Weights {
@@ -127,8 +126,7 @@ func (s *sketch) minutes() float64 {
 	return float64(sum) / unit
 }
 
-// quantile is the size that the share q (0 to 1) of the weight does not exceed, 0 where
-// nothing is counted.
+// quantile returns the bin that contains the quantile q (0 to 1), or 0 if the sketch is empty.
 func (s *sketch) quantile(q float64) uint8 {
 	sum := 0
 	for _, w := range s.Weights {

@@ -2,30 +2,29 @@ package profile
 
 import "time"
 
-// Hours is how many a week has.
+// Hours is the number of hours in a week.
 const Hours = 7 * 24
 
-// Resource is one thing of which an instance has a profile.
+// Resource is a quantity that a profile tracks.
 type Resource int
 
 // The resources, in the order in which they are shown.
 const (
-	// CPU is in millicores, the mean of a minute.
+	// CPU is the one-minute average usage, in millicores.
 	CPU Resource = iota
-	// Memory is what reclaim cannot take back, in bytes.
+	// Memory is unreclaimable memory, in bytes.
 	Memory
-	// WorkingSet is Memory and the file pages that were used lately, in bytes.
+	// WorkingSet is Memory plus recently used file pages, in bytes.
 	WorkingSet
-	// IO is what was read from and written to block devices, in bytes a second.
+	// IO is block device reads and writes, in bytes per second.
 	IO
-	// Statements is how many ended a second.
+	// Statements is finished statements per second.
 	Statements
-	// ResourceCount is how many there are.
+	// ResourceCount is the number of resources.
 	ResourceCount
 )
 
-// resources are their names on the wire and how much of each is 1 for a sketch, which
-// holds sizes up to 2^32 of that.
+// resources defines each resource's API name and sketch unit. A sketch stores values up to 2^32 units.
 var resources = [ResourceCount]struct {
 	name string
 	one  float64
@@ -39,8 +38,8 @@ func (r Resource) String() string {
 	return resources[r].name
 }
 
-// fadeAtMost is how many weeks a look may take away at once, so that a clock that was
-// set wrong for a while does not cost the weeks before.
+// fadeAtMost limits the weeks of decay that one sample applies, so that a clock jump does not erase the
+// history.
 const fadeAtMost = 4
 
 // hourOf returns the hour of the week, from Monday 00:00 UTC, and the number of the
@@ -51,14 +50,14 @@ func hourOf(t time.Time) (hour int, week uint16) {
 	return int(h % Hours), uint16(min(h/Hours, 1<<16-1))
 }
 
-// week is what is counted of one instance. Its size is fixed: it is what Encode writes.
+// week contains all sketches of one instance. Its layout is the file format that Encode writes.
 type week struct {
-	// Last is the week in which each hour was last counted, 0 for never.
+	// Last is the number of the week in which each hour was last sampled, or 0 if never.
 	Last     [Hours]uint16
 	Sketches [ResourceCount][Hours]sketch
 }
 
-// add counts one minute that ended at t. Values that are negative are not known.
+// add records the minute that ended at t. Negative values mean unknown and are skipped.
 func (w *week) add(t time.Time, values *[ResourceCount]float64) {
 	hour, now := hourOf(t)
 	if passed := int(now) - int(w.Last[hour]); passed > 0 && w.Last[hour] > 0 {
@@ -74,19 +73,19 @@ func (w *week) add(t time.Time, values *[ResourceCount]float64) {
 	}
 }
 
-// enough is how many minutes an hour needs to be known.
+// enough is the minimum number of sampled minutes for an hour to be used.
 const enough = 10
 
-// Hour is what is known of one resource at one hour of the week, in its unit. Figures are
-// within 4.5 % of what was measured.
+// Hour summarizes one resource in one hour of the week, in the resource's unit. Values are within 4.5%
+// of the measurements.
 type Hour struct {
-	// Minutes is how much of it is known, those of past weeks for less: about 200 where
-	// the instance was always there. Below ten the hour does not count as known.
+	// Minutes is the number of samples, with older weeks weighted less. It is about 200 for an instance
+	// that always runs. An hour needs at least 10 to be used.
 	Minutes       float64
 	P50, P95, Max float64
 }
 
-// Known says that there is enough to say something of the hour.
+// Known reports whether the hour has enough samples.
 func (h Hour) Known() bool { return h.Minutes >= enough }
 
 func (w *week) hour(r Resource, hour int) Hour {
@@ -94,7 +93,7 @@ func (w *week) hour(r Resource, hour int) Hour {
 	return Hour{Minutes: s.minutes(), P50: one * valueOf(s.quantile(0.5)), P95: one * valueOf(s.quantile(0.95)), Max: one * valueOf(s.quantile(1))}
 }
 
-// known is how many hours of a resource are.
+// known returns how many hours have enough samples of a resource.
 func (w *week) known(r Resource) int {
 	n := 0
 	for h := range Hours {
@@ -105,15 +104,14 @@ func (w *week) known(r Resource) int {
 	return n
 }
 
-// peak is an instance's need at its busiest hour.
+// peak is an instance's usage in its busiest hour.
 type peak struct {
 	hour     int
 	p95, max float64
 	known    int
 }
 
-// peak is that of the hour with the highest 95th percentile, and the largest value of
-// the whole week.
+// peak returns the hour with the highest p95, and the maximum of the whole week.
 func (w *week) peak(r Resource) peak {
 	p := peak{}
 	var high, top uint8
