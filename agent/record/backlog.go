@@ -6,11 +6,13 @@ type backlog struct {
 	total int
 }
 
-// backlogCapacity is the length of a queue that has room for every record that admits allows with that limit.
+// backlogCapacity returns the queue length that fits every record that backlog.admits accepts with this
+// limit.
 func backlogCapacity(limit int) int { return 2 * limit }
 
-// admits applies a dynamic threshold: an instance may queue as many records as there are free places. One instance
-// alone gets limit places and leaves as many free. Instances that all overload the queue converge on equal parts.
+// admits reports whether an instance may queue another record. It may if it uses fewer slots than are
+// free. A single instance can therefore fill half of the queue, and several busy instances converge on
+// equal shares.
 func (b *backlog) admits(id string, limit int) bool {
 	return b.of[id] < backlogCapacity(limit)-b.total
 }

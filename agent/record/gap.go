@@ -19,14 +19,14 @@ const gapReminder = time.Minute
 type Gap struct {
 	ID, Reason   string
 	Since, Until time.Time
-	// Ongoing says that the gap had not ended at Until.
+	// Ongoing is true if the gap had not ended at Until.
 	Ongoing bool
 }
 
 // openGap is the ongoing gap of an instance, if it has one.
 type openGap struct {
 	Gap
-	// recorded is Until of the gap's last record, or Since before the first.
+	// recorded is the time up to which the gap has been recorded. It starts at Since.
 	recorded time.Time
 }
 
@@ -85,5 +85,6 @@ func (r *Recorder) emitGap(w *watched) {
 	}, true)
 }
 
-// ofAudit says whether only an audit makes records of a kind. Their subscribers also get the gaps.
+// ofAudit reports whether a kind is an audit record. Subscribers of these kinds also receive gap
+// records.
 func ofAudit(kind string) bool { return kind != KindSlow && kind != KindFailed }

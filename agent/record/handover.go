@@ -2,25 +2,25 @@ package record
 
 import "net/netip"
 
-// Kept is whose an open connection is. Nothing that is seen later tells it, and pools keep
-// theirs open for days: it is for the next agent.
+// Kept is the user and database of an open connection, saved for the next agent. They are visible only
+// at login, and connection pools keep connections open for days.
 type Kept struct {
-	// Socket is the kernel's name of it, which is never used twice.
+	// Socket is the kernel's socket cookie, which is never reused.
 	Socket   uint64         `json:"socket"`
 	Client   netip.AddrPort `json:"client"`
 	User     string         `json:"user,omitempty"`
 	Database string         `json:"database,omitempty"`
 }
 
-// peer is where a connection of an instance comes from.
+// peer identifies a connection by instance and client address.
 type peer struct {
 	id     string
 	client netip.AddrPort
 }
 
-// Keep returns whose the connections of an instance are, for Resume. sockets are those that are
-// open, by where they come from. What has none is left out, as all over local sockets, and so
-// is an address that two users are known at.
+// Keep returns an instance's sessions for a later Resume. sockets maps client addresses to the cookies
+// of open sockets. Keep omits sessions without a cookie, including all Unix socket sessions, and
+// addresses that have more than one session.
 func (r *Recorder) Keep(id string, sockets map[netip.AddrPort]uint64) []Kept {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -44,8 +44,8 @@ func (r *Recorder) Keep(id string, sockets map[netip.AddrPort]uint64) []Kept {
 	return kept
 }
 
-// Resume goes on with what an earlier recorder kept of an instance that is watched now, as far
-// as the sockets are still the same.
+// Resume restores the sessions that a previous recorder saved for a watched instance, if their sockets
+// are still open.
 func (r *Recorder) Resume(id string, kept []Kept, sockets map[netip.AddrPort]uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -56,8 +56,7 @@ func (r *Recorder) Resume(id string, kept []Kept, sockets map[netip.AddrPort]uin
 	}
 }
 
-// whose returns who a connection from that client belongs to, nobody where that is not known.
-// The caller holds mu.
+// whose returns the session of a connection, or the zero value if it is unknown. The caller holds mu.
 func (r *Recorder) whose(c connection, client netip.AddrPort) session {
 	if who, ok := r.sessions[c]; ok && who.client == client {
 		return who

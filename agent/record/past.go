@@ -7,27 +7,27 @@ import (
 )
 
 const (
-	// mostKept bounds the texts and all else of the records that are kept for those who come back, in
-	// bytes: some thousand. plainSize is about what one takes without its texts.
+	// mostKept is the size of the replay buffer in bytes, enough for a few thousand records. plainSize
+	// is the approximate size of a record without its strings.
 	mostKept  = 2 << 20
 	plainSize = 500
-	// awaited is for how long somebody who went away is expected back.
+	// awaited is how long records are still buffered after a subscriber disconnects.
 	awaited = 5 * time.Minute
 )
 
-// Position is how far a subscriber has come.
+// Position is a subscriber's position in the record stream.
 type Position struct {
-	// Run tells one recorder from the next.
+	// Run identifies the recorder. It changes when the agent restarts.
 	Run uint64
-	// Number is that of a record.
+	// Number is the sequence number of a record.
 	Number uint64
 }
 
-// memory is a record that was made, or several that were over the rate: limited is how many, and of
-// these there is only what a subscription goes by.
+// memory is an entry of the replay buffer. It is either one record, or a placeholder for rate-limited
+// records. A placeholder has their count in limited, and only the fields that subscriptions filter on.
 type memory struct {
 	Record
-	number  uint64 // of the last of them
+	number  uint64 // sequence number of the entry's last record
 	limited uint64
 }
 
@@ -38,33 +38,34 @@ func (m *memory) size() int {
 // records is how many records the entry stands for.
 func (m *memory) records() uint64 { return max(1, m.limited) }
 
-// history is what is kept of one instance.
+// history contains the buffered records of one instance.
 type history struct {
 	kept []memory
 	size int
-	// evicted counts the records that were dropped to make room, and gone is the number of the last one.
+	// evicted counts the evicted records, and gone is the sequence number of the last one.
 	evicted, gone uint64
 }
 
 // departed is the key of the history that all instances share once they are no longer watched.
 const departed = ""
 
-// past is what was recorded lately, for subscribers who come back. The caller of its methods holds
-// Recorder.mu.
+// past stores recent records for subscribers that reconnect. Callers of its methods hold Recorder.mu.
 type past struct {
-	// at is the last record there was, whatever became of it.
+	// at is the position of the latest record, even if that record was dropped.
 	at Position
 	// histories holds the kept records by instance. size is their total.
 	histories map[string]*history
 	size      int
-	// gone is the last record that was made while no subscriber was expected. None before it is kept.
+	// gone is the number of the last record that was created while buffering was off. Only later records
+	// are kept.
 	gone uint64
-	// until is for how long somebody is expected back, and wanted says that somebody is, or is there.
+	// until is the deadline for a subscriber to reconnect. wanted is true before that deadline, and
+	// while a subscriber is connected.
 	until  time.Time
 	wanted bool
 }
 
-// next gives the next record its number. Where nobody follows, all before it are forgotten.
+// next advances the sequence number. It clears the buffer if no subscriber is connected or expected.
 func (p *past) next(followed bool, now time.Time) {
 	p.at.Number++
 	if p.wanted = followed || now.Before(p.until); !p.wanted {
@@ -82,7 +83,8 @@ func (p *past) historyOf(id string) *history {
 	return p.histories[id]
 }
 
-// keep remembers the newest record if a subscriber may want it. The largest history makes room for it.
+// keep buffers the newest record if a subscriber may need it. A full buffer evicts from the largest
+// history.
 func (p *past) keep(m memory) {
 	if !p.wanted {
 		return
@@ -130,7 +132,8 @@ func (p *past) retire(origins map[string]Origin) {
 	}
 }
 
-// since returns what a subscriber has missed who had come so far, and notes for it what is not kept.
+// since returns the buffered records after a position. It counts those that are no longer available as
+// lost for the subscriber.
 func (p *past) since(last Position, s *Subscription) (missed []Delivery) {
 	if last.Run != p.at.Run {
 		return nil
@@ -159,8 +162,8 @@ func (p *past) since(last Position, s *Subscription) (missed []Delivery) {
 	return missed
 }
 
-// evictedAfter returns at most how many records of an instance, or of all for "", were evicted after a number.
-// kept are the entries of all instances after that number.
+// evictedAfter returns an upper bound for the number of evicted records after a sequence number. An
+// empty instance selects all instances. kept contains the entries of all instances after that number.
 func (p *past) evictedAfter(number uint64, instance string, kept []*memory) uint64 {
 	var evicted uint64
 	for id, h := range p.histories {
@@ -172,6 +175,6 @@ func (p *past) evictedAfter(number uint64, instance string, kept []*memory) uint
 	for _, m := range kept {
 		absent -= min(absent, m.records())
 	}
-	// A run of limited records can begin before the number, so absent can be too low.
+	// A placeholder for rate-limited records can start before number, so absent can be too low.
 	return min(evicted, max(absent, 1))
 }

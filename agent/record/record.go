@@ -8,8 +8,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// Kinds of a record. Those from KindRead to KindStatement are also the classes of
-// statements: KindStatement is one that is none of the others, or may be any.
+// Record kinds. KindRead to KindStatement are also statement classes. KindStatement means that no other
+// class applies, or that the class is unknown.
 const (
 	KindSlow      = "slow"
 	KindFailed    = "failed"
@@ -25,8 +25,8 @@ const (
 	KindGap = "gap"
 )
 
-// Codes that no protocol has: of a statement whose connection ended before its reply, and
-// of a login whose result cannot be told.
+// Codes that the agent adds to those of the protocols. CodeAborted means that the connection closed
+// before the reply. CodeUnknown means that the result of a login is unknown.
 const (
 	CodeAborted = "aborted"
 	CodeUnknown = "unknown"
@@ -40,11 +40,11 @@ func Kinds() []string {
 	}
 }
 
-// share is what records have a limit together.
+// share is a group of records with a common rate limit.
 type share uint8
 
-// The shares: what clients make plenty of, what may be anything, changes of what
-// there is, changes of who may use it, sessions, and audit gaps.
+// The groups are reads and writes, unclassified statements, DDL, privilege changes, sessions and audit
+// gaps.
 const (
 	plenty share = iota
 	unclear
@@ -55,8 +55,8 @@ const (
 	shares
 )
 
-// shareOf goes by what a statement does and not by what it is recorded for: a client
-// can have any statement fail or take long.
+// shareOf returns a record's rate limit group. It prefers the class to the kind, because a client can
+// make any statement fail or run slowly.
 func shareOf(rec *Record) share {
 	switch cmp.Or(rec.Class, rec.Kind) {
 	case KindStatement:
@@ -73,7 +73,7 @@ func shareOf(rec *Record) share {
 	return plenty
 }
 
-// Record is one line.
+// Record is one line of the output.
 type Record struct {
 	Time      time.Time `json:"time"`
 	Node      string    `json:"node"`
@@ -90,7 +90,7 @@ type Record struct {
 	Statement string    `json:"statement,omitempty"`
 	Operation string    `json:"operation,omitempty"`
 	Code      string    `json:"code,omitempty"`
-	// Statements is how many the request had; 0 for one.
+	// Statements is the number of statements in the request, or 0 if there was only one.
 	Statements uint32 `json:"statements,omitempty"`
 
 	DurationSeconds  float64 `json:"durationSeconds,omitempty"`
@@ -101,7 +101,7 @@ type Record struct {
 	RequestBytes  uint64 `json:"requestBytes,omitempty"`
 	ResponseBytes uint64 `json:"responseBytes,omitempty"`
 
-	// Abandoned says that the client was gone before the reply.
+	// Abandoned is true if the client disconnected before the reply.
 	Abandoned bool `json:"abandoned,omitempty"`
 	// Traceparent is the W3C trace context of a slow or failed statement.
 	Traceparent string `json:"traceparent,omitempty"`
@@ -115,8 +115,8 @@ type Record struct {
 	UnattributedSeconds float64 `json:"unattributedSeconds,omitempty"`
 	DiskReadBytes       uint64  `json:"diskReadBytes,omitempty"`
 
-	// Since, Reason and Ongoing describe an audit gap that lasts from Since to Time. Ongoing says that it
-	// had not ended by then.
+	// Since, Reason and Ongoing describe an audit gap from Since to Time. Ongoing is true if the gap had
+	// not ended at Time.
 	Since   time.Time `json:"since,omitzero"`
 	Reason  string    `json:"reason,omitempty"`
 	Ongoing bool      `json:"ongoing,omitempty"`
@@ -128,7 +128,7 @@ func (r *Record) setTimeSplit(t state.TimeSplit) {
 	r.UnattributedSeconds, r.DiskReadBytes = t.Unattributed.Seconds(), t.DiskReadBytes
 }
 
-// Statement is one finished statement as the probe tells of it.
+// Statement is a finished statement that the probe reported.
 type Statement struct {
 	ID                           string
 	Slow, Failed, Audited        bool
@@ -140,21 +140,19 @@ type Statement struct {
 	Statements                   uint32
 	Connection                   uint64
 	Client                       netip.AddrPort
-	// Digest, Text and Privileges (it changes who may do what) are what package
-	// digest knows of it. Class is one of the kinds, for all that its text holds;
-	// empty where the operation tells.
+	// Digest, Text and Privileges come from package digest. Privileges is true if the statement changes
+	// permissions. Class is the class of the whole text. If it is empty, Operation determines the class.
 	Digest, Text, Class string
 	Privileges          bool
-	// Abandoned says that the client was gone before the reply.
+	// Abandoned is true if the client disconnected before the reply.
 	Abandoned bool
 	// Traceparent is the W3C trace context from a comment of the statement, or "".
 	Traceparent string
-	// Time splits Duration.
+	// Time breaks Duration down by wait class.
 	Time state.TimeSplit
 }
 
-// Session is a login's end or a logout. Kind is KindLogin, KindRefused or
-// KindLogout.
+// Session is a completed login attempt or a logout. Kind is KindLogin, KindRefused or KindLogout.
 type Session struct {
 	ID, Kind       string
 	Connection     uint64
@@ -164,14 +162,14 @@ type Session struct {
 	At             time.Time
 }
 
-// Origin is what is said of an instance in its records.
+// Origin identifies an instance in its records.
 type Origin struct {
 	Namespace, Pod, Engine string
-	// Sessions records logins and logouts.
+	// Sessions enables records of logins and logouts.
 	Sessions bool
 }
 
-// kindOf returns what a statement is recorded as, "" for not at all.
+// kindOf returns the record kind for a statement, or "" if the statement is not recorded.
 func kindOf(s *Statement) string {
 	switch {
 	case s.Failed:
@@ -184,7 +182,7 @@ func kindOf(s *Statement) string {
 	return ""
 }
 
-// classOf returns what a statement does.
+// classOf returns the audit class of a statement.
 func classOf(s *Statement) string {
 	switch {
 	case s.Privileges:

@@ -16,38 +16,37 @@ import (
 )
 
 const (
-	// perSecond and burst limit the records of an instance and share.
+	// perSecond and burst are the rate limit for each instance and record category.
 	perSecond = 2000
 	burst     = 4000
-	// waiting bounds the records of one instance that the sink has not taken yet. Those that there may
-	// be plenty of leave a quarter of it to the others, and unclear ones an eighth.
+	// waiting limits the records of one instance in the sink's queue. Reads and writes can use 6/8 of
+	// this limit and unclassified statements 7/8, which reserves the rest for rare records.
 	waiting        = 4096
 	waitingPlenty  = waiting / 8 * 6
 	waitingUnclear = waiting / 8 * 7
-	// maxSessions bounds the connections whose user is known.
+	// maxSessions limits the number of connections whose user is tracked.
 	maxSessions = 65536
-	// maxName bounds a user's and a database's name, in bytes.
+	// maxName is the maximum length of a user or database name, in bytes.
 	maxName = 128
 )
 
-// connection names a connection of an instance.
+// connection identifies a connection of an instance.
 type connection struct {
 	id     string
 	number uint64
 }
 
-// session is who a connection belongs to, and where it comes from: client is
-// invalid for a local socket.
+// session is the user, database and client address of a connection. client is invalid for a Unix socket.
 type session struct {
 	user, database string
 	client         netip.AddrPort
 }
 
-// watched is an instance.
+// watched is the recorder's state for one instance.
 type watched struct {
 	Origin
 	limits  [shares]*rate.Limiter
-	limited uint64 // over the limits
+	limited uint64 // records dropped by the rate limits
 	// sessions counts the instance's entries in Recorder.sessions.
 	sessions int
 	gap      openGap
@@ -55,40 +54,39 @@ type watched struct {
 
 // Stats counts records since the start.
 type Stats struct {
-	// Made records were written, or went to a subscriber where there is no sink, by
-	// kind; every kind is there.
+	// Made counts written records by kind, with an entry for every kind. Without a sink, it counts the
+	// records that a subscriber received.
 	Made map[string]uint64
-	// Limited were over the rate of their instance, SinkFull more than the sink
-	// took, and SinkFailed could not be written.
+	// These count dropped records: Limited by the instance's rate limit, SinkFull by a full queue, and
+	// SinkFailed by a write error.
 	Limited, SinkFull, SinkFailed uint64
-	// Untaken were of an audit while there was neither a sink nor a subscriber for them.
+	// Untaken counts the audit records that had neither a sink nor a subscriber.
 	Untaken uint64
-	// LimitedOf is Limited of each instance, by ID, since it was watched.
+	// LimitedOf breaks Limited down by instance ID, counted since the instance was added.
 	LimitedOf map[string]uint64
-	// SinkErr is why the newest record could not be written; nil if it could. It
-	// tells nothing of the record.
+	// SinkErr is the error of the latest write, or nil. It contains no data from the record.
 	SinkErr error
-	// SubscriberLost is what did not fit into the buffers of subscribers.
+	// SubscriberLost counts the records that did not fit into a subscriber's buffer.
 	SubscriberLost uint64
-	// Sessions are the connections whose user is known.
+	// Sessions is the number of connections whose user is known.
 	Sessions int
 }
 
-// Recorder makes records. Its methods are safe for concurrent use and, but for
-// Run, do not block.
+// Recorder creates and distributes records. Its methods are safe for concurrent use, and only Run
+// blocks.
 type Recorder struct {
 	node  string
-	sink  io.Writer // nil for none
+	sink  io.Writer // nil if there is no sink
 	queue chan *Record
 	now   func() time.Time
-	// torn says that the last line in the sink has no end yet. It is Run's.
+	// torn is true if the last line in the sink is incomplete. Only Run accesses it.
 	torn bool
 
 	mu       sync.Mutex
 	watched  map[string]*watched
 	queued   backlog
 	sessions map[connection]session
-	// inherited are those of before the start, by where they come from.
+	// inherited contains the sessions restored from the previous agent, by client address.
 	inherited   map[peer]session
 	subscribers map[*Subscription]bool
 	past        past
@@ -101,8 +99,7 @@ type Option func(*Recorder)
 // WithClock replaces time.Now, for tests.
 func WithClock(now func() time.Time) Option { return func(r *Recorder) { r.now = now } }
 
-// New returns a recorder of a node's records. With a nil sink they go to
-// subscribers alone.
+// New returns a recorder for a node. If sink is nil, records go only to subscribers.
 func New(node string, sink io.Writer, opts ...Option) *Recorder {
 	r := &Recorder{
 		node: node, sink: sink, queue: make(chan *Record, backlogCapacity(waiting)), now: time.Now,
@@ -119,7 +116,7 @@ func New(node string, sink io.Writer, opts ...Option) *Recorder {
 	return r
 }
 
-// Watch says which instances there are, by ID. Sessions of others are forgotten.
+// Watch sets the current instances, by ID, and forgets the sessions of all other instances.
 func (r *Recorder) Watch(origins map[string]Origin) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -150,9 +147,9 @@ func has(origins map[string]Origin, id string) bool {
 	return ok
 }
 
-// SessionsLost says that logins or logouts were not told of. Connections without
-// an address, which nothing but their number tells apart, may be somebody else's
-// since, and so may those of before the start: their users are forgotten.
+// SessionsLost must be called when login or logout events were lost. It forgets the users of connections
+// without a client address and of inherited connections, because these may now belong to a different
+// user.
 func (r *Recorder) SessionsLost() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -192,8 +189,7 @@ func (r *Recorder) Statement(s *Statement) {
 	r.emit(s.ID, rec, s.Audited)
 }
 
-// Session notes who a connection belongs to, and records it where the instance's
-// sessions are audited.
+// Session tracks the user of a connection. It also records the event if the instance audits sessions.
 func (r *Recorder) Session(s *Session) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -213,7 +209,7 @@ func (r *Recorder) Session(s *Session) {
 		}
 		r.sessions[c] = who
 	case KindLogout:
-		// That of a process that ended is told without an address.
+		// A logout that is caused by a process exit has no client address.
 		if known, ok := r.sessions[c]; ok && (!s.Client.IsValid() || s.Client == known.client) {
 			who = known
 		} else if older, ok := r.inherited[peer{s.ID, s.Client}]; ok {
@@ -221,14 +217,14 @@ func (r *Recorder) Session(s *Session) {
 		}
 		r.forgetSession(c)
 	}
-	// Whatever began or ended there, the connection is known by its number from now on, or gone.
+	// Any session event from this address makes the inherited session obsolete.
 	delete(r.inherited, peer{s.ID, s.Client})
 	if w.Sessions {
 		r.emit(s.ID, Record{Time: s.At, Kind: s.Kind, User: who.user, Database: who.database, Client: clientOf(who.client), Code: s.Code}, true)
 	}
 }
 
-// Moved says that a connection is in another database than its login named, and nobody knows in which.
+// Moved clears the database name of a connection that switched to an unknown database after its login.
 func (r *Recorder) Moved(id string, number uint64, client netip.AddrPort) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -266,7 +262,8 @@ func (r *Recorder) forgetSession(c connection) {
 	}
 }
 
-// emit hands a record on; audited says that an audit asks for it. The caller holds mu.
+// emit sends a record to the subscribers and the sink. audited is true if an audit requires the record.
+// The caller holds mu.
 func (r *Recorder) emit(id string, rec Record, audited bool) {
 	w, ok := r.watched[id]
 	if !ok {
@@ -324,7 +321,7 @@ func (r *Recorder) emit(id string, rec Record, audited bool) {
 	r.queue <- &queued
 }
 
-// Run writes to the sink until ctx ends, and then what still waits. It blocks.
+// Run writes records to the sink until ctx is done, then drains the queue and returns.
 func (r *Recorder) Run(ctx context.Context) error {
 	for {
 		select {
@@ -352,8 +349,8 @@ func (r *Recorder) dequeued(rec *Record) {
 	r.write(*rec)
 }
 
-// write writes one record. A sink that fails is counted and tried again with the
-// next: the disk may have room by then.
+// write writes one record and counts a failure. The next record uses the sink again, because a full disk
+// may have space by then.
 func (r *Recorder) write(rec Record) {
 	line, err := json.Marshal(rec)
 	if err == nil {
@@ -369,7 +366,7 @@ func (r *Recorder) write(rec Record) {
 	r.stats.Made[rec.Kind]++
 }
 
-// put writes one line, and before it the end of one that was written in part.
+// put writes one line. If the previous line was only partly written, it adds a newline first.
 func (r *Recorder) put(line []byte) error {
 	if r.torn {
 		line = append([]byte{'\n'}, line...)
@@ -381,7 +378,7 @@ func (r *Recorder) put(line []byte) error {
 	return err
 }
 
-// Stats returns what was counted so far.
+// Stats returns a copy of the counters.
 func (r *Recorder) Stats() Stats {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -402,8 +399,8 @@ func clientOf(a netip.AddrPort) string {
 	return a.String()
 }
 
-// short makes a name that a client chose fit for JSON and gRPC, which take nothing
-// but UTF-8, and bounds it. Names in other encodings stay apart.
+// short converts a client-supplied name to at most maxName bytes of valid UTF-8, which JSON and gRPC
+// require. It escapes invalid bytes, so that names in other encodings stay distinct.
 func short(name string) string {
 	var b strings.Builder
 	for len(name) > 0 {

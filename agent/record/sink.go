@@ -11,15 +11,15 @@ import (
 )
 
 const (
-	// fileMegabytes is the size at which a file is set aside, and oldFiles how
-	// many of those stay.
+	// fileMegabytes is the size at which the file is rotated. oldFiles is the number of rotated files to
+	// keep.
 	fileMegabytes = 100
 	oldFiles      = 5
 )
 
-// Open returns the sink of that name: "stdout", or the path of a file that is
-// rotated by size; nil for "". The file is readable by root alone, also where it
-// was there before. The caller closes it.
+// Open returns the sink for name, which is "stdout" or the path of a file that is rotated by size. It
+// returns nil for "". It makes the file readable only by root, even if the file already exists. The
+// caller closes the sink.
 func Open(name string, stdout io.Writer) (io.WriteCloser, error) {
 	switch {
 	case name == "":
@@ -39,17 +39,17 @@ func Open(name string, stdout io.Writer) (io.WriteCloser, error) {
 	return &lumberjack.Logger{Filename: name, MaxSize: fileMegabytes, MaxBackups: oldFiles}, nil
 }
 
-// prepare makes a file that may have been there before one of ours.
+// prepare checks the file's type, restricts its mode and ends an incomplete last line.
 func prepare(f *os.File) error {
 	info, err := f.Stat()
 	if err != nil {
 		return err
 	}
 	if !info.Mode().IsRegular() {
-		// To rotate it would be to rename it.
+		// Rotation would rename the device or pipe.
 		return fmt.Errorf("%q is not a regular file", f.Name())
 	}
-	// The library makes new files with the mode of the one before.
+	// lumberjack copies this mode to each new file.
 	if err := f.Chmod(0o600); err != nil {
 		return err
 	}
@@ -61,8 +61,8 @@ func prepare(f *os.File) error {
 		return err
 	}
 	if last[0] != '\n' {
-		// A line that an earlier agent did not end. A full disk must not keep this
-		// one from its start.
+		// A previous agent left an incomplete line. Ignore errors, because a full disk must not prevent
+		// startup.
 		_, _ = f.WriteString("\n")
 	}
 	return nil

@@ -9,14 +9,14 @@ const buffered = 1024
 type Delivery struct {
 	Record
 	Position
-	// Lost is how many it missed since the one before: over its buffer, or over
-	// the rate of their instance.
+	// Lost is the number of records that the subscriber missed since the previous delivery, because of a
+	// full buffer or a rate limit.
 	Lost uint64
 }
 
-// Subscription is one subscriber's. Only C is for its reader.
+// Subscription is the record stream of one subscriber.
 type Subscription struct {
-	// C brings the records.
+	// C delivers the records.
 	C        <-chan Delivery
 	out      chan Delivery
 	instance string
@@ -31,14 +31,14 @@ type Subscription struct {
 	unread backlog
 }
 
-// Subscribe begins to deliver records of an instance, by ID (of all when empty),
-// and of some kinds or classes (of all when empty). cancel ends that.
+// Subscribe delivers the records that match an instance ID and a list of kinds or classes. An empty
+// filter matches everything. Call cancel to unsubscribe.
 func (r *Recorder) Subscribe(instance string, kinds []string) (s *Subscription, cancel func()) {
 	return r.SubscribeAfter(instance, kinds, Position{})
 }
 
-// SubscribeAfter is Subscribe for somebody who comes back: what was recorded since is delivered
-// first, as far as it is kept. Of another recorder's position nothing is known.
+// SubscribeAfter is like Subscribe, but first replays the buffered records after the given position. It
+// ignores a position from another recorder.
 func (r *Recorder) SubscribeAfter(instance string, kinds []string, last Position) (s *Subscription, cancel func()) {
 	s = &Subscription{instance: instance, kinds: slices.Clone(kinds)}
 	r.mu.Lock()
@@ -59,22 +59,22 @@ func (r *Recorder) SubscribeAfter(instance string, kinds []string, last Position
 	}
 }
 
-// wants says that a record is of what was subscribed to.
+// wants reports whether a record matches the subscription's filters.
 func (s *Subscription) wants(rec *Record) bool {
 	of := len(s.kinds) == 0 || slices.Contains(s.kinds, rec.Kind) || slices.Contains(s.kinds, rec.Class) ||
 		rec.Kind == KindGap && slices.ContainsFunc(s.kinds, ofAudit)
 	return of && (s.instance == "" || s.instance == rec.Instance)
 }
 
-// miss counts a record that nobody gets. The caller holds Recorder.mu.
+// miss counts a dropped record if it matches the filters. The caller holds Recorder.mu.
 func (s *Subscription) miss(rec *Record) {
 	if s.wants(rec) {
 		s.lost++
 	}
 }
 
-// offer delivers a record that the subscriber wants, and returns 1 when it had no
-// room. The caller holds Recorder.mu.
+// offer delivers a record. It returns the number of lost records: 1 if the buffer is full, otherwise 0.
+// The caller holds Recorder.mu.
 func (s *Subscription) offer(d Delivery) uint64 {
 	for len(s.sent) > len(s.out) {
 		s.unread.remove(s.sent[0])
