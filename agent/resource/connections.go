@@ -18,8 +18,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// From include/uapi/linux/inet_diag.h and tcp.h. The figures of a socket are
-// those of TCP_INFO, whose order is fixed; new ones are added at the end.
+// Sizes and offsets from include/uapi/linux/inet_diag.h and tcp.h. The offsets into TCP_INFO are stable,
+// because the kernel only appends fields.
 const (
 	diagRequestSize = 60
 	diagRequestType = 18 // TCPDIAG_GETSOCK
@@ -33,7 +33,7 @@ const (
 	deliveredAt              = 192
 )
 
-// socket is what is needed of one connection.
+// socket contains the identity and TCP statistics of one connection.
 type socket struct {
 	cookie        uint64
 	client        netip.AddrPort
@@ -45,8 +45,9 @@ type socket struct {
 	delivered uint32
 }
 
-// Sockets returns the cookies of the established connections to an instance's ports, by the
-// client's address and port; 0 where it has several from one. A cookie is never used twice.
+// Sockets returns the socket cookies of the established connections to an instance's ports, by client
+// address and port. The value is 0 if several connections share the key. The kernel never reuses a
+// cookie.
 func Sockets(procRoot string, in *state.Instance) (map[netip.AddrPort]uint64, error) {
 	all, err := established(procRoot, in)
 	found := make(map[netip.AddrPort]uint64, len(all))
@@ -59,7 +60,7 @@ func Sockets(procRoot string, in *state.Instance) (map[netip.AddrPort]uint64, er
 	return found, err
 }
 
-// connections adds up the established connections to an instance's ports.
+// connections summarizes the established connections to an instance's ports.
 func (s *Surveyor) connections(in *state.Instance, k *surveyed) (*state.Connections, error) {
 	started := s.now()
 	sockets, err := established(s.root, in)
@@ -72,8 +73,8 @@ func (s *Surveyor) connections(in *state.Instance, k *surveyed) (*state.Connecti
 	return k.summarise(sockets), nil
 }
 
-// established asks the kernel for the established connections to an instance's ports, in its
-// network namespace. It returns nil for an instance that has no ports or has ended.
+// established lists the established connections to an instance's ports, in its network namespace. It
+// returns nil if the instance has no ports or has exited.
 func established(procRoot string, in *state.Instance) ([]socket, error) {
 	if in.MainPID == 0 || len(in.Ports) == 0 {
 		return nil, nil
@@ -104,9 +105,9 @@ func established(procRoot string, in *state.Instance) ([]socket, error) {
 	return sockets, nil
 }
 
-// summarise adds up the connections, and what each sent again since the survey
-// before. A connection is known by its cookie, which is never used twice. What
-// those of the first survey had sent again by then is not of our time.
+// summarise aggregates the connections and adds their retransmissions since the previous survey. It
+// identifies connections by socket cookie, which is never reused. The first survey only sets the
+// baseline.
 func (k *surveyed) summarise(sockets []socket) *state.Connections {
 	c := &state.Connections{Count: len(sockets)}
 	first := k.retransmitted == nil
@@ -129,10 +130,9 @@ func (k *surveyed) summarise(sockets []socket) *state.Connections {
 	return c
 }
 
-// diagRequest is struct inet_diag_req for one local port; the kernel leaves out all others
-// itself. This older request is the one that is answered for both families at once
-// (inet_diag_dump_compat in net/ipv4/inet_diag.c), and each answer takes a walk over the
-// host's whole table of connections.
+// diagRequest is a struct inet_diag_req that filters on one local port. Each dump scans the host's whole
+// connection table. This legacy request covers IPv4 and IPv6 in one dump (inet_diag_dump_compat in
+// net/ipv4/inet_diag.c).
 type diagRequest uint16
 
 // Len implements nl.NetlinkRequestData.
@@ -147,17 +147,17 @@ func (port diagRequest) Serialize() []byte {
 	return b
 }
 
-// mostDumps is for how many ports of a server the kernel is asked one by one.
+// mostDumps is the maximum number of per-port dumps. With more ports, one unfiltered dump is used.
 const mostDumps = 4
 
-// dumpPorts asks in the network namespace of the calling thread.
+// dumpPorts lists the connections to the given ports in the calling thread's network namespace.
 func dumpPorts(ports []uint16) ([]socket, error) {
 	out, wanted := []socket{}, make(map[uint16]bool, len(ports))
 	for _, port := range ports {
 		wanted[port] = true
 	}
 	if len(ports) > mostDumps {
-		ports = []uint16{0} // any
+		ports = []uint16{0} // all ports
 	}
 	for _, port := range ports {
 		req := nl.NewNetlinkRequest(diagRequestType, unix.NLM_F_DUMP)
@@ -174,7 +174,7 @@ func dumpPorts(ports []uint16) ([]socket, error) {
 			}
 			return true
 		})
-		// A dump during which connections came and went lacks those alone.
+		// An interrupted dump misses only the connections that opened or closed during it.
 		if errors.Is(err, netlink.ErrDumpInterrupted) {
 			err = nil
 		}
@@ -214,7 +214,7 @@ func parseSocket(msg []byte) (socket, error) {
 	return s, nil
 }
 
-// clientOf reads the other side's address and port from struct inet_diag_msg.
+// clientOf reads the remote address and port from struct inet_diag_msg.
 func clientOf(msg []byte) netip.AddrPort {
 	addr := netip.AddrFrom16([16]byte(msg[clientAt:])).Unmap()
 	if msg[0] == unix.AF_INET {

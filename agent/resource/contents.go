@@ -17,34 +17,34 @@ import (
 )
 
 const (
-	// walkEvery is how long after a walk through a directory the next one may begin; after
-	// one that took longer, as long as that took.
+	// walkEvery is the minimum pause between two scans of a directory. After a longer scan, the pause is
+	// as long as that scan.
 	walkEvery = 10 * time.Minute
-	// aloneFor is how long a server is left alone first: one that starts reads its own files.
+	// aloneFor delays the first scan, because a starting server is busy reading its own files.
 	aloneFor = time.Minute
-	// A walk rests after so many names, or after so long. It does so for restLeast, which makes
-	// a thousand names a second at most, and for restFactor times as long as it was at work,
-	// waiting for the disk included: it has a fiftieth of a processor and of a disk.
+	// A scan pauses after namesAtOnce entries or workAtOnce of work. The pause is at least restLeast,
+	// which allows 1,000 entries per second. It is also at least restFactor times the working time,
+	// including disk waits, which allows 2% of one CPU and disk.
 	namesAtOnce = 100
 	workAtOnce  = 10 * time.Millisecond
 	restLeast   = 100 * time.Millisecond
 	restFactor  = 49
-	// walkHangs is when others no longer wait for a file system that does not answer.
+	// walkHangs is how long a scan of an unresponsive file system can block other scans.
 	walkHangs = time.Minute
-	// maxDepth bounds the directories that a walk has open.
+	// maxDepth limits the directory depth, and so the number of open descriptors of a scan.
 	maxDepth = 100
 )
 
-// contents is what is known of what a directory takes.
+// contents is the disk usage and scan state of one directory.
 type contents struct {
-	found *state.Contents // by the newest walk that was whole, nil before the first
-	err   string          // of the newest walk
-	busy  bool            // a walk is under way, or waits for its turn
-	next  time.Time       // when another one may begin
+	found *state.Contents // result of the latest complete scan, or nil
+	err   string          // error of the latest scan
+	busy  bool            // a scan is running or queued
+	next  time.Time       // earliest start of the next scan
 }
 
-// addContents gives a new survey what its directories take, as far as that is known, and has
-// those looked through whose time has come. The caller holds mu.
+// addContents adds the last known directory sizes to a new survey, and starts the scans that are due.
+// The caller holds mu.
 func (s *Surveyor) addContents(in *state.Instance, dirs Dirs, k *surveyed, v *state.Survey) {
 	pressure := ""
 	if group, ok := dirs[""]; ok {
@@ -71,9 +71,9 @@ func (s *Surveyor) addContents(in *state.Instance, dirs Dirs, k *surveyed, v *st
 	}
 }
 
-// lookThrough walks through one directory when its turn has come.
+// lookThrough waits for the scan slot and scans one directory.
 func (s *Surveyor) lookThrough(k *surveyed, c *contents, pid int, path, pressure string) {
-	// Opened before it waits: afterwards another process may have the number.
+	// Open the process before waiting, because its PID could be reused in the meantime.
 	process, err := os.Open(s.root + "/" + strconv.Itoa(pid))
 	if err != nil {
 		s.walked(k, c, path, &walk{began: s.now()}, err)
@@ -83,13 +83,13 @@ func (s *Surveyor) lookThrough(k *surveyed, c *contents, pid int, path, pressure
 	s.inTurn(func(turn *time.Timer) {
 		w := &walk{process: process, pressure: pressure, turns: s.turn, turn: turn, began: s.now(), resumed: time.Now()}
 		s.walked(k, c, path, w, w.through(path))
-		_ = w.rest() // so that many small directories are no faster than a large one
+		_ = w.rest() // apply the rate limit between directories too
 	})
 }
 
-// inTurn calls look when nobody else's is at work, in the order of their coming. The turn ends
-// when turn fires: whoever may be held up for long stops it meanwhile. If it is stopped when look
-// returns, the turn was given up already.
+// inTurn calls the function while holding the node's only scan slot, which is granted in FIFO order. The
+// timer releases the slot if the scan hangs. A function that stops the timer must release the slot
+// itself.
 func (s *Surveyor) inTurn(look func(turn *time.Timer)) {
 	s.turn <- struct{}{}
 	turn := time.AfterFunc(walkHangs, func() { <-s.turn })
@@ -99,20 +99,19 @@ func (s *Surveyor) inTurn(look func(turn *time.Timer)) {
 	}
 }
 
-// walked takes what came of a walk, and adds it to the newest survey.
+// walked stores the result of a scan and adds it to the latest survey.
 func (s *Surveyor) walked(k *surveyed, c *contents, path string, w *walk, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.now()
 	c.busy, c.err = false, ""
 	if ended(err) {
-		c.next = now.Add(aloneFor) // the next server
+		c.next = now.Add(aloneFor) // give the next server time to start
 		return
 	}
 	c.next = now.Add(max(walkEvery, now.Sub(w.began)))
 	if err != nil {
-		// Not everything is there for the agent to read, such as backups on a server that
-		// takes no orders from root.
+		// Permission errors are expected, for example for backups on NFS with root_squash.
 		if !errors.Is(err, fs.ErrPermission) {
 			c.err = fmt.Sprintf("scan directory %q: %v", path, err)
 		}
@@ -120,9 +119,9 @@ func (s *Surveyor) walked(k *surveyed, c *contents, path string, w *walk, err er
 	}
 	c.found = &state.Contents{Time: now, Bytes: int64(w.bytes), Inodes: int64(w.inodes + 0.5)}
 	if k.last == nil || k.contents[path] != c {
-		return // the instance has gone meanwhile
+		return // the instance was removed during the scan
 	}
-	// The survey itself is in snapshots already.
+	// Copy the survey, because published snapshots share it.
 	newer := *k.last
 	newer.Directories = slices.Clone(newer.Directories)
 	for i := range newer.Directories {
@@ -133,24 +132,23 @@ func (s *Surveyor) walked(k *surveyed, c *contents, path string, w *walk, err er
 	k.last = &newer
 }
 
-// walk is one look through a directory and all below it. It goes on at the agent's ordinary
-// priority: the kernel holds a directory's lock while it reads an inode from the disk, and who
-// makes a file there waits for that.
+// walk is one recursive directory scan. It runs at normal priority to avoid priority inversion: the
+// kernel holds the directory lock while it reads an inode from disk, which blocks file creation there.
 type walk struct {
-	// process is the server's directory in procfs, in which there is nothing once that ended.
+	// process is the server's procfs directory. Lookups in it fail after the server exits.
 	process *os.File
-	// pressure is the file that says how much the instance waits for its disks, "" without.
+	// pressure is the path of the instance's io.pressure file, or "" if there is none.
 	pressure string
-	turns    chan struct{} // Surveyor.turn
-	turn     *time.Timer   // see inTurn
+	turns    chan struct{} // the Surveyor's scan slot
+	turn     *time.Timer   // releases the slot if the scan hangs
 	began    time.Time
-	resumed  time.Time // after the last rest
-	names    int       // looked at since then
-	// A file with several names counts for each by its share.
+	resumed  time.Time // end of the last pause
+	names    int       // entries read since the last pause
+	// Each of a file's n hard links counts as 1/n of the file.
 	bytes, inodes float64
 }
 
-// through looks through the directory that the server sees at this path.
+// through scans the directory at path, resolved inside the server's root.
 func (w *walk) through(path string) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -162,25 +160,25 @@ func (w *walk) through(path string) (err error) {
 		return err
 	}
 	dir, err := unix.Openat2(root, path, quietly(unix.RESOLVE_IN_ROOT))
-	unix.Close(root) // opened for its place alone
+	unix.Close(root) // an O_PATH descriptor, so errors do not matter
 	if err != nil {
 		return err
 	}
 	return w.directory(dir, maxDepth)
 }
 
-// root opens the server's root directory, and fails once that has ended.
+// root opens the server's root directory. It fails after the server exits.
 func (w *walk) root() (int, error) {
 	return unix.Openat(int(w.process.Fd()), "root", unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 }
 
-// quietly opens a directory so that to read it does not alter when it was last read. Where
-// that is another user's it takes CAP_FOWNER.
+// quietly returns options to open a directory without updating its access time. This requires CAP_FOWNER
+// for another user's directory.
 func quietly(resolve uint64) *unix.OpenHow {
 	return &unix.OpenHow{Flags: unix.O_RDONLY | unix.O_DIRECTORY | unix.O_CLOEXEC | unix.O_NOATIME, Resolve: resolve}
 }
 
-// directory adds up a directory, which it closes, and what is up to depth levels below it.
+// directory adds the usage of a directory and of up to depth levels below it. It closes fd.
 func (w *walk) directory(fd, depth int) error {
 	dir := os.NewFile(uintptr(fd), "directory")
 	defer dir.Close()
@@ -196,14 +194,14 @@ func (w *walk) directory(fd, depth int) error {
 		names, err := dir.Readdirnames(namesAtOnce)
 		for _, name := range names {
 			err := w.entry(fd, name, depth)
-			for errors.Is(err, unix.EINTR) { // by a signal of Go's scheduler, where the file system is slow
+			for errors.Is(err, unix.EINTR) { // Go's preemption signal can interrupt a slow file system
 				err = w.entry(fd, name, depth)
 			}
 			if err != nil {
 				return err
 			}
 		}
-		if errors.Is(err, io.EOF) || errors.Is(err, unix.ENOENT) { // it was removed, as with a database that is dropped
+		if errors.Is(err, io.EOF) || errors.Is(err, unix.ENOENT) { // ENOENT: the directory was removed, for example by DROP DATABASE
 			return nil
 		}
 		if err != nil {
@@ -212,8 +210,7 @@ func (w *walk) directory(fd, depth int) error {
 	}
 }
 
-// entry adds up what has this name in a directory. What has gone meanwhile, or is mounted
-// there, takes nothing of it.
+// entry adds the usage of one directory entry. It skips deleted entries and mount points.
 func (w *walk) entry(dir int, name string, depth int) error {
 	w.names++
 	if w.names >= namesAtOnce || time.Since(w.resumed) >= workAtOnce {
@@ -248,10 +245,12 @@ func (w *walk) add(st *unix.Statx_t, names uint32) {
 	w.inodes += 1 / float64(names)
 }
 
-// rest leaves the disk and the processor to others. Those that wait for their turn go on first, or
-// a large directory would keep them for hours, and it goes on resting while the instance suffers. It
-// ends the walk, and the turn, once the server has ended: its volume cannot be detached as long as
-// anything there is open.
+// rest pauses the scan to limit its disk and CPU usage. It then lets queued scans run first, so that a
+// large directory does not block them for hours. The pause continues while the instance is under I/O
+// pressure.
+//
+// If the server exits, it releases the scan slot and returns an error, because open descriptors would
+// prevent the volume from being detached.
 func (w *walk) rest() error {
 	if !w.turn.Stop() {
 		return fmt.Errorf("no answer within %v", walkHangs)
@@ -273,7 +272,7 @@ func (w *walk) rest() error {
 	return err
 }
 
-// wait sleeps for so long, or until the server has ended.
+// wait sleeps for the given time. It returns an error early if the server exits.
 func (w *walk) wait(pause time.Duration) error {
 	for end := time.Now().Add(pause); time.Now().Before(end); {
 		time.Sleep(min(time.Second, pause))
@@ -281,13 +280,13 @@ func (w *walk) wait(pause time.Duration) error {
 		if err != nil {
 			return err
 		}
-		unix.Close(root) // opened to see whether it is there
+		unix.Close(root) // opened only to check that the server is running
 	}
 	return nil
 }
 
-// suffers says whether somebody in an instance waited for a disk in a tenth of the last ten
-// seconds, and more than twice as long as usual, which is the mean of five minutes.
+// suffers reports whether the instance's I/O pressure over the last ten seconds is at least 10%, and
+// more than twice its five-minute average.
 func suffers(pressure string) bool {
 	data, err := os.ReadFile(pressure)
 	var now, minute, usual float64

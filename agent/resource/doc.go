@@ -1,40 +1,36 @@
-// Package resource reads what the node and its database instances use: CPU,
-// memory, pressure, disks, tasks, TCP and space. It changes nothing, decides
-// nothing and knows neither metrics nor pods; what it returns are nouns of
-// package state.
+// Package resource reads the resource usage of the node and its database instances: CPU, memory,
+// pressure, disks, tasks, TCP and disk space. It is read-only, does not depend on Prometheus or
+// Kubernetes, and returns the types of package state.
 //
-// # Each read
+// # Periodic reads
 //
-// The agent reads as often as it looks for instances, every five to six seconds.
-// Reader.Instance reads the files of one cgroup, both versions, and looks at some
-// of its threads; Reader.Machine reads the node. Neither blocks: they read
-// procfs, sysfs and cgroup files alone. Threads are looked at in turn, at most
-// looksPerRead of the whole node in one read, so that ten thousand threads cost no
-// more than a few hundred. A thread's waiting time is the kernel's own sum, so
-// one that is looked at seldom loses nothing but what it waited between the last
-// look and its end. What threads waited before an instance was first listed is not
-// counted: it is weeks for some and would be the waits of one moment.
+// The agent reads usage at each instance discovery, every five to six seconds. Reader.Instance reads one
+// cgroup (v1 or v2) and samples some of its threads. Reader.Machine reads the node. Neither blocks,
+// because they read only procfs, sysfs and cgroup files.
 //
-// # In the background
+// Threads are sampled round-robin, at most looksPerRead per read for the whole node, so ten thousand
+// threads cost no more than a few hundred. The kernel accumulates each thread's run queue delay, so only
+// the delay between the last sample and the thread's exit is lost. Delay from before an instance was
+// discovered is ignored, because weeks of it would appear as one spike.
 //
-// Surveyor looks at what may block or is dear: file systems (a network file system
-// whose server is away never answers), open descriptors, and the sockets in an
-// instance's network namespace. One survey of an instance is under way at most,
-// so one that hangs holds up itself alone, and the age of its result grows.
+// # Background surveys
 //
-// What a directory itself takes is not told by its file system: two databases may
-// share one. So directories are looked through, those of a node by turns and so
-// slowly that nobody notices (contents.go), and each again after ten minutes. A walk
-// follows no link, stays on the directory's own mount, leaves no trace in when a
-// directory was last read, and waits while its instance waits for disks more than
-// usual. What the kernel remembers of the files is charged to the agent's cgroup,
-// and reclaimed there.
+// Surveyor performs the reads that are expensive or can block: file system usage (a network file system
+// hangs if its server is down), open descriptors, and the sockets in an instance's network namespace. At
+// most one survey per instance is in progress. A hung survey affects only its own instance, whose result
+// becomes stale.
+//
+// File system usage does not show the size of one directory, because two databases can share a file
+// system. The Surveyor therefore scans directories, one at a time and at a low rate, and repeats each
+// scan after ten minutes (contents.go). A scan does not follow symbolic links, cross mount points or
+// update access times. It pauses while the instance has unusually high I/O pressure. The kernel's dentry
+// and inode caches for a scan are charged to the agent's cgroup, and reclaimed there.
 //
 // # Concurrency
 //
-// A Reader belongs to one goroutine. A Surveyor may be used by any.
+// A Surveyor is safe for concurrent use. A Reader is not.
 //
 // # Failure
 //
-// What cannot be read is returned as an error beside what could be.
+// If some values cannot be read, the functions return a partial result together with an error.
 package resource

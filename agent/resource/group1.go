@@ -11,8 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// kinds1 names what version 1's memory.stat has by the names of version 2. All
-// are those of the cgroup and the ones below it.
+// kinds1 maps the memory.stat keys of cgroup v1 to those of v2. The total_ keys include child cgroups.
 func kinds1() map[string]string {
 	return map[string]string{
 		"total_rss": "anon", "total_cache": "file", "total_shmem": "shmem", "total_mapped_file": "file_mapped",
@@ -20,8 +19,7 @@ func kinds1() map[string]string {
 	}
 }
 
-// group1 reads a cgroup of version 1, whose controllers are in directories of
-// their own.
+// group1 reads a v1 cgroup, which has a separate directory for each controller.
 func (r *Reader) group1(dirs Dirs) (*state.GroupUsage, error) {
 	g := &state.GroupUsage{MemoryKinds: map[string]int64{}, MemoryEvents: map[string]int64{}}
 	var errs []error
@@ -94,11 +92,11 @@ func memory1(dir string, g *state.GroupUsage) error {
 		return err
 	}
 	g.WorkingSetBytes = max(0, g.MemoryBytes-inactive)
-	// The counter of meetings with the limit is what version 2 calls "max".
+	// memory.failcnt counts how often usage reached the limit, like the "max" event of cgroup v2.
 	if g.MemoryEvents["max"], err = readNumber(filepath.Join(dir, "memory.failcnt")); err != nil {
 		return err
 	}
-	// "oom_kill" is there from Linux 4.13 on.
+	// "oom_kill" requires Linux 4.13.
 	return readFlat(filepath.Join(dir, "memory.oom_control"), func(key []byte, n int64) {
 		if string(key) == "oom_kill" {
 			g.MemoryEvents["oom_kill"] = n
@@ -111,8 +109,7 @@ func pids1(dir string, g *state.GroupUsage) (err error) {
 	return err
 }
 
-// blkio1 reads the counters of the throttling policy, which counts whether it
-// throttles or not.
+// blkio1 reads the blkio.throttle counters, which the kernel updates even if no limit is set.
 func (r *Reader) blkio1(dir string, g *state.GroupUsage) error {
 	disks := map[string]*state.DiskUsage{}
 	for _, file := range []struct {
@@ -122,7 +119,7 @@ func (r *Reader) blkio1(dir string, g *state.GroupUsage) error {
 		{"blkio.throttle.io_service_bytes", func(d *state.DiskUsage) (*int64, *int64) { return &d.ReadBytes, &d.WriteBytes }},
 		{"blkio.throttle.io_serviced", func(d *state.DiskUsage) (*int64, *int64) { return &d.Reads, &d.Writes }},
 	} {
-		// The form that counts the cgroups below too came with Linux 5.3.
+		// The _recursive files include child cgroups and require Linux 5.3.
 		data, err := os.ReadFile(filepath.Join(dir, file.name+"_recursive"))
 		if absent(err) {
 			data, err = os.ReadFile(filepath.Join(dir, file.name))
@@ -131,11 +128,11 @@ func (r *Reader) blkio1(dir string, g *state.GroupUsage) error {
 			return err
 		}
 		if err := parseBlkio(data, disks, &g.Disks, file.fields); err != nil {
-			g.Disks = nil // they have no figures yet
+			g.Disks = nil // the entries have no values yet
 			return fmt.Errorf("read %s: %w", file.name, err)
 		}
 	}
-	// Filled by pointer, so the slice is made when all is read.
+	// g.Disks has only the device order so far. Copy the values from the map.
 	for i := range g.Disks {
 		g.Disks[i] = *disks[g.Disks[i].Device]
 		g.Disks[i].Device = r.device(g.Disks[i].Device)
@@ -143,8 +140,8 @@ func (r *Reader) blkio1(dir string, g *state.GroupUsage) error {
 	return nil
 }
 
-// parseBlkio reads "8:0 Read 1", "8:0 Write 2", … and a last line "Total 3". It
-// notes each device in order when it first meets it.
+// parseBlkio parses lines such as "8:0 Read 1" and "8:0 Write 2", and a final "Total 3". It appends each
+// new device to order.
 func parseBlkio(data []byte, disks map[string]*state.DiskUsage, order *[]state.DiskUsage,
 	fields func(*state.DiskUsage) (read, write *int64),
 ) error {

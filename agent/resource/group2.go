@@ -11,7 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// memoryKinds are the parts of memory.stat that are kept, by its names.
+// memoryKinds returns the memory.stat keys to collect.
 func memoryKinds() []string {
 	return []string{
 		"anon", "file", "shmem", "file_mapped", "file_dirty", "file_writeback",
@@ -19,15 +19,15 @@ func memoryKinds() []string {
 	}
 }
 
-// memoryEvents are the lines of memory.events that are kept.
+// memoryEvents returns the memory.events keys to collect.
 func memoryEvents() []string { return []string{"low", "high", "max", "oom", "oom_kill"} }
 
-// group2 reads a cgroup of version 2.
+// group2 reads a v2 cgroup.
 func (r *Reader) group2(dir string) (*state.GroupUsage, error) {
 	g := &state.GroupUsage{MemoryKinds: map[string]int64{}, MemoryEvents: map[string]int64{}}
 	var errs []error
 	note := func(err error) {
-		if err != nil && !absent(err) { // a controller that is not enabled
+		if err != nil && !absent(err) { // the files of a disabled controller are absent
 			errs = append(errs, err)
 		}
 	}
@@ -45,7 +45,7 @@ func (r *Reader) group2(dir string) (*state.GroupUsage, error) {
 	return g, errors.Join(errs...)
 }
 
-// cpuKey takes one line of version 2's cpu.stat.
+// cpuKey stores one value from the cpu.stat file of cgroup v2.
 func cpuKey(c *state.CPUUsage, key []byte, n int64) {
 	switch string(key) {
 	case "usage_usec":
@@ -83,7 +83,7 @@ func memory2(dir string, g *state.GroupUsage) error {
 	if err != nil {
 		return err
 	}
-	// The kubelet and cAdvisor have the same notion of a working set.
+	// The kubelet and cAdvisor use the same definition of the working set.
 	g.WorkingSetBytes = max(0, g.MemoryBytes-inactive)
 	events := memoryEvents()
 	err = readFlat(filepath.Join(dir, "memory.events"), func(key []byte, n int64) {
@@ -98,13 +98,13 @@ func memory2(dir string, g *state.GroupUsage) error {
 	return err
 }
 
-// unknownDevice stands for a device that is hidden, as a path to an NVMe disk is: what was done there
-// is in the disk's line, too (bdi_dev_name in mm/backing-dev.c).
+// unknownDevice is the kernel's name for a hidden device, such as an NVMe multipath path. Its I/O is
+// also counted in the line of the disk (bdi_dev_name in mm/backing-dev.c).
 const unknownDevice = "(unknown)"
 
-// parseIOStat reads "8:0 rbytes=1 wbytes=2 rios=3 wios=4 dbytes=0 dios=0". A
-// device on which nothing was done may stand there with no figures, with some kernels in the line
-// of the next one (block/blk-cgroup.c), and further items may follow.
+// parseIOStat parses lines such as "8:0 rbytes=1 wbytes=2 rios=3 wios=4 dbytes=0 dios=0", and ignores
+// other keys. A device without I/O can appear without values. Some kernels then print the next device on
+// the same line (block/blk-cgroup.c).
 func parseIOStat(data []byte, device func(number string) string) ([]state.DiskUsage, error) {
 	var disks []state.DiskUsage
 	err := lines(data, func(f [][]byte) error {

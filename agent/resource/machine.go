@@ -15,15 +15,15 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// sectorBytes is the unit of /proc/diskstats, whatever the device's own.
+// sectorBytes is the unit of /proc/diskstats, regardless of the device's sector size.
 const sectorBytes = 512
 
-// vmCounts are the counters of /proc/vmstat that are kept.
+// vmCounts returns the /proc/vmstat counters to collect.
 func vmCounts() []string {
 	return []string{"pswpin", "pswpout", "pgmajfault", "oom_kill", "allocstall_normal", "allocstall_movable"}
 }
 
-// Machine reads the node. With an error it returns what could be read.
+// Machine reads the node's usage. On error, it also returns a partial result.
 func (r *Reader) Machine() (*state.Machine, error) {
 	m := &state.Machine{}
 	var errs []error
@@ -58,8 +58,9 @@ func (r *Reader) cpus(m *state.Machine) error {
 	return nil
 }
 
-// steady keeps the times of a CPU from falling, as the kernel lets idle and iowait do by a
-// little (proc(5)), which would be taken for a new begin. Where idle falls by seconds it is one.
+// steady keeps a CPU's time counters from decreasing. The kernel's idle and iowait values can decrease
+// slightly (proc(5)), which would look like a counter reset. A drop in idle of three seconds or more is
+// treated as a real reset.
 func (r *Reader) steady(cpu int, now map[string]time.Duration) map[string]time.Duration {
 	if before := r.times[cpu]; before["idle"]-now["idle"] < 3*time.Second {
 		for mode, d := range before {
@@ -70,8 +71,8 @@ func (r *Reader) steady(cpu int, now map[string]time.Duration) map[string]time.D
 	return now
 }
 
-// modes names a CPU's times as node_exporter does. The guest's are part of user
-// and nice already, and are left out as they are there.
+// modes returns a CPU's times under the mode names of node_exporter. It also omits guest time, which
+// user and nice already include.
 func modes(c procfs.CPUStat) map[string]time.Duration {
 	out := make(map[string]time.Duration, 8)
 	for name, s := range map[string]float64{
@@ -121,8 +122,8 @@ func (r *Reader) vmstat(m *state.Machine) error {
 	})
 }
 
-// diskstats reads the devices; those that never did anything, such as the loop
-// devices a kernel makes in advance, are left out.
+// diskstats reads block device statistics. It skips devices without any I/O, such as unused loop
+// devices.
 func (r *Reader) diskstats(m *state.Machine) error {
 	all, err := r.disks.ProcDiskstats()
 	if err != nil {
@@ -156,7 +157,7 @@ func (r *Reader) softnet(m *state.Machine) error {
 		return err
 	}
 	for i, s := range all {
-		// The library numbers the lines where the kernel does not (before 5.10).
+		// Before Linux 5.10, the file has no CPU index, so use the line number.
 		cpu := i
 		if s.Index > 0 {
 			cpu = int(s.Index)
@@ -166,7 +167,7 @@ func (r *Reader) softnet(m *state.Machine) error {
 	return nil
 }
 
-// conntrack is nil while the kernel does not track connections.
+// conntrack reads the usage of the conntrack table. m.Conntrack stays nil if connection tracking is off.
 func (r *Reader) conntrack(m *state.Machine) error {
 	at := filepath.Join(r.root, "sys/net/netfilter")
 	entries, err := readNumber(filepath.Join(at, "nf_conntrack_count"))
@@ -184,14 +185,14 @@ func (r *Reader) conntrack(m *state.Machine) error {
 	return nil
 }
 
-// hostNetwork reads the network namespace of the first process, which is the node's own:
-// the agent may be in another one.
+// hostNetwork reads the counters of the host network namespace through PID 1, because the agent may run
+// in another namespace.
 func (r *Reader) hostNetwork(m *state.Machine) (err error) {
 	m.Network, err = r.network(1)
 	return err
 }
 
-// clock asks the kernel's clock discipline, and sets nothing.
+// clock reads the kernel's clock synchronization status without changing it.
 func clock(m *state.Machine) error {
 	var t unix.Timex
 	status, err := unix.Adjtimex(&t)

@@ -6,7 +6,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// network reads what the network namespace of a process counted.
+// network reads the TCP counters of a process's network namespace.
 func (r *Reader) network(pid int) (*state.NetworkUsage, error) {
 	p, err := r.proc.Proc(pid)
 	if ended(err) {
@@ -39,8 +39,7 @@ func (r *Reader) network(pid int) (*state.NetworkUsage, error) {
 	}, nil
 }
 
-// count turns the library's figure, which is nil where a kernel has none, into
-// a count.
+// count converts a procfs value to an integer. It returns 0 if the kernel lacks the counter.
 func count(f *float64) int64 {
 	if f == nil {
 		return 0

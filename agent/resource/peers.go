@@ -14,7 +14,7 @@ import (
 const (
 	// watchAfterFault covers the recovery period of a report.
 	watchAfterFault = 90 * time.Second
-	// watchAfterRequest outlasts the interval at which guards fetch measurements.
+	// watchAfterRequest is longer than the interval at which guards fetch measurements.
 	watchAfterRequest = 30 * time.Second
 )
 
@@ -66,7 +66,7 @@ func (t *PeerTracker) Watch(id string, now time.Time) {
 	}
 }
 
-// Take returns what was measured since the previous call. faults are those of the whole node.
+// Take returns the measurements since the previous call. faults lists all faults on the node.
 func (t *PeerTracker) Take(procRoot string, in *state.InstanceStatus, faults []state.Fault, now time.Time) (state.PeerTraffic, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -15,11 +15,10 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// errBadLine is wrapped by every complaint about the contents of a file.
+// errBadLine is wrapped by the errors for lines that cannot be parsed.
 var errBadLine = errors.New("unexpected line")
 
-// absent says that a file, or the controller that has it, is not there; or that
-// it is there and off, as pressure files are with psi=0.
+// absent reports whether a file is missing or disabled. For example, psi=0 disables the pressure files.
 func absent(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.EOPNOTSUPP)
 }
@@ -44,7 +43,7 @@ func lines(data []byte, visit func(fields [][]byte) error) error {
 	return nil
 }
 
-// number reads a count; what is beyond an int64 is the largest one.
+// number parses an unsigned integer and caps it at math.MaxInt64.
 func number(b []byte) (int64, error) {
 	n, err := strconv.ParseUint(string(b), 10, 64)
 	if err != nil {
@@ -68,7 +67,7 @@ func parseFlat(data []byte, visit func(key []byte, value int64)) error {
 	})
 }
 
-// readFlat does it for a file.
+// readFlat calls parseFlat on the contents of a file.
 func readFlat(name string, visit func(key []byte, value int64)) error {
 	data, err := os.ReadFile(name)
 	if err != nil {
@@ -80,7 +79,7 @@ func readFlat(name string, visit func(key []byte, value int64)) error {
 	return nil
 }
 
-// readNumber reads a file of one number; "max" is 0.
+// readNumber reads a file that contains one number. It returns 0 for "max".
 func readNumber(name string) (int64, error) {
 	data, err := os.ReadFile(name)
 	if err != nil {
@@ -129,8 +128,8 @@ func parseStall(data []byte) (state.Stall, error) {
 	return s, err
 }
 
-// readPressure reads the three files of a cgroup ("cpu.pressure") or of the node
-// ("cpu"); nil where there are none.
+// readPressure reads the CPU, memory and I/O pressure files of a cgroup ("cpu.pressure") or of the node
+// ("cpu"). It returns nil if they are unavailable.
 func readPressure(prefix, suffix string) (*state.Pressure, error) {
 	p := &state.Pressure{}
 	for _, r := range []struct {
@@ -154,10 +153,10 @@ func readPressure(prefix, suffix string) (*state.Pressure, error) {
 
 func microseconds(n int64) time.Duration { return scale(n, time.Microsecond) }
 
-// ticks turns USER_HZ, which is 100 on every architecture we build for, into time.
+// ticks converts clock ticks to a duration. USER_HZ is 100 on all supported architectures.
 func ticks(n int64) time.Duration { return scale(n, 10*time.Millisecond) }
 
-// scale multiplies without running over.
+// scale returns n times unit, capped at the maximum duration.
 func scale(n int64, unit time.Duration) time.Duration {
 	if n > math.MaxInt64/int64(unit) {
 		return math.MaxInt64

@@ -12,24 +12,23 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// Dirs are the directories of one cgroup: by controller on version 1, under the
-// key "" on version 2.
+// Dirs contains the directories of one cgroup. The key is the controller on cgroup v1, and "" on v2.
 type Dirs map[string]string
 
-// Reader reads the node and its instances. It keeps between reads what it takes
-// to add up the waiting time of threads.
+// Reader reads the usage of the node and its instances. It keeps per-thread state between reads to
+// accumulate run queue delay.
 type Reader struct {
-	root    string // of procfs
+	root    string // procfs mount point
 	proc    procfs.FS
 	disks   blockdevice.FS
 	devices map[string]string // names by "major:minor"
 	tasks   map[string]*tasks // by instance
-	share   int               // looks at threads that each instance has in a read
-	// times are those of the CPUs as they were told last.
+	share   int               // threads to sample per instance and read
+	// times contains the last reported times of each CPU.
 	times map[int]map[string]time.Duration
 }
 
-// New returns a reader of the procfs and sysfs mounted there.
+// New returns a Reader for the given procfs and sysfs mount points.
 func New(procRoot, sysRoot string) (*Reader, error) {
 	proc, err := procfs.NewFS(procRoot)
 	if err != nil {
@@ -45,7 +44,7 @@ func New(procRoot, sysRoot string) (*Reader, error) {
 	}, nil
 }
 
-// Begin says which instances this read is of; the others are forgotten.
+// Begin sets the instances for this round of reads, and forgets all others.
 func (r *Reader) Begin(instances []state.Instance) {
 	here := make(map[string]bool, len(instances))
 	for i := range instances {
@@ -59,8 +58,8 @@ func (r *Reader) Begin(instances []state.Instance) {
 	r.share = max(1, looksPerRead/max(1, len(instances)))
 }
 
-// Instance reads one instance. With an error it returns what could be read.
-// Empty dirs are those of a cgroup that is shared with others.
+// Instance reads the usage of one instance. On error, it also returns a partial result. Pass empty dirs
+// if the instance shares its cgroup with other processes.
 func (r *Reader) Instance(in *state.Instance, dirs Dirs) (*state.Usage, error) {
 	u := &state.Usage{}
 	var errs []error
@@ -82,7 +81,7 @@ func (r *Reader) Instance(in *state.Instance, dirs Dirs) (*state.Usage, error) {
 	return u, errors.Join(errs...)
 }
 
-// threadFile is the file that lists all threads of a cgroup; "" without one.
+// threadFile returns the path of the file that lists a cgroup's threads, or "" if there is none.
 func threadFile(in *state.Instance, dirs Dirs) string {
 	if dir, ok := dirs[""]; ok && in.Cgroup.Version == 2 {
 		return filepath.Join(dir, "cgroup.threads")

@@ -16,36 +16,34 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// maxDescriptors bounds how many descriptors of one instance a survey looks at.
+// maxDescriptors limits how many file descriptors of one instance a survey examines.
 const maxDescriptors = 20000
 
-// wanted is one directory to look for, relative to the data directory or absolute. The first
-// of several candidates that exists is taken.
+// wanted describes a directory to measure. Its candidate paths are absolute or relative to the data
+// directory. The first one that exists is used.
 type wanted struct {
 	name       string
 	candidates []string
 }
 
-// directories says where an engine keeps what, as far as its data directory
-// tells: where a link leads is followed, what the configuration says is not
-// known.
+// directories returns an engine's default data and log directories. They can be symbolic links.
+// Locations that are set in the server's configuration are not detected.
 func directories(e state.Engine) []wanted {
 	data, log := wanted{"data", []string{"."}}, wanted{"log", e.LogFolders()}
 	if len(log.candidates) == 0 {
 		return []wanted{data}
 	}
 	if e.Wire() != state.WirePostgreSQL && e != state.OceanBase {
-		// Without a folder of its own the log lies in the data directory itself, unless
-		// configured away.
+		// Without a log directory, these engines write the log to the data directory by default.
 		log.candidates = append(log.candidates, ".")
 	}
 	return []wanted{data, log}
 }
 
-// readDirectories asks the file systems that hold an instance's directories, as far as its
-// engine tells which they are. One of a name that is declared is left to readDeclared.
+// readDirectories reads the file system usage of an instance's default directories. It skips those that
+// the policy overrides, which readDeclared handles.
 func readDirectories(procRoot string, in *state.Instance) ([]state.Directory, error) {
-	// TiDB keeps its data in TiKV: where it works is mostly the root.
+	// TiDB stores its data in TiKV, and its working directory is usually "/".
 	if in.DataDir == "" || in.Engine == state.TiDB {
 		return nil, nil
 	}
@@ -55,8 +53,8 @@ func readDirectories(procRoot string, in *state.Instance) ([]state.Directory, er
 	return readWanted(procRoot, in, wants, nil)
 }
 
-// readDeclared asks those that hold the directories which the instance's policy names. One
-// that is not there is an error.
+// readDeclared reads the file system usage of the directories in the instance's policy. A missing
+// directory is an error.
 func readDeclared(procRoot string, in *state.Instance) ([]state.Directory, error) {
 	return readWanted(procRoot, in, declaredOf(in), func(w wanted) error {
 		return fmt.Errorf("the %s directory %s from the policy does not exist", w.name, w.candidates[0])
@@ -75,8 +73,8 @@ func declaredOf(in *state.Instance) (all []wanted) {
 	return all
 }
 
-// readWanted looks at directories. missing says what is wrong with one that is not there;
-// without it nothing is.
+// readWanted reads the file system usage of directories. missing returns the error for a directory that
+// does not exist. If missing is nil, such directories are skipped.
 func readWanted(procRoot string, in *state.Instance, wants []wanted, missing func(wanted) error) ([]state.Directory, error) {
 	if in.MainPID == 0 || len(wants) == 0 {
 		return nil, nil
@@ -105,22 +103,22 @@ func readWanted(procRoot string, in *state.Instance, wants []wanted, missing fun
 	return out, errors.Join(errs...)
 }
 
-// aside looks at directories that may be on a file system which hangs, as those of backups
-// do when their server is gone: the figures of all others do not wait for that.
+// aside reads directories in a separate goroutine, so that a hung file system does not delay the rest of
+// the survey. An example is a backup volume whose file server is down.
 type aside struct{ pending chan spaces }
 
-// spaces is what was found for one process.
+// spaces is the result of reading the directories of one process.
 type spaces struct {
 	pid   int
 	found []state.Directory
 	err   error
 }
 
-// answersWithin is how long a file system is waited for.
+// answersWithin is how long a survey waits for a file system.
 const answersWithin = 2 * time.Second
 
-// read calls look in the background, unless an earlier call has not returned, and waits a
-// moment for the answer.
+// read runs the function in the background, unless an earlier call is still running. It waits up to
+// answersWithin for the result.
 func (a *aside) read(in *state.Instance, look func(*state.Instance) ([]state.Directory, error)) ([]state.Directory, error) {
 	timeout := time.After(answersWithin)
 	for {
@@ -149,8 +147,8 @@ func (a *aside) read(in *state.Instance, look func(*state.Instance) ([]state.Dir
 	}
 }
 
-// firstOf looks at the first candidate that exists. Links are followed within
-// the instance's own root: one that it made cannot lead out of it.
+// firstOf returns the file system usage of the first candidate that exists. Symbolic links are resolved
+// inside the instance's root, so they cannot escape the container.
 func firstOf(root int, dataDir string, w wanted) (state.Directory, error) {
 	for _, c := range w.candidates {
 		where := c
@@ -168,7 +166,7 @@ func firstOf(root int, dataDir string, w wanted) (state.Directory, error) {
 		}
 		var st unix.Statfs_t
 		err = unix.Fstatfs(fd, &st)
-		unix.Close(fd) // opened for its place alone
+		unix.Close(fd) // an O_PATH descriptor, so errors do not matter
 		if err != nil {
 			return state.Directory{}, fmt.Errorf("statfs of directory %q: %w", where, err)
 		}
@@ -178,7 +176,7 @@ func firstOf(root int, dataDir string, w wanted) (state.Directory, error) {
 }
 
 func directory(name, where string, st *unix.Statfs_t) state.Directory {
-	unit := st.Frsize // what the counts are in; 0 on some file systems
+	unit := st.Frsize // unit of the block counts; 0 on some file systems
 	if unit == 0 {
 		unit = st.Bsize
 	}
@@ -190,17 +188,17 @@ func directory(name, where string, st *unix.Statfs_t) state.Directory {
 	}
 }
 
-// descriptors is what was found among the open files of some processes.
+// descriptors summarizes the open files of a set of processes.
 type descriptors struct {
 	open     int
-	most     int // of one process
+	most     int // highest count in a single process
 	mostPID  int
 	deleted  int64
 	complete bool
 }
 
-// readDescriptors counts open descriptors and adds up the deleted files among
-// them, each file once. With an error it returns what it had found by then.
+// readDescriptors counts open descriptors, and sums the size of deleted files that are still open. Each
+// file counts once. On error, it also returns a partial result.
 func readDescriptors(procRoot string, pids []int) (descriptors, error) {
 	found := descriptors{complete: true}
 	seen := map[[2]uint64]bool{}
@@ -227,8 +225,7 @@ func readDescriptors(procRoot string, pids []int) (descriptors, error) {
 	return found, nil
 }
 
-// eachName visits at most limit names of a directory; whole says that there were
-// no more.
+// eachName visits at most limit entries of a directory. whole is true if it reached the end.
 func eachName(dir string, limit int, visit func(string)) (n int, whole bool, err error) {
 	f, err := os.Open(dir)
 	if err != nil {
@@ -251,13 +248,14 @@ func eachName(dir string, limit int, visit func(string)) (n int, whole bool, err
 	return n, false, nil
 }
 
-// deletedBytes returns what a deleted file takes on disk, 0 for anything else.
+// deletedBytes returns the disk usage of the file that link refers to if that file is deleted, otherwise
+// 0.
 func deletedBytes(link string, seen map[[2]uint64]bool) int64 {
 	target, err := os.Readlink(link)
 	if err != nil || !strings.HasPrefix(target, "/") || !strings.HasSuffix(target, " (deleted)") {
 		return 0
 	}
-	// Not synchronised, so that an absent file server is not waited for.
+	// AT_STATX_DONT_SYNC avoids waiting for an unreachable file server.
 	var st unix.Statx_t
 	err = unix.Statx(unix.AT_FDCWD, link, unix.AT_STATX_DONT_SYNC, unix.STATX_BASIC_STATS, &st)
 	if err != nil || st.Mode&unix.S_IFMT != unix.S_IFREG || st.Nlink != 0 {
@@ -268,7 +266,7 @@ func deletedBytes(link string, seen map[[2]uint64]bool) int64 {
 		return 0
 	}
 	seen[file] = true
-	// Shared memory is a deleted file too, and takes no space on a disk.
+	// Shared memory also appears as a deleted file, but uses no disk space.
 	var fs unix.Statfs_t
 	if err := unix.Statfs(link, &fs); err != nil || fs.Type == unix.TMPFS_MAGIC || fs.Type == unix.HUGETLBFS_MAGIC {
 		return 0

@@ -13,48 +13,47 @@ import (
 )
 
 const (
-	// surveyEvery is how old a survey may become before another is begun.
+	// surveyEvery is the minimum interval between two surveys of an instance.
 	surveyEvery = 15 * time.Second
-	// surveysAtOnce spreads the work; one that takes longer than surveyHangs no
-	// longer keeps others waiting.
+	// surveysAtOnce limits the number of concurrent surveys. A survey loses its slot after surveyHangs,
+	// so that it does not block others.
 	surveysAtOnce = 4
 	surveyHangs   = 10 * time.Second
 )
 
-// Surveyor looks at instances in the background.
+// Surveyor collects disk space, file descriptor and socket statistics in the background.
 type Surveyor struct {
-	root string // of procfs
+	root string // procfs mount point
 	now  func() time.Time
-	// look does one survey; tests replace it.
+	// look runs one survey. Tests replace it.
 	look func(*state.Instance, *surveyed) *state.Survey
 
 	// peers is nil unless WithPeerTracker sets it.
 	peers *PeerTracker
 
-	// turn is held by who looks through a directory.
+	// turn is a semaphore that allows one directory scan at a time.
 	turn chan struct{}
-	// places are held by the surveys under way. Others get them in the order in which they came.
+	// places is a FIFO semaphore that limits concurrent surveys.
 	places chan struct{}
 
 	mu   sync.Mutex
 	kept map[string]*surveyed // by instance
 }
 
-// surveyed is what is kept of one instance between surveys. While one is under
-// way it alone uses retransmitted, total and aside.
+// surveyed is the state of one instance between surveys. A running survey has exclusive access to the
+// retransmission counters and the background reader.
 type surveyed struct {
 	last  *state.Survey
 	began time.Time
 	busy  bool
-	// gone says that the instance went while it was busy: what comes of that is of
-	// nobody.
+	// gone is true if the instance was removed during a survey, whose result must be discarded.
 	gone bool
-	// retransmitted has the count of each connection at the last survey, nil
-	// before the first.
+	// retransmitted is each connection's retransmission count at the last survey, or nil before the
+	// first.
 	retransmitted map[uint64]uint32
 	total         int64
 	aside         aside
-	// contents are what its directories take, by their paths.
+	// contents contains the scan state of each directory, by path.
 	contents map[string]*contents
 }
 
@@ -64,7 +63,7 @@ type Option func(*Surveyor)
 // WithClock replaces time.Now, for tests.
 func WithClock(now func() time.Time) Option { return func(s *Surveyor) { s.now = now } }
 
-// NewSurveyor returns a surveyor of the procfs mounted there.
+// NewSurveyor returns a Surveyor for the given procfs mount point.
 func NewSurveyor(procRoot string, opts ...Option) *Surveyor {
 	s := &Surveyor{root: procRoot, now: time.Now, turn: make(chan struct{}, 1), places: make(chan struct{}, surveysAtOnce), kept: map[string]*surveyed{}}
 	s.look = s.survey
@@ -74,9 +73,9 @@ func NewSurveyor(procRoot string, opts ...Option) *Surveyor {
 	return s
 }
 
-// Begin says which instances there are; the others are forgotten. One whose
-// survey is under way is so only afterwards: otherwise a pod on a file system that
-// hangs would have one more hanging survey each time it comes back.
+// Begin sets the current instances and forgets all others. An instance with a running survey is kept
+// until that survey ends. Otherwise, a pod on a hung file system would leak one survey each time it
+// reappears.
 func (s *Surveyor) Begin(instances []state.Instance) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -92,9 +91,8 @@ func (s *Surveyor) Begin(instances []state.Instance) {
 	}
 }
 
-// Latest returns the newest survey of an instance, nil before the first, and
-// begins another one if it is time. It does not block. Empty dirs are those of a
-// cgroup that is shared with others.
+// Latest returns the newest survey of an instance, or nil before the first, and starts another if one is
+// due. It does not block. Pass empty dirs if the instance shares its cgroup with other processes.
 func (s *Surveyor) Latest(in *state.Instance, dirs Dirs) *state.Survey {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -116,7 +114,7 @@ func (s *Surveyor) Latest(in *state.Instance, dirs Dirs) *state.Survey {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if k.gone {
-			// The next survey is of the instance that has its name now.
+			// Reset the state, because a new instance may now have this ID.
 			*k = surveyed{total: k.total, aside: k.aside}
 			return
 		}
@@ -126,7 +124,7 @@ func (s *Surveyor) Latest(in *state.Instance, dirs Dirs) *state.Survey {
 	return k.last
 }
 
-// guarded makes of a panic a survey that failed: nothing waits for a survey.
+// guarded runs a survey and turns a panic into a failed survey, because no caller could recover it.
 func (s *Surveyor) guarded(in *state.Instance, k *surveyed) (done *state.Survey) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -136,7 +134,8 @@ func (s *Surveyor) guarded(in *state.Instance, k *surveyed) (done *state.Survey)
 	return s.look(in, k)
 }
 
-// enter waits for a place, and returns what gives it back unless that was done for a survey that hangs.
+// enter acquires a survey slot and returns a function that releases it. The slot is released
+// automatically after surveyHangs.
 func (s *Surveyor) enter() (leave func()) {
 	s.places <- struct{}{}
 	hangs := time.AfterFunc(surveyHangs, func() { <-s.places })
@@ -147,7 +146,7 @@ func (s *Surveyor) enter() (leave func()) {
 	}
 }
 
-// survey looks at everything. It may block for as long as a file system does.
+// survey collects all statistics of an instance. It blocks if a file system hangs.
 func (s *Surveyor) survey(in *state.Instance, k *surveyed) *state.Survey {
 	out := &state.Survey{}
 	var errs []error
@@ -174,7 +173,7 @@ func (s *Surveyor) survey(in *state.Instance, k *surveyed) *state.Survey {
 	return out
 }
 
-// descriptorLimit returns a process's own limit of descriptors; 0 is none.
+// descriptorLimit returns the open file limit of a process, or 0 if it is unlimited.
 func (s *Surveyor) descriptorLimit(pid int) (int64, error) {
 	fs, err := procfs.NewFS(s.root)
 	if err != nil {
@@ -194,7 +193,7 @@ func (s *Surveyor) descriptorLimit(pid int) (int64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("read limits of process %d: %w", pid, err)
 	}
-	if limits.OpenFiles > 1<<40 { // the library's way to write "unlimited"
+	if limits.OpenFiles > 1<<40 { // package procfs reports "unlimited" as a very large number
 		return 0, nil
 	}
 	return int64(limits.OpenFiles), nil

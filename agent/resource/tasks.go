@@ -16,29 +16,29 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// looksPerRead bounds how many threads of all instances are looked at in one
-// read. A look is two small files, about ten microseconds.
+// looksPerRead limits how many threads one read samples across all instances. A sample reads two small
+// files and takes about ten microseconds.
 const looksPerRead = 512
 
-// tasks is what is remembered of an instance's threads.
+// tasks is the sampling state of an instance's threads.
 type tasks struct {
 	threads  map[int]*thread
 	round    uint32
-	next     int // the first thread id that the next round looks at
+	next     int // thread ID at which the next round starts
 	runDelay time.Duration
 }
 
-// thread is what the last look at a thread found.
+// thread is the last sample of a thread.
 type thread struct {
 	runDelay        uint64
 	uninterruptible bool
-	round           uint32 // in which it was last listed
-	// old is a thread that was there when the instance was first listed and was
-	// not looked at yet: what it waited until then is not of our time.
+	round           uint32 // last round that listed the thread
+	// old is true until the first sample of a thread that existed when the instance was discovered. That
+	// sample only sets the baseline.
 	old bool
 }
 
-// readTasks counts an instance's tasks and looks at its share of the threads.
+// readTasks counts an instance's processes and threads, and samples some of the threads.
 func (r *Reader) readTasks(in *state.Instance, list string) (state.TaskUsage, error) {
 	use := state.TaskUsage{Processes: len(in.PIDs)}
 	t := r.tasks[in.ID]
@@ -72,10 +72,10 @@ func (r *Reader) readTasks(in *state.Instance, list string) (state.TaskUsage, er
 	return use, err
 }
 
-// lookAt looks at the threads from t.next on, as many as the share allows.
+// lookAt samples up to r.share threads, starting at t.next.
 func (r *Reader) lookAt(t *tasks, ids []int) error {
 	slices.Sort(ids)
-	ids = slices.Compact(ids) // a list of a busy cgroup may name one twice
+	ids = slices.Compact(ids) // the kernel can list a thread twice if the cgroup changes during the read
 	start, _ := slices.BinarySearch(ids, t.next)
 	for i := range min(r.share, len(ids)) {
 		id := ids[(start+i)%len(ids)]
@@ -87,12 +87,11 @@ func (r *Reader) lookAt(t *tasks, ids []int) error {
 	return nil
 }
 
-// look adds what a thread waited since it was last looked at, or since it began
-// where it did so after the first listing. What is smaller than before is of
-// another thread under the same number.
+// look adds a thread's run queue delay since its last sample, or all of it for a new thread. A decrease
+// means that the thread ID was reused.
 func (r *Reader) look(t *tasks, id int) error {
-	// In the directory of any thread there is its process's list of threads,
-	// and in that its own figures; those outside are of the whole process.
+	// /proc/TID/stat covers the whole process, so the thread's state is read from
+	// /proc/TID/task/TID/stat.
 	at := r.root + "/" + strconv.Itoa(id)
 	var buf [512]byte
 	data, err := readSmall(at+"/schedstat", buf[:])
@@ -127,7 +126,7 @@ func (r *Reader) look(t *tasks, id int) error {
 	return err
 }
 
-// parseSchedstat returns the second of "running waiting slices", nanoseconds
+// parseSchedstat returns the run queue delay in nanoseconds, which is the second of three fields
 // (proc_pid_schedstat in fs/proc/base.c).
 func parseSchedstat(data []byte) (uint64, error) {
 	f := bytes.Fields(data)
@@ -141,7 +140,8 @@ func parseSchedstat(data []byte) (uint64, error) {
 	return n, nil
 }
 
-// parseState returns the state letter behind the name, which may hold anything.
+// parseState returns the state letter of a stat file. It follows the command name, which can contain any
+// character.
 func parseState(data []byte) (byte, error) {
 	end := bytes.LastIndexByte(data, ')')
 	if end < 0 || len(data) < end+3 || data[end+1] != ' ' {
@@ -150,8 +150,8 @@ func parseState(data []byte) (byte, error) {
 	return data[end+2], nil
 }
 
-// threads lists an instance's threads: from its cgroup where that is its own and
-// holds them itself, else process by process.
+// threads lists an instance's thread IDs from its cgroup. If the cgroup is shared or has no threads
+// directly in it, it lists the threads of each process instead.
 func (r *Reader) threads(in *state.Instance, list string) ([]int, error) {
 	if list != "" {
 		data, err := os.ReadFile(list)
@@ -208,22 +208,22 @@ func readNames(dir string) ([]string, error) {
 	return f.Readdirnames(-1)
 }
 
-// readSmall reads the beginning of a file that needs no more than buf, with
-// three system calls: the os package would take part in polling it.
+// readSmall reads up to len(buf) bytes of a file with three system calls. Package os would make more
+// calls to register the file with the poller.
 func readSmall(name string, buf []byte) ([]byte, error) {
 	fd, err := unix.Open(name, unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil, err
 	}
 	n, err := unix.Read(fd, buf)
-	unix.Close(fd) // nothing was written, so nothing can be lost
+	unix.Close(fd) // read-only, so errors do not matter
 	if err != nil {
 		return nil, err
 	}
 	return buf[:n], nil
 }
 
-// ended says that a thread or process ended while it was looked at.
+// ended reports whether an error means that the thread or process has exited.
 func ended(err error) bool {
 	return errors.Is(err, os.ErrNotExist) || errors.Is(err, unix.ESRCH)
 }
