@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// Baseline is the period before a change against which guards are resolved.
+	// Baseline is the period before a change from which relative guard limits are computed.
 	Baseline = time.Minute
 	// Lookback is how long agents keep individual steps.
 	Lookback = 8 * time.Minute
@@ -17,7 +17,8 @@ const (
 	StepEstimate = 15 * time.Second
 	// maxGap is how long a soak may have no measurements before the resize is rolled back.
 	maxGap = 2 * time.Minute
-	// maxUnmeasuredEnd is how long before the end of a soak its last step may end. The step after it is incomplete.
+	// maxUnmeasuredEnd is how much of the end of a soak may lack measurements, because the last step is
+	// still incomplete.
 	maxUnmeasuredEnd = 2 * MinWindow
 )
 
@@ -96,7 +97,7 @@ func resolve(limits []v1alpha1.GuardLimit, defaults bool, baseline []Measured, n
 	return guards, nil
 }
 
-// Observation is what is known about an instance at one size of its resize.
+// Observation contains the inputs of Decide for an instance at its current size.
 type Observation struct {
 	Plan Plan
 	// Guards come from Plan.Guards. Decide records the worst values and the violations in them.

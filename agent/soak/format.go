@@ -74,7 +74,7 @@ func FormatSeconds(v float64) string {
 	return text
 }
 
-// errorsText is an error rate of which only a lower bound is known.
+// errorsText formats an error rate for which only a lower bound is known.
 func errorsText(seen float64) string {
 	if seen == 0 {
 		return "unknown"

@@ -9,7 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// maxSteps bounds a reply. It is more than an agent returns for one request.
+// maxSteps limits the steps read from a reply. A correct agent returns fewer.
 const maxSteps = 4096
 
 // Steps converts an agent's history of an instance to measurements.
@@ -85,7 +85,8 @@ func bounded[V any](all map[string]V) map[string]V {
 
 const olderAgent = "errors are unknown because the agent does not report which requests it could read; upgrade the agent"
 
-// whyErrorsUnknown says why a step has no error rate and how to get one. It is empty if the step has one.
+// whyErrorsUnknown explains why a step has no error rate and how to fix that. It returns "" if the rate
+// is known.
 func whyErrorsUnknown(s *agentpb.HistoryStep, engine string) string {
 	if s.GetCalls() == 0 {
 		return ""

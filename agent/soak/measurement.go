@@ -18,11 +18,11 @@ const (
 	Waiting     Figure = "waiting/"
 	// ErrorsSeen replaces Errors where replies could not be read. It is a lower bound.
 	ErrorsSeen Figure = "errorsSeenPerSecond"
-	// OldestRunning is the age of the oldest unfinished statement, which no latency figure includes yet.
+	// OldestRunning is the age of the oldest unfinished statement, which no latency metric includes yet.
 	OldestRunning Figure = "oldestRunningSeconds"
 )
 
-// Figures of the statements' time split.
+// Metrics of the statements' time split.
 const (
 	// Load is a prefix: "load/disk" is the average number of statements in the wait class "disk".
 	Load      Figure = "load/"
@@ -30,7 +30,7 @@ const (
 	Abandoned Figure = "abandonedPerSecond"
 )
 
-// Figures of the network between an instance and its clients.
+// Metrics of the network between an instance and its clients.
 const (
 	// RoundTrip is the mean TCP round-trip time of the slowest client address that exchanged data.
 	RoundTrip       Figure = "clientRoundTripSeconds"
@@ -56,9 +56,9 @@ type Step struct {
 	OOMKills int `json:"oomKills,omitempty"`
 	// Away means that the agent found no server for the instance in this interval.
 	Away bool `json:"away,omitempty"`
-	// Codes are the commonest error codes.
+	// Codes counts the most frequent error codes.
 	Codes map[string]uint64 `json:"errorCodes,omitempty"`
-	// ErrorsUnknown says why the step has no Errors figure, and how to get one.
+	// ErrorsUnknown explains why the step has no Errors metric, and how to fix that.
 	ErrorsUnknown string `json:"errorsUnknown,omitempty"`
 }
 
@@ -80,7 +80,7 @@ func (f Figures) LeastErrors() (rate float64, known bool) {
 	return rate, known
 }
 
-// Least is the value of a figure, or its lower bound.
+// Least returns the value of a metric, or its lower bound if only that is known.
 func (f Figures) Least(of Figure) (v float64, known bool) {
 	if of == Errors {
 		return f.LeastErrors()

@@ -7,7 +7,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// networkFigure returns the figure that a network guard monitors, or "" for other guards.
+// networkFigure returns the metric that a network guard monitors, or "" for other guards.
 func networkFigure(f v1alpha1.GuardFigure) Figure {
 	switch f {
 	case v1alpha1.GuardRoundTrip:
@@ -22,7 +22,7 @@ func networkFigure(f v1alpha1.GuardFigure) Figure {
 	return ""
 }
 
-// setNetwork sets a network limit, and rejects one whose figure the agent cannot measure.
+// setNetwork sets a network limit. It fails if the agent cannot measure the metric.
 func setNetwork(s *v1alpha1.GuardStatus, g *v1alpha1.GuardLimit, before []Measured) error {
 	switch {
 	case g.MaxRoundTrip != nil:
