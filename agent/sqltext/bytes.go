@@ -5,10 +5,11 @@ import (
 	"math/bits"
 )
 
-// class is what a byte begins outside quotes.
+// class is the lexical category of a byte outside quotes.
 type class uint8
 
-// Those up to cPlain may follow a word without changing what it is.
+// Classes up to cPlain can follow a word without changing its meaning. A quote, for example, can turn
+// the word into a string prefix.
 const (
 	cSpace class = iota
 	cComma
@@ -31,7 +32,7 @@ const (
 	cDouble
 	cDollar
 	cAmpersand
-	cWord // this and what follows are inside words
+	cWord // cWord and later classes can appear inside a word
 	cDigit
 )
 
@@ -60,7 +61,7 @@ func classify() (t [256]class) {
 	return t
 }
 
-// isWord says whether c may stand inside an unquoted word.
+// isWord reports whether c can appear inside an unquoted word.
 func isWord(c byte) bool {
 	k := classes[c]
 	return k == cWord || k == cDigit || k == cDollar
@@ -71,7 +72,7 @@ const (
 	highs = 0x8080808080808080
 )
 
-// load reads up to eight bytes from i, the first lowest, zeros behind the end.
+// load reads up to eight bytes at i in little-endian order, padded with zeros.
 func load(b []byte, i int) uint64 {
 	if len(b)-i >= 8 {
 		return binary.LittleEndian.Uint64(b[i:])
@@ -90,15 +91,14 @@ func loadTail(b []byte, i int) uint64 {
 	return x
 }
 
-// fold sets bit 5 of every byte below 0x80, which makes letters lower case and
-// keeps all other bytes of words apart.
+// fold lowercases eight bytes by setting bit 5 of each byte below 0x80. Other word bytes stay distinct.
 func fold(x uint64) uint64 {
 	return x | 0x20*ones&^(x>>2)
 }
 
-// wordBytes counts the bytes from the low end of x that are of a word:
-// letters, digits, _, $ and all from 0x80. Each test leaves its answer in bit 7
-// of the byte; with seven bits a byte no sum carries into the next.
+// wordBytes counts the consecutive word bytes at the low end of x: letters, digits, _, $ and bytes from
+// 0x80 up. Each test puts its result in bit 7 of the byte. That bit is cleared first, so no addition
+// carries into the next byte.
 func wordBytes(x uint64) int {
 	y := x &^ uint64(highs)
 	f := y | 0x20*ones
@@ -109,7 +109,7 @@ func wordBytes(x uint64) int {
 	return bits.TrailingZeros64(^word&highs) >> 3
 }
 
-// wordEnd is the end of the word bytes from i.
+// wordEnd returns the index of the first non-word byte at or after i.
 func wordEnd(b []byte, i int) int {
 	for {
 		n := wordBytes(load(b, i))
@@ -120,12 +120,12 @@ func wordEnd(b []byte, i int) int {
 	}
 }
 
-// zeroByte has bit 7 set in the lowest zero byte of x, and nothing below it.
+// zeroByte returns a mask whose lowest set bit is bit 7 of the first zero byte in x.
 func zeroByte(x uint64) uint64 {
 	return (x - ones) &^ x & highs
 }
 
-// until is the first position from i that holds a or b, or the end.
+// until returns the index of the first a or b at or after i, or len(s) if there is none.
 func until(s []byte, i int, a, b byte) int {
 	wa, wb := uint64(a)*ones, uint64(b)*ones
 	for ; len(s)-i >= 8; i += 8 {

@@ -1,12 +1,14 @@
 package sqltext
 
-// typed says whether the innermost bracket is an IN list or an array that holds a word, as in IN (DATE '2026-01-01').
+// typed reports whether the innermost bracket is an IN list or array that contains a word, as in IN
+// (DATE '2026-01-01').
 func (l *lexer) typed() bool {
 	return l.listDepth > 0 && l.listDepth == l.depth && l.last != wIn && l.last != wArray
 }
 
-// skipValues steps over the rest of an IN list or an array whose values have casts, so that the first cast stands for
-// all. i is the first comma behind something other than literals. It returns the end of the last value, or i.
+// skipValues skips the rest of an IN list or array whose values have casts, so that only the first value
+// is emitted. i is the first comma after a value that is not a plain literal. It returns the end of the
+// last skipped value, or i.
 func (l *lexer) skipValues(i int) int {
 	l.listDepth = 0
 	if l.watch != nil {
@@ -30,17 +32,17 @@ type valuePart uint8
 
 const (
 	partStart   valuePart = iota
-	partBracket           // of CAST
-	partLiteral           // behind CAST( or a type such as DATE
+	partBracket           // the opening bracket of CAST
+	partLiteral           // the literal after CAST( or after a type such as DATE
 	partCast              // :: or AS
 	partType
 )
 
-// maxTypeDepth is how deep the brackets of a value go: CAST(? AS decimal(10, 2)).
+// maxTypeDepth is the maximum bracket depth in a value, as in CAST(? AS decimal(10, 2)).
 const maxTypeDepth = 2
 
-// value returns the end of the list element at i if that is a literal with or without a cast. An element that the end
-// of the text cuts off counts as one.
+// value returns the end of the list element at i, and whether it is a literal with an optional cast. A
+// truncated element counts as a literal.
 func (l *lexer) value(i int) (int, bool) {
 	part, depth := partStart, 0
 	for i < len(l.text) {

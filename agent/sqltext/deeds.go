@@ -2,22 +2,21 @@ package sqltext
 
 import "bytes"
 
-// Deeds are what the statements of a text do.
+// Deeds is a bit set of the effects of the statements in a text.
 type Deeds uint8
 
-// What they may do.
+// The possible effects.
 const (
 	Reads Deeds = 1 << iota
 	Writes
-	// Defines: changes what there is, who may use it or how the server runs.
+	// Defines means a change to the schema, to permissions or to the server's operation.
 	Defines
-	// Unclear: a statement begins with a word that is not known, or there is none
-	// in what was read of the text.
+	// Unclear means that a statement starts with an unknown keyword, or that no statement was found.
 	Unclear
 )
 
-// starts are the words that statements begin with, and what those do that do
-// something. The kernel knows the same of the first one (see package bpf, Audit).
+// starts maps the first keyword of a statement to its effect. The kernel classifies the first statement
+// of a text in the same way (see Audit in package bpf).
 var starts = deedsOf(map[Deeds]string{
 	Reads:  "select with values table declare show explain describe desc help fetch move close handler",
 	Writes: "insert update delete replace merge call execute exec do copy load",
@@ -26,20 +25,20 @@ var starts = deedsOf(map[Deeds]string{
 	0: "begin start commit rollback end savepoint release abort xa set reset discard use prepare deallocate listen notify unlisten",
 })
 
-// changesRows are the words by which a part of a statement writes.
+// changesRows contains the keywords that start a write inside another statement.
 var changesRows = set("insert update delete merge")
 
-// explains are the words before ANALYZE, by which what is explained is executed, too.
+// explains contains the synonyms of EXPLAIN. With ANALYZE, they also execute the statement.
 var explains = set("explain describe desc")
 
-// files are what MySQL has a SELECT write to, behind INTO, and everybodys the settings that
-// are not the session's alone.
+// files contains the keywords with which MySQL's SELECT ... INTO writes a file. everybodys contains the
+// SET scopes that affect other sessions.
 var (
 	files      = set("outfile dumpfile")
 	everybodys = set("global persist persist_only")
 )
 
-// byteOrderMark is what some editors put before a text.
+// byteOrderMark is the UTF-8 BOM, which some editors add to the start of a file.
 var byteOrderMark = []byte("\ufeff")
 
 func deedsOf(words map[Deeds]string) map[string]Deeds {
@@ -52,10 +51,9 @@ func deedsOf(words map[Deeds]string) map[string]Deeds {
 	return m
 }
 
-// Does returns what the statements of a text of MySQL or PostgreSQL do, all of
-// them, also those in WITH, in blocks and in comments that are executed. It would
-// rather name a deed too many. Of MongoDB it tells aggregations that write, of Redis
-// nothing, and it keeps nothing.
+// Does returns the combined effects of all statements in a MySQL or PostgreSQL text, including those in
+// WITH clauses, blocks and executable comments. If in doubt, it includes an effect. For MongoDB it
+// classifies only aggregations, and for Redis it returns 0. It does not retain the text.
 func Does(d Dialect, text []byte) Deeds {
 	switch d.Engine() {
 	case MySQL, PostgreSQL:
@@ -78,8 +76,8 @@ func Does(d Dialect, text []byte) Deeds {
 	return w.does
 }
 
-// behindSemicolons is for texts that servers may read in different ways: what
-// begins behind any semicolon might be a statement.
+// behindSemicolons is the fallback for ambiguous texts. It assumes that every semicolon, even inside
+// quotes, can start a statement.
 func behindSemicolons(text []byte) Deeds {
 	var does Deeds
 	for {
@@ -97,14 +95,14 @@ func behindSemicolons(text []byte) Deeds {
 	}
 }
 
-// inner says that the next word begins another statement, which MariaDB runs as part of this one:
-// SET STATEMENT a = 1 FOR ..., BEGIN NOT ATOMIC ...
+// inner reports whether the next word starts a nested statement, as in MariaDB's SET STATEMENT a = 1 FOR
+// ... and BEGIN NOT ATOMIC ...
 func (w *watch) inner() bool {
 	return w.first == "set statement" && w.last == "for" || w.first == "begin" && w.n == 4 && w.last == "atomic"
 }
 
-// deed notes what a word, the n-th of its statement, says of what is done. before is
-// what stands in front of it.
+// deed records the effect that the next word of a statement implies. before is the kind of the previous
+// token.
 func (w *watch) deed(s string, before kind) {
 	does, known := starts[s]
 	switch {
@@ -115,12 +113,12 @@ func (w *watch) deed(s string, before kind) {
 		w.does |= does
 		w.runs = s == "analyze" || s == "analyse"
 	case w.again, w.first == "begin" && w.n == 2:
-		// Behind a comment that some servers execute, and in a block.
+		// A statement can start after an executable comment or at the start of a block.
 		w.does |= does
 	case w.first == "start" && w.n == 2 && s != "transaction":
 		w.does |= Defines
 	case w.runs && known:
-		w.does |= does &^ Reads // ANALYZE TABLE gives nobody rows
+		w.does |= does &^ Reads // ANALYZE TABLE returns no table data
 		w.runs, w.first = false, s
 	case changesRows[s] && (before == opening || before == closing):
 		w.does |= Writes
@@ -129,11 +127,11 @@ func (w *watch) deed(s string, before kind) {
 	case w.last == "into" && files[s]:
 		w.does |= Writes
 	case s == "into" && w.pg && (w.first == "select" || w.first == "with") && !changesRows[w.last]:
-		w.does |= Defines // a table
+		w.does |= Defines // SELECT INTO creates a table
 	case w.first == "set" && w.n == 2 && s == "statement":
 		w.first = "set statement"
 	case w.first == "declare" && s == "handler" && !w.pg:
-		w.does |= Unclear // of a block: a statement for errors
+		w.does |= Unclear // an error handler can run any statement
 	case w.first == "set" && everybodys[s]:
 		w.does |= Defines
 	case w.first == "prepare" && w.n <= 3 && s == "from", w.first == "execute" && w.n == 2 && s == "immediate":

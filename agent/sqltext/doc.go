@@ -1,65 +1,66 @@
-// Package sqltext turns the text of a statement into a 64-bit key, equal for
-// statements that differ in literals only, and into a text for people that
-// holds no literal.
+// Package sqltext normalizes statements. It produces a readable text without literals, and a 64-bit key
+// that is equal for statements that differ only in their literals.
 //
 // # Design
 //
-// One lexer emits one token sequence; the sequence goes into a
-// hash (Key) and, on demand, into a text (AppendNormalized). So key and text
-// cannot disagree. The chunks that are hashed spell the sequence in one way
-// only, and nothing of a literal is ever among them. What most texts are made of
-// is read in one loop (plain.go), all else token by token (lex.go); the tests hold
-// the two to the same sequence.
+// The lexer emits one token sequence, which feeds both the hash (Key) and the text (AppendNormalized),
+// so the two always agree. The hashed encoding of the sequence is unambiguous and contains no bytes of
+// any literal. A fast path handles common tokens (plain.go), and a general path handles the rest
+// (lex.go). Tests check that both produce the same sequence.
 //
-// What is folded: letter case outside quotes; space and comments; a trailing
-// semicolon; numbers with their sign, strings of all kinds with their prefixes,
-// NULL, TRUE and FALSE (except behind IS and NOT), ?, $1, :name, @name and
-// adjacent literals, each to one ?. A run of literals and commas is one ?, so
-// the length of a list does not count, and neither does that of a LIMIT. Of
-// VALUES and of IN ((..),(..)) only the first row is emitted; the others are
-// stepped over. At the end of the text open lists are closed: a text cut inside
-// a list has the key of the whole. Quoted identifiers keep their case and quotes.
-// In an IN list or an array whose values have casts, the first cast stands for all
-// (casts.go). Names of savepoints and cursors become ?, and so do the names that
-// drivers generate for DEALLOCATE (names.go).
+// # Normalization
 //
-// No literal may survive, although the same bytes are read in different ways by
-// different sessions: backslashes (NO_BACKSLASH_ESCAPES,
-// standard_conforming_strings), ".." (ANSI_QUOTES), second bytes below 0x80 in
-// GBK, GB18030, Big5, SJIS, JOHAB (0x5c is a backslash, 0x60 a backtick; no
-// quote ' or " is ever a second byte), comments that only some servers execute,
-// q'[..]' and -- of the Oracle modes. The caller may say what it knows (flags of
-// Dialect). Where it does not, the rule is: up to the first byte at which the
-// readings part, they agree and all is emitted; from there on the lexer is
-// blind and emits only placeholders, commas and parentheses, and at the first
-// other token ends the sequence with a mark. Any byte from 0x80 before a
-// backslash or backtick counts as a possible first byte.
+// The lexer ignores letter case outside quotes, whitespace, comments and a trailing semicolon. Quoted
+// identifiers keep their case and quotes. Each of these becomes one "?": a number with its sign, a
+// string with its prefix, NULL, TRUE and FALSE (except after IS and NOT), ?, $1, :name and @name. So do
+// savepoint names, cursor names and the names that drivers generate for DEALLOCATE (names.go).
 //
-// Where the readings part at a backslash before a quote, each is tried
-// (readings.go). A reading is ruled out by a backslash outside quotes, or by a
-// word that sticks to the end of a string, like the s of 'it\'s'. An open string
-// rules it out only in a Complete text: otherwise a cut inside a literal would
-// leave the wrong reading as the only one. If the remaining readings agree, the
-// text is read to its end. Does reports what any reading does.
+// A sequence of literals and commas becomes one "?", so the length of a list or LIMIT clause does not
+// matter. Only the first row of VALUES and of IN ((..),(..)) is emitted. In an IN list or array with
+// casts, only the first value is emitted (casts.go). Open lists are closed at the end of the text, so
+// truncation inside a list does not change the key.
 //
-// An identifier in backticks that is valid UTF-8 is read as UTF-8. The guards
-// for sessions in GBK are described at checkBackticks.
+// # Ambiguous texts
 //
-// Hints and code in comments (/*+ */, /*! */, /*M! */, /*T! */) are lexed as
-// code; a literal or comment in them that holds the end of the comment blinds.
+// No literal may reach the output, even though sessions can interpret the same bytes differently. Each
+// interpretation is called a reading. Readings differ in backslash escapes (NO_BACKSLASH_ESCAPES,
+// standard_conforming_strings), double quotes (ANSI_QUOTES), comments that only some servers execute,
+// and q'[..]' and -- in Oracle modes. They also differ by character set. In GBK, GB18030, Big5, SJIS and
+// JOHAB, the second byte of a character can look like a backslash (0x5c) or a backtick (0x60), but never
+// like ' or ". Any byte from 0x80 up counts as a possible first byte.
 //
-// Redis: the name of the first command of a batch and, for CONFIG and its like,
-// what it does, both from fixed lists (a renamed command is a secret); at most
-// two placeholders for arguments, none where they may be passwords. MongoDB:
-// name, collection, and names of fields in filters and the like; of updates and
-// of inserted documents nothing but operators. Of a bulk write, each shape among
-// the first eight statements counts once, whether they are sent inside the
-// command or as a document sequence behind it.
+// The caller can pass known session settings as Dialect flags. Without them, the lexer emits all tokens
+// up to the first byte at which readings differ, and then enters blind mode. In blind mode, it emits
+// only placeholders, commas and parentheses. Any other token ends the sequence with an ellipsis.
 //
-// What it does not do: two column names that differ make two digests, also if
-// digits in them are data; words of a comment that is executed are kept; an
-// identifier in quotes is kept even where its author meant a string (PostgreSQL
-// WHERE a = "x" is an error there, but its text is seen); PostgreSQL relatives
-// in a MySQL mode must be given QuotedStrings, and # is an operator there.
-// Keys are not those of MySQL's DIGEST or PostgreSQL's queryid.
+// If readings differ at a backslash before a quote, the lexer tries each one (readings.go). It rejects a
+// reading that has a backslash outside quotes, or a word directly after a string, like the s in 'it\'s'.
+// An unterminated string rejects a reading only in a Complete text, because truncation inside a literal
+// would otherwise reject the correct reading. If the remaining readings agree, the whole text is
+// normalized. Does reports the effects of all readings.
+//
+// An identifier in backticks that is valid UTF-8 is read as UTF-8. See checkBackticks for the checks
+// that protect GBK sessions.
+//
+// Hints and executable comments (/*+ */, /*! */, /*M! */, /*T! */) are lexed as code. If a literal or
+// comment inside them contains "*/", the lexer enters blind mode.
+//
+// # Redis and MongoDB
+//
+// For Redis, the output is the first command of a pipeline and its subcommand, as in CONFIG GET. Both
+// must be in fixed lists, because the name of a renamed command is a secret. Arguments become at most
+// two placeholders, or none if they can be passwords.
+//
+// For MongoDB, the output is the command, the collection and the field names in filters and similar
+// documents. Updates and inserted documents contribute only their operators. In a bulk write, each
+// distinct shape among the first eight statements appears once, whether they are inside the command or
+// in a document sequence after it.
+//
+// # Limitations
+//
+// Different column names produce different digests, even if the names contain data. Words in executable
+// comments are kept. A quoted identifier is kept even if the author meant a string: PostgreSQL rejects
+// WHERE a = "x", but the text is still visible. PostgreSQL-compatible engines in a MySQL mode need
+// QuotedStrings, and # is lexed as an operator for them. Keys do not match MySQL's DIGEST or
+// PostgreSQL's queryid.
 package sqltext

@@ -5,7 +5,7 @@ import (
 	"unicode/utf8"
 )
 
-// kind is what the last token was.
+// kind is the type of a token.
 type kind uint8
 
 const (
@@ -17,18 +17,18 @@ const (
 	sign         // operator or punctuation
 )
 
-// held is a separator that is emitted only if what follows wants it.
+// held is a deferred separator. The next token determines whether it is emitted.
 type held uint8
 
 const (
 	nothing   held = iota
-	afterLit       // comma behind a literal: dropped with the next literal
-	afterRow       // comma behind a row: dropped with the next row
-	semicolon      // dropped at the end
+	afterLit       // comma after a literal; dropped if another literal follows
+	afterRow       // comma after a row; dropped if another row follows
+	semicolon      // dropped at the end of the text
 )
 
-// Tags of single-chunk tokens. No word begins with a byte this small, so the
-// sequence of chunks spells the token sequence in one way only.
+// Tags that mark non-word tokens in the hash input. No word starts with one of these bytes, so the
+// encoding is unambiguous.
 const (
 	tagSign   = 1
 	tagLit    = 2
@@ -36,13 +36,13 @@ const (
 	tagMark   = 4
 )
 
-// mix adds a chunk to a hash: a 64 x 64 bit product folded in half.
+// mix adds eight bytes to a hash. It XORs the two halves of a 128-bit product.
 func mix(h, w uint64) uint64 {
 	hi, lo := bits.Mul64(h^w^0x9e3779b97f4a7c15, 0xd6e8feb86659fd93)
 	return hi ^ lo
 }
 
-// mixRest adds the bytes of a word from i to e, which are behind its first eight.
+// mixRest hashes text[i:e], the part of a word after its first eight bytes.
 func mixRest(h uint64, text []byte, i, e int) uint64 {
 	for ; e-i >= 8; i += 8 {
 		h = mix(h, fold(load(text, i)))
@@ -59,8 +59,7 @@ func finish(h uint64) uint64 {
 	return h ^ h>>29
 }
 
-// flush emits the separator that was held back and says whether the sequence
-// goes on.
+// flush emits the deferred separator and reports whether lexing can continue.
 func (l *lexer) flush() bool {
 	p := l.pend
 	l.pend = nothing
@@ -78,7 +77,7 @@ func (l *lexer) flush() bool {
 	return !l.stop
 }
 
-// literal emits the placeholder; runs of literals become one.
+// literal emits a placeholder. Consecutive literals share one.
 func (l *lexer) literal() {
 	if l.prev == lit {
 		if l.pend == afterLit {
@@ -98,8 +97,7 @@ func (l *lexer) literal() {
 	}
 }
 
-// sign emits one byte of punctuation. glued says that it belongs to the
-// operator whose byte came just before.
+// sign emits one punctuation byte. glued is true if the byte continues the previous operator.
 func (l *lexer) sign(c byte, glued bool) {
 	if l.pend != nothing && !l.flush() {
 		return
@@ -141,7 +139,7 @@ func (l *lexer) quotedName(b []byte) {
 	}
 }
 
-// giveUp ends the sequence with the mark: what follows cannot be read safely.
+// giveUp ends the output with an ellipsis, because the rest of the text could leak a literal.
 func (l *lexer) giveUp() {
 	l.pend = nothing
 	l.h = mix(l.h, tagMark)
@@ -151,7 +149,7 @@ func (l *lexer) giveUp() {
 	}
 }
 
-// chunks adds the bytes of s to the hash whose length is in the hash already.
+// chunks hashes the bytes of s. The caller must have hashed its length.
 func (l *lexer) chunks(s []byte) {
 	for len(s) >= 8 {
 		l.h = mix(l.h, load(s, 0))
@@ -160,8 +158,7 @@ func (l *lexer) chunks(s []byte) {
 	l.h = mix(l.h, load(s, 0))
 }
 
-// write appends the text of a token, with a space before it where people
-// expect one, or ends the text when the limit is reached.
+// write appends a token to the output, preceded by a space if needed. It ends the output at the limit.
 func (l *lexer) write(k kind, s string) {
 	if l.spaced(k, s) {
 		l.dst = append(l.dst, ' ')
@@ -172,8 +169,8 @@ func (l *lexer) write(k kind, s string) {
 	l.fit()
 }
 
-// writeName appends an identifier: folded to lower case unless quoted, invalid
-// UTF-8 and control bytes replaced.
+// writeName appends an identifier, in lower case if fold is set. It replaces invalid UTF-8 and control
+// bytes.
 func (l *lexer) writeName(b []byte, fold bool) {
 	if l.spaced(name, "") {
 		l.dst = append(l.dst, ' ')
@@ -199,8 +196,8 @@ func (l *lexer) writeName(b []byte, fold bool) {
 	l.fit()
 }
 
-// fit keeps the text within its limit and remembers the last border behind
-// which the mark has room.
+// fit truncates the output if it exceeds the limit. Otherwise it records the last token boundary that
+// leaves space for an ellipsis.
 func (l *lexer) fit() {
 	switch n := len(l.dst) - l.base; {
 	case n > l.limit:
@@ -211,7 +208,7 @@ func (l *lexer) fit() {
 	}
 }
 
-// spaced says whether a space goes before a token.
+// spaced reports whether a token needs a space before it.
 func (l *lexer) spaced(k kind, s string) bool {
 	if l.glue || len(l.dst) == l.base {
 		return false

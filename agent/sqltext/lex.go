@@ -1,6 +1,6 @@
 package sqltext
 
-// escapes says what a backslash does in a string.
+// escapes specifies whether a backslash is an escape character in strings.
 type escapes uint8
 
 const (
@@ -9,21 +9,20 @@ const (
 	no
 )
 
-// lexer reads one text. The sequence it emits goes into a hash and, if keep is
-// set, into a text: one reading, two results.
+// lexer tokenizes one text. It hashes the tokens and, if keep is set, also writes the normalized text.
 type lexer struct {
 	text []byte
 	h    uint64
-	last uint64 // the last word, as hashWord takes it; 0 if it is long
-	// lists has a bit for each open parenthesis that holds a list of values,
-	// rows one for each depth on which rows stand, square one for each [.
+	last uint64 // the last word, packed and lowercased; 0 if it has eight or more bytes
+	// Bit masks with one bit per nesting depth. They mark the open brackets that contain a value list,
+	// that contain a row, and that are square.
 	lists, rows, square uint64
 	depth               int
-	lastAt, lastEnd     int // place of the last word
+	lastAt, lastEnd     int // start and end of the last word
 	eEnd                int // end of the last E'..' string, or -1
 	signEnd             int // end of the last operator byte
-	// listAt is where the latest IN list or array begins, and listDepth the depth
-	// inside it for as long as its values may have casts, else 0.
+	// listAt is the start of the latest IN list or array. listDepth is the depth inside it, or 0 once
+	// its values no longer need to be checked for casts.
 	listAt, listDepth int
 	prev              kind
 	expect            expectation
@@ -34,22 +33,22 @@ type lexer struct {
 	safe              bool // SafeCharset
 	pg                bool
 	code              bool // inside /*! */ or /*+ */
-	hint              bool // that code is a hint
+	hint              bool // inside /*+ */
 	rowClosed         bool // the last ) ended a row
-	// blind is set where readings begin to differ: from then on only
-	// placeholders, commas and parentheses are emitted.
+	// blind is set once the text is ambiguous. The lexer then emits only placeholders, commas and
+	// parentheses.
 	blind, stop, gaveUp bool
-	// parted says that trying each reading may restore sight. doubt says that an
-	// identifier was read as UTF-8 whose closing backtick may be half of a character.
+	// parted is true if trying each reading may resolve the ambiguity. doubt is true if an identifier
+	// was read as UTF-8, but its closing backtick could be part of a double-byte character.
 	parted, doubt bool
-	// trial says that one reading is assumed; malformed, that it has a syntax
-	// error; unclosed, that it ends inside quotes.
+	// trial is true while the lexer tries one specific reading. malformed means that this reading has a
+	// syntax error, and unclosed means that it ends inside quotes.
 	trial, malformed, unclosed bool
-	// guarded is reading.guarded. highEscape says that a string has a byte from 0x80
-	// before a backslash.
+	// guarded is copied from the reading. highEscape is true if a string has a non-ASCII byte before a
+	// backslash.
 	guarded, highEscape bool
 
-	// special says that slow, blind, doubt or trial is set.
+	// special disables the fast path. It is true if slow, blind, doubt or trial is set.
 	special             bool
 	slow, keep, glue    bool
 	shape               kind
@@ -78,7 +77,7 @@ func (l *lexer) begin(d Dialect, text []byte) {
 	}
 }
 
-// scout returns a lexer that reads ahead in the same way, without any output.
+// scout returns a lexer with the same settings that reads ahead without producing output.
 func (l *lexer) scout() lexer {
 	return lexer{
 		text: l.text, d: l.d, single: l.single, double: l.double, names: l.names, safe: l.safe, pg: l.pg,
@@ -87,7 +86,7 @@ func (l *lexer) scout() lexer {
 	}
 }
 
-// Words as word reads them: folded, first byte lowest.
+// Keywords packed into integers, in lower case and little-endian order.
 const (
 	wNull    = 'n' | 'u'<<8 | 'l'<<16 | 'l'<<24
 	wTrue    = 't' | 'r'<<8 | 'u'<<16 | 'e'<<24
@@ -103,7 +102,7 @@ const (
 	wCurrent = 'c' | 'u'<<8 | 'r'<<16 | 'r'<<24 | 'e'<<32 | 'n'<<40 | 't'<<48
 )
 
-// sql reads a text of MySQL or PostgreSQL.
+// sql lexes a MySQL or PostgreSQL text.
 func (l *lexer) sql() {
 	for i := 0; i < len(l.text) && !l.stop; {
 		if l.expect != noName {
@@ -122,7 +121,7 @@ func (l *lexer) sql() {
 	}
 }
 
-// token reads the token at i, whatever it is.
+// token reads any token at i and returns the next position.
 func (l *lexer) token(i int) int {
 	switch classes[l.text[i]] {
 	case cSpace:
@@ -151,8 +150,8 @@ func (l *lexer) token(i int) int {
 	return l.other(i)
 }
 
-// end closes what a cut left open, so that a list has the same sequence
-// wherever it is cut.
+// end closes the brackets that truncation left open, so that the truncation point inside a list does not
+// affect the key.
 func (l *lexer) end() {
 	if l.prev == opening && l.listed() {
 		l.literal()
@@ -167,13 +166,13 @@ func (l *lexer) end() {
 	}
 }
 
-// listed says whether the innermost parenthesis holds a list of values.
+// listed reports whether the innermost bracket contains a value list.
 func (l *lexer) listed() bool {
 	return l.depth > 0 && l.depth <= 64 && l.lists>>(l.depth-1)&1 != 0
 }
 
-// cutElement says whether an element of a list that reaches the end of the
-// text begins at i: what it would have become is not known, so it is a literal.
+// cutElement reports whether a token is a list element that reaches the end of the text. Such an element
+// may be truncated, so it is treated as a literal.
 func (l *lexer) cutElement(end int) bool {
 	return end >= len(l.text) && l.listed() && (l.pend == afterLit || l.prev == opening)
 }
@@ -220,7 +219,7 @@ func (l *lexer) word(i int) int {
 	return e
 }
 
-// hashWord emits the word from i to e; w is its first eight bytes, folded.
+// hashWord emits the word text[i:e]. w is its first eight bytes in lower case.
 func (l *lexer) hashWord(i, e int, w uint64) {
 	before := l.prev
 	l.h = mix(l.h, w)
@@ -238,7 +237,7 @@ func (l *lexer) hashWord(i, e int, w uint64) {
 	}
 }
 
-// note is what the rarer uses need of a word.
+// note passes a word to the classifier and to the text output, if they are enabled.
 func (l *lexer) note(w []byte, before kind) {
 	if l.watch != nil {
 		l.watch.word(w, before)
@@ -248,7 +247,7 @@ func (l *lexer) note(w []byte, before kind) {
 	}
 }
 
-// next is the first byte from i that is no space, or 0.
+// next returns the first non-space byte at or after i, or 0.
 func (l *lexer) next(i int) byte {
 	for ; i < len(l.text); i++ {
 		if classes[l.text[i]] != cSpace {
@@ -258,8 +257,8 @@ func (l *lexer) next(i int) byte {
 	return 0
 }
 
-// prefix returns the place of the quote if the word from i to e is the prefix
-// of a string (N” B” X” E” U&” _utf8”), else 0.
+// prefix returns the position of the quote if text[i:e] is a string prefix, such as N, B, X, E, U& or
+// _utf8. Otherwise it returns 0.
 func (l *lexer) prefix(i, e int) int {
 	c := l.text[i] | 0x20
 	switch {
@@ -321,7 +320,7 @@ func (l *lexer) open(i int) int {
 	return i + 1
 }
 
-// enter notes what the bracket at i, which comes next, holds.
+// enter records whether the bracket at i opens a list, a row or an array, and increases the depth.
 func (l *lexer) enter(i int) {
 	c := l.text[i]
 	if l.prev == name && (l.last == wIn || l.last == wArray && c == '[') {
@@ -354,7 +353,7 @@ func (l *lexer) close(i int) int {
 	return i + 1
 }
 
-// leave notes what the innermost bracket held, which is closed next.
+// leave decreases the depth and records whether the closed bracket contained a row.
 func (l *lexer) leave() {
 	if l.depth == l.listDepth {
 		l.listDepth = 0

@@ -11,7 +11,7 @@ var mongoOn = set(`aggregate cloneCollectionAsCapped collMod collStats compact c
 	createSearchIndexes delete deleteIndexes distinct drop dropIndexes dropSearchIndex find findAndModify findandmodify insert
 	killCursors listIndexes mapReduce mapreduce reIndex update validate`)
 
-// mongoOther are commands whose first value says nothing, or too much.
+// mongoOther contains the commands whose first value is omitted, because it is meaningless or sensitive.
 var mongoOther = set(`abortTransaction authenticate buildInfo buildinfo bulkWrite commitTransaction connectionStatus connPoolStats createRole
 	createUser currentOp dbHash dbStats dbstats dropAllRolesFromDatabase dropAllUsersFromDatabase dropDatabase dropRole dropUser
 	endSessions explain features fsync fsyncUnlock getCmdLineOpts getDefaultRWConcern getFreeMonitoringStatus getLastError getLog
@@ -22,19 +22,19 @@ var mongoOther = set(`abortTransaction authenticate buildInfo buildinfo bulkWrit
 	saslStart serverStatus setFeatureCompatibilityVersion setParameter shutdown startSession top updateRole updateUser usersInfo
 	whatsmyuri`)
 
-// mongoSecrets hold passwords or the payload of a login.
+// mongoSecrets contains the commands that can carry passwords or authentication data.
 var mongoSecrets = set("authenticate createRole createUser getnonce hello isMaster ismaster saslContinue saslStart setParameter updateRole updateUser usersInfo")
 
-// mongoShaped are the fields of a command whose shape belongs to the digest.
+// mongoShaped contains the command fields whose structure is part of the digest.
 var mongoShaped = set("filter query q u sort projection pipeline updates deletes key keys hint limit skip collection fields update remove new upsert multi")
 
 // mongoWrites are the fields that hold the statements of a write.
 var mongoWrites = set("updates deletes")
 
-// mongoBulk is how many statements of a write count. The kernel hashes as many.
+// mongoBulk is how many statements of a bulk write affect the digest. The kernel hashes the same number.
 const mongoBulk = 8
 
-// BSON element types whose values are walked or measured here (bsonspec.org).
+// The BSON element types whose contents the lexer reads (bsonspec.org).
 const (
 	bsonString   = 0x02
 	bsonDocument = 0x03
@@ -49,10 +49,10 @@ type element struct {
 	name, data []byte
 }
 
-// bson steps through the elements of a document that may be cut.
+// bson iterates over the elements of a document, which may be truncated.
 type bson struct{ b []byte }
 
-// bsonOf opens the document at the head of b.
+// bsonOf returns an iterator for the document at the start of b.
 func bsonOf(b []byte) bson {
 	if len(b) < 5 {
 		return bson{}
@@ -63,8 +63,8 @@ func bsonOf(b []byte) bson {
 	return bson{b[4:]}
 }
 
-// next is the next element; its data may be cut. It is false at the end and
-// where nothing can be read.
+// next returns the next element, whose data may be truncated. ok is false at the end or for invalid
+// input.
 func (s *bson) next() (e element, ok bool) {
 	if len(s.b) < 2 || s.b[0] == 0 {
 		return e, false
@@ -175,7 +175,8 @@ func (l *lexer) mongo() {
 	}
 }
 
-// mongoSequence emits the section of kind 1 behind the command like the field that it stands for.
+// mongoSequence emits the OP_MSG document sequence (section kind 1) after the command, in the same form
+// as the equivalent array field.
 func (l *lexer) mongoSequence() {
 	section := l.text[min(max(bsonSize(bsonDocument, l.text), 0), len(l.text)):]
 	if len(section) < 5 || section[0] != 1 {
@@ -201,8 +202,9 @@ func (s *bson) nextDocument() (e element, ok bool) {
 	return e, true
 }
 
-// mongoStatements emits the statements of a write, given as an array or as a sequence: each shape among the first
-// few once, so that their number does not count. A later statement that is cut has no shape.
+// mongoStatements emits the statements of a write, from an array or a document sequence. Each distinct
+// shape among the first mongoBulk is emitted once, so the statement count does not affect the key. A
+// truncated statement is ignored unless it is the first.
 func (l *lexer) mongoStatements(s bson, sequence bool) {
 	l.bracket(opening, '[')
 	shapes := make([]uint64, 0, mongoBulk)
@@ -228,7 +230,7 @@ func (l *lexer) mongoStatements(s bson, sequence bool) {
 	}
 }
 
-// mongoCollection emits the name of a collection, if e is one.
+// mongoCollection emits e as a collection name, or a placeholder if it is not a valid name.
 func (l *lexer) mongoCollection(e element) {
 	if e.kind == bsonString && len(e.data) > 5 && int(binary.LittleEndian.Uint32(e.data))+4 == len(e.data) && len(e.data) <= longestName {
 		l.mongoName(e.data[4 : len(e.data)-1])
@@ -238,7 +240,6 @@ func (l *lexer) mongoCollection(e element) {
 	l.literal()
 }
 
-// mongoName emits a name.
 func (l *lexer) mongoName(b []byte) {
 	l.h = mix(l.h, uint64(len(b))<<8|tagQuoted)
 	l.chunks(b)
@@ -248,8 +249,8 @@ func (l *lexer) mongoName(b []byte) {
 	}
 }
 
-// mongoValue emits the shape of a value. Of an update only operators are
-// named: the fields that it sets belong to the data.
+// mongoValue emits the structure of a value. For an update it emits only the operators, because the
+// updated field names can be user data.
 func (l *lexer) mongoValue(e element, update bool, depth int) {
 	if e.kind != bsonDocument && e.kind != bsonArray || depth > mongoDepth {
 		l.prev = none
@@ -274,8 +275,8 @@ func (l *lexer) mongoValue(e element, update bool, depth int) {
 	}
 }
 
-// mongoElement emits a field of a document, or an element of an array unless
-// it has the shape, last, of the one before. It returns its shape.
+// mongoElement emits a document field or an array element, and returns the hash of its shape. In an
+// array or update, it omits an element whose hash equals last, the hash of the previous one.
 func (l *lexer) mongoElement(in byte, f element, update bool, depth int, last uint64) uint64 {
 	before := *l
 	l.h = 1
@@ -307,8 +308,7 @@ func (l *lexer) mongoElement(in byte, f element, update bool, depth int, last ui
 	return shape
 }
 
-// mongoField says whether a field's name is one that a program wrote, not a
-// key made of data.
+// mongoField reports whether a field name looks like part of a schema rather than user data.
 func mongoField(b []byte) bool {
 	if len(b) == 0 || len(b) > 64 {
 		return false
@@ -325,14 +325,15 @@ func mongoField(b []byte) bool {
 	return digits <= 4
 }
 
-// mongoSecret says whether text is a command of mongoSecrets, or not known.
+// mongoSecret reports whether text is a command in mongoSecrets or cannot be parsed.
 func mongoSecret(text []byte) bool {
 	s := bsonOf(text)
 	cmd, ok := s.next()
 	return !ok || mongoSecrets[string(cmd.name)]
 }
 
-// mongoDoes is Does. The last stage of an aggregation may write, and may be behind what was read.
+// mongoDoes implements Does for MongoDB. A truncated aggregation counts as a write, because its last
+// stage could be $out or $merge.
 func mongoDoes(text []byte) Deeds {
 	s := bsonOf(text)
 	if cmd, ok := s.next(); !ok || string(cmd.name) != "aggregate" {

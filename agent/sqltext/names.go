@@ -2,8 +2,8 @@ package sqltext
 
 import "bytes"
 
-// expectation is how far a statement has been read towards the name of a savepoint, a cursor or a prepared
-// statement. Drivers make up a new name each time, so it is emitted as a placeholder.
+// expectation is the state of the parser that finds savepoint, cursor and prepared statement names.
+// Drivers generate a new name each time, so these names become placeholders.
 type expectation uint8
 
 const (
@@ -18,7 +18,8 @@ const (
 	afterDeallocate
 )
 
-// expected reads the token at i while a name is expected. It returns i if the token is left to the caller.
+// expected reads the token at i while a name is expected. It returns i if the caller must read the
+// token.
 func (l *lexer) expected(i int) int {
 	before := l.expect
 	switch c := l.text[i]; {
@@ -50,7 +51,8 @@ func (l *lexer) expected(i int) int {
 	return e
 }
 
-// afterWord returns what is expected behind the word from i to e, and whether that word is the name.
+// afterWord returns the parser state after the word text[i:e], and whether that word is a name to
+// replace.
 func (l *lexer) afterWord(i, e int) (next expectation, folds bool) {
 	var buf [len("transaction") + 1]byte
 	w := lower(buf[:0], l.text[i:min(e, i+len(buf))])
@@ -106,10 +108,12 @@ func afterFirstWord(w []byte) expectation {
 	return noName
 }
 
-// cursorWords follow the name of a cursor in DECLARE. Other words follow that of a variable in a stored program.
+// cursorWords contains the words that can follow a cursor name in DECLARE. They distinguish it from a
+// variable declaration.
 var cursorWords = set("asensitive binary cursor insensitive no scroll")
 
-// volatile says whether the name from i to e, whose token ends at end, is of a kind that drivers make up.
+// volatile reports whether drivers could have generated the name text[i:e]. end is the end of its token,
+// including any quote.
 func (l *lexer) volatile(at expectation, i, e, end int) bool {
 	switch at {
 	case afterDeclare:
@@ -122,15 +126,15 @@ func (l *lexer) volatile(at expectation, i, e, end int) bool {
 	return true
 }
 
-// generated says whether a driver made up the name of a prepared statement: it has a digit and an underscore
-// (_pg3_0, pdo_stmt_00000001, S_1), or is an a and a number, as in Rails.
+// generated reports whether a prepared statement name looks driver-generated. Such a name has a digit
+// and an underscore (_pg3_0, pdo_stmt_00000001, S_1), or is "a" plus a number, as in Rails.
 func generated(name []byte) bool {
 	const digits = "0123456789"
 	return bytes.ContainsAny(name, digits) &&
 		(bytes.IndexByte(name, '_') >= 0 || name[0]|0x20 == 'a' && len(bytes.TrimRight(name, digits)) == 1)
 }
 
-// gapEnd is the end of the space and comments at i.
+// gapEnd returns the position after the whitespace and comments at i.
 func (l *lexer) gapEnd(i int) int {
 	p := l.scout()
 	for i < len(l.text) {

@@ -2,7 +2,7 @@ package sqltext
 
 import "bytes"
 
-// other reads what is neither a word, a number, a list nor a string.
+// other reads a comment, parameter, variable or operator.
 func (l *lexer) other(i int) int {
 	if e := l.comment(i); e > i {
 		return e
@@ -45,7 +45,8 @@ func (l *lexer) other(i int) int {
 	return l.operator(i)
 }
 
-// strayBackslash refutes a reading that has the backslash at i outside quotes, except in MySQL's \N.
+// strayBackslash rejects the current reading because of a backslash outside quotes. MySQL's \N is
+// allowed.
 func (l *lexer) strayBackslash(i int) {
 	if l.pg || i+1 < len(l.text) && l.text[i+1] != 'N' {
 		l.refute()
@@ -80,12 +81,12 @@ func (l *lexer) pair(i int) int {
 	return i + 2
 }
 
-// glues says whether two adjacent bytes make one operator.
+// glues reports whether two adjacent bytes form one operator.
 func glues(a, b byte) bool {
 	return bytes.IndexByte([]byte("<>=!|&:-#~@*^"), a) >= 0 && bytes.IndexByte([]byte("<>=|&~*!@#:"), b) >= 0
 }
 
-// unary says whether a sign at this place belongs to the number behind it.
+// unary reports whether a + or - at the current position is the sign of the following number.
 func (l *lexer) unary() bool {
 	switch l.prev {
 	case lit:
@@ -98,8 +99,8 @@ func (l *lexer) unary() bool {
 	return true
 }
 
-// at reads a variable or the host of an account, both placeholders; @@ begins
-// the name of a setting.
+// at reads a token that starts with @. User variables and account host names become placeholders. @@
+// starts the name of a system variable.
 func (l *lexer) at(i int, follow class) int {
 	switch follow {
 	case cWord, cDigit, cDollar:
@@ -127,9 +128,8 @@ func (l *lexer) at(i int, follow class) int {
 	return l.operator(i)
 }
 
-// number reads a literal that begins with a digit, and all word bytes behind
-// it: 1.5e-3, 0xFF, 0b1, 1_000. MySQL takes 1a for a name; that is a
-// placeholder, too.
+// number reads a literal that starts with a digit, including any word bytes that follow: 1.5e-3, 0xFF,
+// 0b1, 1_000. A MySQL identifier such as 1a also becomes a placeholder.
 func (l *lexer) number(i int) int {
 	text, e := l.text, i
 	plain := true // digits and dots only
@@ -159,8 +159,8 @@ func (l *lexer) number(i int) int {
 	return e
 }
 
-// comment returns the end of the comment that begins at i, or i if none does.
-// Of comments that are code only the brackets are stepped over.
+// comment returns the end of the comment at i, or i if there is none. For hints and executable comments,
+// it skips only the delimiter.
 func (l *lexer) comment(i int) int {
 	text := l.text
 	c := text[i]
@@ -206,8 +206,8 @@ func (l *lexer) line(i int) int {
 	return e
 }
 
-// block is the end of the comment at i, or of its opening if it holds code:
-// /*! of MySQL, /*M! of MariaDB, /*T! of TiDB, hints /*+.
+// block returns the end of the block comment at i. If the comment contains code, it returns the end of
+// the opening delimiter: /*! (MySQL), /*M! (MariaDB), /*T! (TiDB) or /*+ (hint).
 func (l *lexer) block(i int) int {
 	rest := l.text[i+2:]
 	if l.code {
@@ -244,7 +244,7 @@ func (l *lexer) block(i int) int {
 	return len(l.text)
 }
 
-// codeOpening is the length of what marks a comment as code, behind its /*.
+// codeOpening returns the length of the marker after /* that starts a hint or executable comment, or 0.
 func codeOpening(rest []byte, pg bool) (n int, hint bool) {
 	if len(rest) > 0 && rest[0] == '+' {
 		return 1, true
@@ -267,7 +267,7 @@ func codeOpening(rest []byte, pg bool) (n int, hint bool) {
 	return n, false
 }
 
-// mark3 emits the bracket of a hint.
+// mark3 emits the opening or closing delimiter of a hint.
 func (l *lexer) mark3(s string) {
 	if l.pend != nothing && !l.flush() {
 		return

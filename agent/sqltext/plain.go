@@ -2,13 +2,12 @@ package sqltext
 
 import "encoding/binary"
 
-// plain reads what most texts are made of, by the same rules as token, but without
-// its rare cases: words, numbers, strings, signs and brackets. It returns the place
-// of the first token that may be one of those, or the end. Nothing special may be the
-// case when it begins, and nothing is when it ends.
+// plain is the fast path for common words, numbers, strings, operators and brackets. It follows the same
+// rules as token. It returns the position of the first token that needs the general path, or the end of
+// the text. It requires that no special mode is active, and never activates one.
 //
-// Short words and what joins them take most of the time. They are read in the loop
-// itself, all else in calls, which the compiler puts out of the way.
+// Short words and their separators take most of the time, so the loop handles them inline. Other tokens
+// use function calls, which the compiler moves off the hot path.
 func (l *lexer) plain(i int) int {
 	text, h := l.text[:len(l.text):len(l.text)], l.h
 	for i < len(text) {
@@ -64,8 +63,8 @@ func (l *lexer) plain(i int) int {
 		if follow > cPlain {
 			break
 		}
-		// Before the bytes are read again: else the compiler puts the eight together from
-		// those that shortWord has read, one by one.
+		// Keep this store before the load below. Otherwise the compiler assembles the eight bytes one by
+		// one from those that shortWord has read.
 		l.lastAt, l.lastEnd = i, i+n
 		w := fold(binary.LittleEndian.Uint64(text[i:i+8:i+8])) & firstBytes[n]
 		if w == reserved[w&15] {
@@ -82,8 +81,8 @@ func (l *lexer) plain(i int) int {
 	return i
 }
 
-// joined has, for the classes of signs, a bit for each class that may follow without
-// changing what the sign is.
+// joined maps a punctuation class to a bit mask of the classes that can follow it without changing its
+// meaning.
 var joined = [cStar + 1]uint32{
 	cComma: 1<<32 - 1,
 	cDot:   1 << cWord,
@@ -91,9 +90,8 @@ var joined = [cStar + 1]uint32{
 	cStar:  1<<cSpace | 1<<cWord | 1<<cDigit,
 }
 
-// shortWord is the length, up to eight, of the word that b, eight bytes, begins with.
-// A comparison for each byte is faster than arithmetic on all of them, or a loop: the
-// processor guesses where the word ends and reads on.
+// shortWord returns the length of the word at the start of b, up to eight. b must have eight bytes.
+// Because of branch prediction, unrolled comparisons are faster than bit arithmetic or a loop.
 func shortWord(b []byte) int {
 	switch {
 	case classes[b[1]] < cWord:
@@ -114,15 +112,15 @@ func shortWord(b []byte) int {
 	return 8
 }
 
-// firstBytes keeps the first n bytes of a chunk.
+// firstBytes[n] is a mask for the low n bytes of a uint64.
 var firstBytes = [8]uint64{0, 1<<8 - 1, 1<<16 - 1, 1<<24 - 1, 1<<32 - 1, 1<<40 - 1, 1<<48 - 1, 1<<56 - 1}
 
-// reserved are the words that are not always plain names, each at the place that the low four
-// bits of its first letter give.
+// reserved contains the words that need the general path, indexed by the low four bits of their first
+// letter.
 var reserved = [16]uint64{'n' & 15: wNull, 't' & 15: wTrue, 'f' & 15: wFalse, 'r' & 15: wRow, 'o' & 15: wOf}
 
-// plainWord reads the word at i, of any length, whose bytes before e are known to be of
-// it. Like plainSign it returns the hash and the end, or 0.
+// plainWord reads a word of any length at i. The caller has already checked text[i:e]. It returns the
+// hash and the end of the word. The end is 0 if the word needs the general path.
 func (l *lexer) plainWord(h uint64, i, e int) (uint64, int) {
 	e = l.plainEnd(e)
 	if e == 0 {
@@ -142,8 +140,8 @@ func (l *lexer) plainWord(h uint64, i, e int) (uint64, int) {
 	return h, e
 }
 
-// plainEnd is the end of the word or number that goes on at e, or 0 if what follows
-// might change what it is.
+// plainEnd returns the end of the word or number that continues at e. It returns 0 if the following
+// byte, or truncation, could change the token's meaning.
 func (l *lexer) plainEnd(e int) int {
 	text := l.text
 	for ; e < len(text); e++ {
@@ -159,7 +157,7 @@ func (l *lexer) plainEnd(e int) int {
 	return len(text)
 }
 
-// plainNumber is the end of the number at i, or 0 if there may be more to it.
+// plainNumber returns the end of the number at i, or 0 if it may have a fraction or an exponent.
 func (l *lexer) plainNumber(i int) int {
 	e := l.plainEnd(i + 1)
 	if e < len(l.text) && (l.text[e] == '.' || classes[l.text[e]] == cSign) {
@@ -168,8 +166,8 @@ func (l *lexer) plainNumber(i int) int {
 	return e
 }
 
-// plainSign reads the token of class k at i, which is no word, number or string. It
-// returns the hash and the end of the token, or 0 for one that token must read.
+// plainSign reads the punctuation token of class k at i. It returns the hash and the end of the token.
+// The end is 0 if the token needs the general path.
 func (l *lexer) plainSign(h uint64, i int, k class) (uint64, int) {
 	text := l.text
 	is := sign
@@ -204,7 +202,7 @@ func (l *lexer) plainSign(h uint64, i int, k class) (uint64, int) {
 	return h, i + 1
 }
 
-// plainFlush adds the separator that was held back.
+// plainFlush hashes the deferred separator.
 func (l *lexer) plainFlush(h uint64) uint64 {
 	if l.pend == nothing {
 		return h
@@ -217,7 +215,7 @@ func (l *lexer) plainFlush(h uint64) uint64 {
 	return mix(h, c<<8|tagSign)
 }
 
-// plainLiteral adds a placeholder; runs of literals become one.
+// plainLiteral hashes a placeholder. Consecutive literals share one.
 func (l *lexer) plainLiteral(h uint64) uint64 {
 	if l.prev != lit || l.pend > afterLit {
 		h = l.plainPlaceholder(h)
@@ -226,14 +224,14 @@ func (l *lexer) plainLiteral(h uint64) uint64 {
 	return h
 }
 
-// plainPlaceholder is the rarer half of plainLiteral, which is to be inlined.
+// plainPlaceholder is a separate function so that plainLiteral is small enough to be inlined.
 func (l *lexer) plainPlaceholder(h uint64) uint64 {
 	l.prev = lit
 	return mix(l.plainFlush(h), tagLit)
 }
 
-// plainString is the end of the string at i if every session reads the same one,
-// else 0.
+// plainString returns the end of the string at i, or 0 if the string may contain escapes or depend on
+// session settings.
 func (l *lexer) plainString(i int) int {
 	text := l.text
 	if i > 0 && (text[i-1]|0x20 == 'e' || text[i-1]|0x20 == 'q') {

@@ -1,24 +1,21 @@
 package sqltext
 
-// changers begin statements that make, change or remove what the next word
-// names.
+// changers contains the DDL verbs that are followed by an object type.
 var changers = set("create alter drop rename")
 
-// accounts are those who may do something.
+// accounts contains the object types that can have privileges.
 var accounts = set("user role group")
 
-// redisRights are what ACL does to change who may do what.
+// redisRights contains the ACL subcommands that change permissions.
 var redisRights = set("setuser deluser load")
 
-// mongoRights are the commands that do.
+// mongoRights contains the MongoDB commands that change permissions.
 var mongoRights = set(`createRole createUser dropAllRolesFromDatabase dropAllUsersFromDatabase dropRole dropUser grantPrivilegesToRole
 	grantRolesToRole grantRolesToUser revokePrivilegesFromRole revokeRolesFromRole revokeRolesFromUser updateRole updateUser`)
 
-// Privileges says that a statement changes who may do what: it grants or
-// revokes, or makes, changes or removes an account or a role, its password
-// included. Of several statements in one text it is enough that one does. A text
-// that was cut before the words that tell does not seem to. It keeps nothing of
-// the text.
+// Privileges reports whether any statement in a text changes permissions. This covers GRANT, REVOKE, and
+// creating, changing or dropping an account or role, including password changes. It returns false if the
+// text is truncated before the relevant keywords. It does not retain the text.
 func Privileges(d Dialect, text []byte) bool {
 	switch d & engines {
 	case MySQL, PostgreSQL:
@@ -37,7 +34,7 @@ func Privileges(d Dialect, text []byte) bool {
 	return false
 }
 
-// right notes what a word, the n-th of its statement, says of privileges.
+// right records whether the next word of a statement indicates a privilege change.
 func (w *watch) right(s string) {
 	switch {
 	case w.n == 1:
@@ -49,7 +46,7 @@ func (w *watch) right(s string) {
 	case w.named || !changers[w.first] || s == "or" || s == "replace":
 	default:
 		w.named = true
-		// ALTER DEFAULT PRIVILEGES and DROP OWNED, which revokes, are PostgreSQL's.
+		// PostgreSQL also has ALTER DEFAULT PRIVILEGES and DROP OWNED, which revokes privileges.
 		w.rights = w.rights || accounts[s] || w.first == "alter" && s == "default" || w.first == "drop" && s == "owned"
 	}
 }

@@ -8,25 +8,25 @@ import (
 // longestName bounds a quoted identifier; engines allow 63 to 128 bytes.
 const longestName = 256
 
-// confuse makes the lexer blind.
+// confuse enters blind mode, in which only placeholders, commas and parentheses are emitted.
 func (l *lexer) confuse() { l.blind, l.special = true, true }
 
-// part makes the lexer blind where the readings of a text part.
+// part enters blind mode for an ambiguity that trying each reading may resolve.
 func (l *lexer) part() {
 	l.parted = true
 	l.confuse()
 }
 
-// hidesBacktick checks a string or a comment. In a double-byte character set, a
-// backtick in it would end the identifier that is in doubt.
+// hidesBacktick checks a string or comment that follows an ambiguous identifier. In a double-byte
+// character set, that identifier would still be open, and a backtick here would close it.
 func (l *lexer) hidesBacktick(i, e int) {
 	if l.doubt && bytes.IndexByte(l.text[i:e], '`') >= 0 {
 		l.part()
 	}
 }
 
-// straddles makes the lexer blind if a quoted piece inside code in a comment
-// holds the end of the comment: who does not execute the comment reads it so.
+// straddles enters blind mode if quoted text inside an executable comment contains "*/". A server that
+// does not execute the comment would end it there.
 func (l *lexer) straddles(i, e int) {
 	if l.code && bytes.Contains(l.text[i:e], []byte("*/")) {
 		l.confuse()
@@ -53,8 +53,8 @@ func (l *lexer) doubleQuote(i int) int {
 	return e
 }
 
-// backtick reads `..`. PostgreSQL has no such quotes, its relatives in a MySQL
-// mode have: only what reads the same in both is taken.
+// backtick reads an identifier in backticks. PostgreSQL does not support them, but compatible engines in
+// a MySQL mode do. For that dialect, only a single word is accepted, which is safe in both cases.
 func (l *lexer) backtick(i int) int {
 	if l.pg {
 		if e, _ := l.nameEnd(i, '`'); e-i > 2 && wordEnd(l.text, i+1) < e-1 {
@@ -64,7 +64,7 @@ func (l *lexer) backtick(i int) int {
 	return l.name(i, '`')
 }
 
-// name emits the quoted identifier at i, or gives up if it cannot be one.
+// name emits the quoted identifier at i. It ends the output if the identifier is invalid or ambiguous.
 func (l *lexer) name(i int, q byte) int {
 	e, ok := l.nameEnd(i, q)
 	if l.blind || !ok {
@@ -78,7 +78,7 @@ func (l *lexer) name(i int, q byte) int {
 	return e
 }
 
-// nameEnd is the end of the quoted identifier at i, and whether it is one.
+// nameEnd returns the end of the quoted identifier at i, and whether the identifier is valid.
 func (l *lexer) nameEnd(i int, q byte) (int, bool) {
 	if q == '`' && l.trailBacktick(i) {
 		l.confuse()
@@ -104,11 +104,10 @@ func (l *lexer) nameEnd(i int, q byte) (int, bool) {
 	}
 }
 
-// checkBackticks guards the identifier between the backticks at i and j. If it is
-// valid UTF-8, it is read as such. A session in GBK may take the closing backtick
-// for half of a character, and from there on code for identifiers and identifiers
-// for code. That is harmless while all later identifiers are inert and no backtick
-// stands in a string or a comment.
+// checkBackticks checks the identifier between the backticks at i and j. Valid UTF-8 is read as UTF-8.
+// However, a GBK session may read the closing backtick as part of a character, which swaps code and
+// identifiers in the rest of the text. No literal can leak as long as all later identifiers pass inert,
+// and no string or comment contains a backtick.
 func (l *lexer) checkBackticks(i, j int) {
 	name := l.text[i+1 : j]
 	if l.doubt && !inert(name) {
@@ -123,20 +122,19 @@ func (l *lexer) checkBackticks(i, j int) {
 	}
 }
 
-// trail says whether the byte at j, one of 0x40 to 0x7e, may be the second
-// byte of a character. Any byte from 0x80 may be a first one: which it is
-// depends on the character set and on all bytes before.
+// trail reports whether the byte at j (0x40 to 0x7e) could be the second byte of a character. Any
+// non-ASCII byte could be a first byte, depending on the character set and all earlier bytes.
 func (l *lexer) trail(j int) bool {
 	return !l.safe && j > 0 && l.text[j-1] >= 0x80
 }
 
-// trailBacktick is trail for a backtick.
+// trailBacktick reports whether the backtick at j could be the second byte of a character.
 func (l *lexer) trailBacktick(j int) bool {
 	return l.trail(j) || l.guarded && j > 0 && l.text[j-1] >= 0x80
 }
 
-// single1 finds the end of the string that begins with the ' at i, by what
-// stands before it.
+// single1 returns the end of the single-quoted string at i. The string's prefix determines the escape
+// rules.
 func (l *lexer) single1(i int) int {
 	mode := l.single
 	continued := l.pg && l.eEnd >= 0 && l.continues(i)
@@ -161,7 +159,7 @@ func (l *lexer) single1(i int) int {
 	return e
 }
 
-// prefixE says what a backslash does in a string behind the letter E at i.
+// prefixE returns the escape mode of a string that follows the letter E at i.
 func (l *lexer) prefixE(i int) escapes {
 	if i == 0 {
 		return yes
@@ -173,8 +171,8 @@ func (l *lexer) prefixE(i int) escapes {
 	return yes
 }
 
-// continues says whether the string at i may carry on the E'..' string that
-// ended at eEnd: only space and line comments between the two.
+// continues reports whether the string at i can continue the E'..' string that ended at eEnd. Only
+// whitespace and line comments may separate the two.
 func (l *lexer) continues(i int) bool {
 	for j := l.eEnd; j < i; j++ {
 		if c := l.text[j]; c == '-' && l.text[j+1] == '-' {
@@ -212,9 +210,9 @@ func (l *lexer) str(i int, q byte, mode escapes) int {
 	}
 }
 
-// backslash steps over the backslash at j in a string, and makes the lexer
-// blind if the readings part here: whether a quote behind it ends the string,
-// which also depends on whether the backslash is half of a character.
+// backslash skips the backslash at j in a string. It enters blind mode if it is unclear whether a
+// following quote ends the string. That depends on the escape mode, and on whether the backslash is part
+// of a double-byte character.
 func (l *lexer) backslash(j int, q byte, mode escapes) int {
 	l.highEscape = l.highEscape || l.text[j-1] >= 0x80
 	if mode == no || j+1 >= len(l.text) {
@@ -236,15 +234,15 @@ func (l *lexer) backslash(j int, q byte, mode escapes) int {
 	return j + 2
 }
 
-// dollar reads what begins with the $ at i: a parameter, a dollar-quoted
-// string, or in MySQL a word.
+// dollar reads the token that starts with the $ at i: a parameter, a dollar-quoted string, or a MySQL
+// identifier.
 func (l *lexer) dollar(i int) int {
 	if !l.pg {
 		e := wordEnd(l.text, i)
 		if bytes.IndexByte(l.text[i+1:e], '$') < 0 {
 			return l.word(i)
 		}
-		l.confuse() // MySQL 9 has dollar quotes, older ones such words
+		l.confuse() // a dollar quote in MySQL 9, but an identifier in older versions
 		l.literal()
 		return e
 	}

@@ -6,24 +6,25 @@ import (
 	"unicode/utf8"
 )
 
-// reading is one way in which a session may read a text.
+// reading is one possible interpretation of a text, given a session's escape mode and character set.
 type reading struct {
 	single, double escapes
 	// text is the text itself or, if masked is set, a copy in which the second bytes of a double-byte character
 	// set no longer look like punctuation.
 	text   []byte
 	masked bool
-	// guarded says that backticks are left to checkBackticks, and are not masked.
+	// guarded is true if backticks are not masked, and checkBackticks handles them instead.
 	guarded bool
 }
 
-// leadBytes tell the first bytes of double-byte characters: in GBK, GB18030, Big5 and JOHAB, and in SJIS.
+// leadBytes matches the first byte of a double-byte character. The first function is for GBK, GB18030,
+// Big5 and JOHAB, and the second is for SJIS.
 var leadBytes = []func(byte) bool{
 	func(c byte) bool { return c > 0x80 && c < 0xff },
 	func(c byte) bool { return c > 0x80 && c < 0xa0 || c >= 0xe0 && c < 0xfd },
 }
 
-// readings lists the ways in which the sessions that d allows may read a text, those of safe character sets first.
+// readings lists the interpretations of a text that d allows. Those for safe character sets come first.
 func readings(d Dialect, text []byte, guarded bool) []reading {
 	var l lexer
 	l.begin(d, text)
@@ -73,7 +74,7 @@ func mask(text []byte, lead func(byte) bool, keepBackticks bool) []byte {
 	return masked
 }
 
-// assume begins to read a text in one way only.
+// assume resets the lexer to try one specific reading.
 func (l *lexer) assume(d Dialect, r reading) {
 	*l = lexer{}
 	l.begin(d, r.text)
@@ -81,8 +82,8 @@ func (l *lexer) assume(d Dialect, r reading) {
 	l.trial, l.special, l.guarded = true, true, r.guarded
 }
 
-// settle returns the reading of a text whose readings part, and its key. Readings that mask backticks are
-// hard to rule out, so they are tried only if the guards of checkBackticks do not suffice.
+// settle chooses a reading for an ambiguous text and returns its key. Readings that mask backticks are
+// hard to reject, so they are tried only if checkBackticks is not sufficient.
 func settle(d Dialect, text []byte) (chosen reading, key uint64, ok bool) {
 	chosen, key, ok = agree(d, readings(d, text, true))
 	if !ok && bytes.IndexByte(text, '`') >= 0 {
@@ -91,8 +92,8 @@ func settle(d Dialect, text []byte) (chosen reading, key uint64, ok bool) {
 	return chosen, key, ok
 }
 
-// agree succeeds if all readings that find no syntax error have one key, and one of them, in a safe character set,
-// closes all its quotes.
+// agree succeeds if all readings without a syntax error produce the same key. At least one of them must
+// use a safe character set and close all its quotes.
 func agree(d Dialect, all []reading) (chosen reading, key uint64, ok bool) {
 	survivors := 0
 	for _, r := range all {
@@ -102,7 +103,7 @@ func agree(d Dialect, all []reading) (chosen reading, key uint64, ok bool) {
 		if l.malformed {
 			continue
 		}
-		// In binary data, the masks may miss the characters that the server finds.
+		// In binary data, the server may find different character boundaries than mask does.
 		binary := l.highEscape && !r.masked && all[len(all)-1].masked && !utf8.Valid(r.text)
 		if survivors++; l.parted || binary || survivors > 1 && finish(l.h) != key {
 			return chosen, 0, false
@@ -115,8 +116,8 @@ func agree(d Dialect, all []reading) (chosen reading, key uint64, ok bool) {
 	return chosen, key, ok
 }
 
-// refute notes a syntax error in a reading on trial. Its words are still followed, because a server executes the
-// statements before the error.
+// refute records a syntax error in the reading that is being tried. Classification continues, because a
+// server executes the statements before the error.
 func (l *lexer) refute() {
 	if l.trial && !l.blind {
 		l.malformed = true
@@ -124,7 +125,7 @@ func (l *lexer) refute() {
 	}
 }
 
-// runsOut notes that the text ends inside quotes. That is an error only if the text was not cut.
+// runsOut records that the text ends inside quotes. This is an error only if the text is not truncated.
 func (l *lexer) runsOut() {
 	l.unclosed = true
 	if l.d&Complete == Complete {
@@ -132,10 +133,11 @@ func (l *lexer) runsOut() {
 	}
 }
 
-// afterString are the words besides keywords that may follow a string without a space.
+// afterString lists additional keywords that can follow a string without a space.
 var afterString = set("asc at collate desc escape for")
 
-// checkAfterString refutes a reading in which a word sticks to the string that ends at e, like the s of 'it\'s'.
+// checkAfterString rejects a reading in which an unexpected word directly follows the string that ends
+// at e, like the s in 'it\'s'.
 func (l *lexer) checkAfterString(e int) {
 	end := wordEnd(l.text, e)
 	if end == e || end == len(l.text) && l.d&Complete != Complete {
@@ -147,8 +149,8 @@ func (l *lexer) checkAfterString(e int) {
 	}
 }
 
-// inert says whether the inside of a backtick identifier holds no literal, comment or second statement if it is read
-// as code.
+// inert reports whether a backtick identifier would be harmless if read as code: it contains no literal,
+// comment or second statement.
 func inert(name []byte) bool {
 	for i, c := range name {
 		before := byte('a')

@@ -2,9 +2,9 @@ package sqltext
 
 import "bytes"
 
-// redisCommands are the commands of Redis 7 and Valkey 8. Any other first word
-// is a placeholder: it may be a command renamed to keep it secret, or the value
-// of a stream read from its middle.
+// redisCommands contains the commands of Redis 7 and Valkey 8. Any other first word becomes a
+// placeholder. It could be a secretly renamed command, or user data if capture started in the middle of
+// a request.
 var redisCommands = set(`acl append asking auth bgrewriteaof bgsave bitcount bitfield bitfield_ro bitop bitpos blmove blmpop blpop brpop
 	brpoplpush bzmpop bzpopmax bzpopmin client cluster command config copy dbsize debug decr decrby del discard dump echo eval
 	eval_ro evalsha evalsha_ro exec exists expire expireat expiretime failover fcall fcall_ro flushall flushdb function geoadd
@@ -22,7 +22,7 @@ var redisCommands = set(`acl append asking auth bgrewriteaof bgsave bitcount bit
 	zrangebylex zrangebyscore zrangestore zrank zrem zremrangebylex zremrangebyrank zremrangebyscore zrevrange zrevrangebylex
 	zrevrangebyscore zrevrank zscan zscore zunion zunionstore sentinel`)
 
-// redisContainers have a second word that says what is done, one of redisSubs.
+// redisContainers contains the commands that take a subcommand from redisSubs.
 var redisContainers = set("acl client cluster command config debug function latency memory module object pubsub script sentinel slowlog xgroup xinfo")
 
 var redisSubs = set(`addslots addslotsrange bumpepoch caching cat channels ckquorum consumers count count-failure-reports countkeysinslot create
@@ -34,11 +34,11 @@ var redisSubs = set(`addslots addslotsrange bumpepoch caching cat channels ckquo
 	setid setinfo setname setslot setuser shardchannels shardnumsub shards slaves slots sleep stats stream tracking trackinginfo
 	unblock unload unpause usage users whoami`)
 
-// redisLists take any number of keys, or of keys and values, and nothing else.
+// redisLists contains the commands whose only arguments are a list of keys or of key-value pairs.
 var redisLists = set(`del exists mget mset msetnx pfcount pfmerge psubscribe punsubscribe sdiff sinter ssubscribe subscribe sunion
 	sunsubscribe touch unlink unsubscribe watch`)
 
-// redisSecret says whether the arguments of a command may hold a password.
+// redisSecret reports whether a command's arguments can contain a password.
 func redisSecret(cmd, sub []byte) bool {
 	var a, b [32]byte
 	s := string(lower(b[:0], sub[:min(len(sub), len(b))]))
@@ -51,8 +51,8 @@ func redisSecret(cmd, sub []byte) bool {
 	return false
 }
 
-// redis reads the first command of a batch: its name and, where it says what
-// is done, the second word; arguments are placeholders, at most two.
+// redis emits the first command of a pipeline: its name, any subcommand, and at most two placeholders
+// for the arguments.
 func (l *lexer) redis() {
 	cmd, sub, n := redisCommand(l.text)
 	if len(cmd) == 0 {
@@ -86,7 +86,7 @@ func (l *lexer) redis() {
 	}
 }
 
-// redisWord emits a name of Redis, in capitals as its users write it.
+// redisWord emits a command or subcommand in upper case, as is conventional for Redis.
 func (l *lexer) redisWord(w []byte) {
 	l.h = mix(l.h, uint64(len(w))<<8|tagQuoted)
 	l.chunks(w)
@@ -95,8 +95,8 @@ func (l *lexer) redisWord(w []byte) {
 	}
 }
 
-// redisCommand is the first word, the second word and the number of arguments
-// of the first command in text, which may be cut.
+// redisCommand returns the first two words and the argument count of the first command in text, which
+// may be truncated.
 func redisCommand(text []byte) (cmd, sub []byte, args int) {
 	for len(text) > 0 {
 		if text[0] != '*' {
@@ -122,7 +122,7 @@ func redisCommand(text []byte) (cmd, sub []byte, args int) {
 	return nil, nil, 0
 }
 
-// redisLine splits text behind its first line.
+// redisLine splits text after its first line.
 func redisLine(text []byte) (line, rest []byte) {
 	k := bytes.IndexByte(text, '\n')
 	if k < 0 {
@@ -131,7 +131,7 @@ func redisLine(text []byte) (line, rest []byte) {
 	return bytes.TrimSuffix(text[:k], []byte("\r")), text[k+1:]
 }
 
-// redisNumber is the number behind the type byte of a line, or -1.
+// redisNumber returns the number after the type byte of a RESP line, or -1.
 func redisNumber(line []byte) int {
 	n := 0
 	if len(line) < 2 || len(line) > 10 {
@@ -146,7 +146,7 @@ func redisNumber(line []byte) int {
 	return n
 }
 
-// redisBulk is the bulk string at the head of text, nil if it is not whole.
+// redisBulk returns the bulk string at the start of text, or nil if it is incomplete.
 func redisBulk(text []byte) (s, rest []byte) {
 	if len(text) == 0 || text[0] != '$' {
 		return nil, nil
@@ -164,7 +164,8 @@ type inline struct {
 	n             int
 }
 
-// redisInline splits a line at spaces; quotes only matter for what is dropped.
+// redisInline splits an inline command at whitespace. It ignores quotes, because they affect only
+// arguments, which are never emitted.
 func redisInline(line []byte) (w inline) {
 	for {
 		line = bytes.TrimLeft(line, " \t\r\n\x00")

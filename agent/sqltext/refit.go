@@ -23,6 +23,6 @@ func Shorten(normalized string, limit int) string {
 	for _, c := range clauses {
 		out = c.appendTo(out)
 	}
-	// The text may have had an omission where a clause now ends.
+	// Merge adjacent ellipses, because the input may already have been shortened.
 	return string(bytes.ReplaceAll(bytes.TrimRight(out, " "), []byte(mark+" "+mark), []byte(mark)))
 }

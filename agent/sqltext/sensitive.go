@@ -1,33 +1,33 @@
 package sqltext
 
-// watch follows the words of a text for Sensitive, Privileges and Does.
+// watch classifies a text word by word, for Sensitive, Privileges and Does.
 type watch struct {
 	first string
 	n     int
 	found bool
-	// named says that the word was met that tells what is made, changed or
-	// removed; rights, that privileges are changed.
+	// named is true once the object type of a DDL statement has been read. rights is true if the text
+	// changes privileges.
 	named, rights bool
 	does          Deeds
-	// last is the word before. pg says that the text is PostgreSQL's.
+	// last is the previous word. pg is true for the PostgreSQL dialect.
 	last string
 	pg   bool
-	// runs says that what is explained, which is still to come, is executed, too; code, that a comment that
-	// is executed began a statement; again, that it has ended since the last word.
+	// runs is true if the statement after EXPLAIN is also executed. code is true if an executable
+	// comment started the statement. again is true if that comment ended after the previous word.
 	runs, code, again bool
-	// blind says that there is a place from which on servers may read it differently.
+	// blind is true if servers can interpret part of the text differently.
 	blind bool
 }
 
-// plainStarts begin statements that read or write rows: a column of theirs may
-// be called password.
+// plainStarts contains the first keywords of ordinary data statements. In these, a word such as
+// "password" is only a column name.
 var plainStarts = set("select insert update delete replace merge with table values explain analyze begin commit rollback start use show prepare execute declare fetch close")
 
-// accountWords name what has or is a password, behind CREATE, ALTER and others.
+// accountWords contains the words that indicate credentials in CREATE, ALTER and similar statements.
 var accountWords = set(`user role login group password identified encrypted passwd credential server subscription mapping secret
 	master_password source_password connection wallet profile`)
 
-// word takes the next word of the text; before is what stands in front of it.
+// word processes the next word of the text. before is the kind of the previous token.
 func (w *watch) word(b []byte, before kind) {
 	var buf [32]byte
 	if len(b) > len(buf) {
@@ -49,8 +49,8 @@ func (w *watch) word(b []byte, before kind) {
 	}
 }
 
-// follow reads the words of a text of MySQL or PostgreSQL, and says whether that
-// ended before the text did. Where readings part, it adds what any of them finds.
+// follow classifies a MySQL or PostgreSQL text. gaveUp is true if the lexer stopped before the end. For
+// an ambiguous text, the result combines all readings.
 func follow(d Dialect, text []byte) (w watch, gaveUp bool) {
 	var l lexer
 	l.begin(d, text)
@@ -80,7 +80,7 @@ func follow(d Dialect, text []byte) (w watch, gaveUp bool) {
 	return w, gaveUp
 }
 
-// watched reads the text and returns what its words tell.
+// watched lexes the text and returns its classification.
 func (l *lexer) watched() watch {
 	w := watch{pg: l.pg}
 	l.slow, l.special, l.watch = true, true, &w
@@ -88,9 +88,9 @@ func (l *lexer) watched() watch {
 	return w
 }
 
-// Sensitive says that not even the normalised text of a statement may be kept:
-// it makes or changes users, passwords or connections that hold one, or logs
-// in. It would rather say so once too often.
+// Sensitive reports whether even the normalized text of a statement must not be stored. This applies to
+// logins, and to statements that create or change users, passwords or connections with credentials. If
+// in doubt, it returns true.
 func Sensitive(d Dialect, text []byte) bool {
 	switch d & engines {
 	case MySQL, PostgreSQL:

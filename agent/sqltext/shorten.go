@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// AppendShortened is like AppendNormalized, and gives the same result if that fits the limit. Of a longer SQL
-// statement it keeps the beginning, the table that is written, and the outermost FROM and WHERE clauses, each as far
-// as there is room. Every omission is marked with "…".
+// AppendShortened is like AppendNormalized, and gives the same result if that fits the limit. For a
+// longer SQL statement, it keeps as much as fits of the beginning, the target table, and the outermost
+// FROM and WHERE clauses. Every omission is marked with "…".
 func AppendShortened(dst []byte, d Dialect, text []byte, limit int) []byte {
 	cut := AppendNormalized(dst, d, text, limit)
 	if e := d.Engine(); e != MySQL && e != PostgreSQL || !bytes.HasSuffix(cut[len(dst):], []byte(mark)) {
@@ -30,21 +30,21 @@ func AppendShortened(dst []byte, d Dialect, text []byte, limit int) []byte {
 const (
 	// omission ends a clause that was shortened.
 	omission = " " + mark + " "
-	// minClause is the room that every clause gets: enough for its keyword and an omission.
+	// minClause is the minimum number of bytes per clause: enough for its keyword and an ellipsis.
 	minClause = 16
-	// maxDerived is how many derived tables inside one another keep their FROM and WHERE clauses.
+	// maxDerived is how many levels of nested derived tables keep their FROM and WHERE clauses.
 	maxDerived = 3
 )
 
-// clause is a part of a normalized text, including the space behind it.
+// clause is a part of a normalized text, including its trailing space.
 type clause struct {
 	text []byte
-	// vital says that the clause names tables or selects rows.
+	// vital is true if the clause names tables or filters rows.
 	vital bool
 	room  int
 }
 
-// appendTo appends the tokens of the clause that fit its room.
+// appendTo appends as many tokens of the clause as fit its byte budget.
 func (c clause) appendTo(dst []byte) []byte {
 	if len(c.text) <= c.room {
 		return append(dst, c.text...)
@@ -59,7 +59,8 @@ func (c clause) appendTo(dst []byte) []byte {
 	return append(append(dst, bytes.TrimRight(c.text[:end], " ")...), omission...)
 }
 
-// allot divides the limit: up to a quarter for the beginning, then what the vital clauses need, then the rest.
+// allot divides the limit among the clauses. The first gets up to a quarter. The vital clauses are
+// served next, and the others share the rest.
 func allot(clauses []clause, limit int) {
 	for i := range clauses {
 		clauses[i].room = min(len(clauses[i].text), minClause)
@@ -71,8 +72,8 @@ func allot(clauses []clause, limit int) {
 	share(clauses, false, share(clauses, true, limit-more))
 }
 
-// share gives equal parts of room to the clauses that are vital, or to the others, but to none more than it needs.
-// It returns what is left.
+// share divides a number of bytes equally among either the vital clauses or the others. No clause gets
+// more than it needs. It returns the unused bytes.
 func share(clauses []clause, vital bool, room int) int {
 	var group []*clause
 	for i := range clauses {
@@ -89,7 +90,7 @@ func share(clauses []clause, vital bool, room int) int {
 	return room
 }
 
-// stage is how far a query has been read. Its clauses come in this order.
+// stage identifies the current clause of a query. Clauses appear in this order.
 type stage uint8
 
 const (

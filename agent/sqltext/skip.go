@@ -1,7 +1,7 @@
 package sqltext
 
-// skipRow steps over the row that begins with the parenthesis at i, and those right behind
-// it: only what may hide their ends is looked at.
+// skipRow skips the row that starts at i, and the rows that directly follow it. It examines only
+// brackets, and the quotes and comments that can hide them.
 func (l *lexer) skipRow(i int) int {
 	l.prev, l.rowClosed = closing, true
 	text, depth := l.text, 0
@@ -40,7 +40,8 @@ func (l *lexer) skipRow(i int) int {
 	return len(text)
 }
 
-// nextRow is where a row begins right behind the comma at i, as drivers write them; else 0.
+// nextRow returns the start of the next row if the text at i is ",(" or ", (", as drivers write it.
+// Otherwise it returns 0.
 func nextRow(text []byte, i int) int {
 	switch {
 	case len(text)-i < 3 || text[i] != ',':
@@ -53,7 +54,7 @@ func nextRow(text []byte, i int) int {
 	return 0
 }
 
-// skipOne steps over a string, a quoted identifier, a comment, or one byte.
+// skipOne skips a string, a quoted identifier, a comment, or one byte.
 func (l *lexer) skipOne(j int) int {
 	switch c := l.text[j]; c {
 	case '\'':
@@ -88,7 +89,7 @@ func (l *lexer) skipOne(j int) int {
 	case '/', '*':
 		code := l.code
 		if e := l.comment(j); e > j {
-			// code that begins or ends inside a row
+			// An executable comment that starts or ends inside a row makes the text ambiguous.
 			if code != l.code {
 				l.confuse()
 			}

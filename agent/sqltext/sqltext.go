@@ -1,53 +1,49 @@
 package sqltext
 
-// Dialect is an engine and what is known about the session that sent a text.
-// A known fact only makes the result finer; without it the text is read so
-// that no literal can survive whatever the fact is.
+// Dialect is an engine, combined with flags for the known settings of the session. The flags only make
+// the result more detailed. Without a flag, literals are removed for every value of that setting.
 type Dialect uint8
 
 // The engines.
 const (
-	MySQL      Dialect = 1 + iota // and its relatives: MariaDB, TiDB, OceanBase, GoldenDB, TDSQL
-	PostgreSQL                    // and openGauss, KingbaseES, TDSQL-PG
+	MySQL      Dialect = 1 + iota // also MariaDB, TiDB, OceanBase, GoldenDB, TDSQL
+	PostgreSQL                    // also openGauss, KingbaseES, TDSQL-PG
 	Redis                         // RESP bytes, or an inline command
 	MongoDB                       // the BSON document of an OP_MSG section of kind 0, and optionally a section of kind 1
 )
 
-// What may be known about a session, to be or-ed to MySQL or PostgreSQL.
+// Session flags, which can be combined with MySQL or PostgreSQL by bitwise OR.
 const (
 	// Backslash: a backslash escapes in '..' (MySQL: the status bit
 	// SERVER_STATUS_NO_BACKSLASH_ESCAPES is clear; PostgreSQL:
 	// standard_conforming_strings is off).
 	Backslash Dialect = 1 << (3 + iota)
-	// NoBackslash: a backslash in '..' is a character like others.
+	// NoBackslash: a backslash in '..' is an ordinary character.
 	NoBackslash
 	// SafeCharset: no character of the client's character set has a second
 	// byte below 0x80: UTF-8, single bytes, EUC; not GBK, GB18030, Big5, SJIS.
 	SafeCharset
 	// QuotedNames: ".." is an identifier (MySQL with ANSI_QUOTES).
 	QuotedNames
-	// QuotedStrings: ".." is a string (MySQL without ANSI_QUOTES, PostgreSQL
-	// relatives in a MySQL mode).
+	// QuotedStrings: ".." is a string (MySQL without ANSI_QUOTES, or a PostgreSQL-compatible engine in a
+	// MySQL mode).
 	QuotedStrings
 
-	// Complete: the text was not cut, so a reading that leaves a string open is
-	// wrong. It takes the place of Backslash and NoBackslash, which need no such
-	// evidence.
+	// Complete: the text is not truncated, so a reading with an unterminated string can be rejected. Use
+	// it instead of Backslash or NoBackslash when the escape mode is unknown.
 	Complete = Backslash | NoBackslash
 
 	engines Dialect = 7
 )
 
-// Engine returns the engine alone, without what is known of a session.
+// Engine returns the dialect without its session flags.
 func (d Dialect) Engine() Dialect { return d & engines }
 
-// mark stands where a text was cut or could not be read further.
+// mark shows where a text was truncated or could not be normalized safely.
 const mark = "…"
 
-// Key is the digest of text: equal for two texts exactly when, but for the odd
-// collision in 64 bits, their normalised token sequences are equal. It stays
-// the same over restarts, and allocates only for texts that sessions may read in
-// different ways.
+// Key returns a 64-bit hash of the normalized token sequence of text. It is stable across restarts. It
+// allocates memory only for ambiguous texts.
 func Key(d Dialect, text []byte) uint64 {
 	var l lexer
 	l.begin(d, text)
@@ -60,9 +56,8 @@ func Key(d Dialect, text []byte) uint64 {
 	return finish(l.h)
 }
 
-// AppendNormalized appends the token sequence of text to dst as valid UTF-8
-// without any literal, at most limit bytes of it. What does not fit is cut on
-// the border of a token and marked with "…".
+// AppendNormalized appends the normalized text to dst, as at most limit bytes of valid UTF-8 without
+// literals. A longer text is truncated at a token boundary and marked with "…".
 func AppendNormalized(dst []byte, d Dialect, text []byte, limit int) []byte {
 	if limit < len(mark) {
 		return dst
@@ -73,7 +68,7 @@ func AppendNormalized(dst []byte, d Dialect, text []byte, limit int) []byte {
 	return l.dst
 }
 
-// print reads the text and appends its token sequence to dst, in l.dst.
+// print appends the normalized text to dst and stores the result in l.dst.
 func (l *lexer) print(dst []byte, limit int) {
 	l.keep, l.slow, l.special = true, true, true
 	l.dst, l.base, l.border, l.limit = dst, len(dst), len(dst), limit

@@ -2,8 +2,8 @@ package sqltext
 
 import "strings"
 
-// keywords are the words after which a sign belongs to the number that
-// follows, and before whose parenthesis people write a space.
+// keywords contains the words after which + or - is a unary sign. The output also has a space between
+// these words and a parenthesis.
 var keywords = set(`all and any as between by case check default distinct do else elseif end except exists from group having
 	if ilike in insert intersect interval into is join key leading like limit not null offset on or order over partition
 	primary regexp replace return returning rlike select set similar some table then to trailing union unique until update
@@ -17,7 +17,7 @@ func set(words string) map[string]bool {
 	return m
 }
 
-// keyword says whether w is one of keywords, in any case.
+// keyword reports whether w is in keywords, ignoring case.
 func keyword(w []byte) bool {
 	var b [16]byte
 	if len(w) > len(b) {
