@@ -11,24 +11,25 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// The size of a history: ten minutes in fine steps and five hours in coarse
-// ones. With 50 instances that is about 19 MB when it is full, see the test.
+// A history has ten minutes of fine steps and five hours of coarse steps. Full histories for 50
+// instances use about 19 MB.
 const (
 	Step       = 10 * time.Second
 	finePoints = 60
 	perCoarse  = 30
 	coarse     = 60
-	// Digests is how many digests a step names.
+	// Digests is the maximum number of digests in a step.
 	Digests = 12
-	// MaxGap is how far apart two looks may be for a step between them: what is
-	// known of the two ends of a longer one says nothing of the time between.
+	// MaxGap is the maximum time between the two samples of a step. A longer interval becomes a gap in
+	// the history, because its endpoints do not show what happened in between.
 	MaxGap = 3 * Step
-	// maxInstances and keepGone bound what pods that come and go leave behind.
+	// maxInstances and keepGone limit the number and age of histories, so that deleted pods do not leak
+	// memory.
 	maxInstances = 256
 	keepGone     = time.Hour
 )
 
-// ErrUnknown is returned for an instance of which there is no history yet.
+// ErrUnknown is returned for an instance that has no history yet.
 var ErrUnknown = errors.New("no history yet")
 
 // ring is one instance's history.
@@ -37,25 +38,25 @@ type ring struct {
 	seen  time.Time
 	high  Gauges
 	owner Owner
-	// operations and statements are those of the latest snapshot.
+	// operations and statements come from the latest snapshot.
 	operations []state.Operation
 	statements *state.Statements
 	// peers accumulates until the step ends.
 	peers state.PeerTraffic
-	// replaced counts servers that took another's place while nobody looked, and killed what
-	// their pod lost for lack of memory meanwhile: the next step tells of them.
+	// replaced and killed count the server restarts and the pod's OOM kills during a gap. The next step
+	// reports them.
 	replaced int
 	killed   int64
 	roles    roles
-	// fine and coarse are in order; merging is the coarse step in the making, if there
-	// is one, and merged counts its fine steps.
+	// fine and coarse are in chronological order. merging contains the incomplete coarse step, if any,
+	// and merged counts the fine steps in it.
 	fine, merging, coarse []Summary
 	merged                int
 }
 
 func (r *ring) push(s Summary) {
 	if len(r.fine) == finePoints {
-		// More digests are kept meanwhile, because one may become heavy in a later step.
+		// Keep extra digests while merging, because one may become heavy in a later step.
 		r.merging = []Summary{Merge(append(r.merging, r.fine[0]), 3*Digests)}
 		r.merged++
 	}
@@ -66,7 +67,7 @@ func (r *ring) push(s Summary) {
 	}
 }
 
-// appendWithin keeps the last n steps, in no more memory than they need.
+// appendWithin appends a step and keeps the last n. The capacity never exceeds n.
 func appendWithin(steps []Summary, s Summary, n int) []Summary {
 	switch len(steps) {
 	case n:
@@ -77,30 +78,29 @@ func appendWithin(steps []Summary, s Summary, n int) []Summary {
 	return append(steps, s)
 }
 
-// History is what is known of one instance's last hours.
+// History contains the last hours of measurements of one instance.
 type History struct {
 	ID, Name, Engine string
-	// Owner says who may change its limits.
+	// Owner identifies what manages the instance's limits.
 	Owner Owner
-	// Points follow one another without overlap, the newest last; older ones are
-	// longer. Between two there may be a gap, in which the instance was away or
-	// nobody looked.
+	// Points are in chronological order and do not overlap. Older points cover longer intervals. There
+	// are gaps where the instance was absent or not sampled.
 	Points []Summary
-	// Current has the statements of the step that is not finished yet, and nothing else.
+	// Current is the step in progress. It contains only statement metrics.
 	Current Summary
-	// Roles are in order; nothing where no active probe has told anything.
+	// Roles lists the role changes in chronological order. It is empty without active probe results.
 	Roles []RoleStep
-	// Texts are those of the digests that are counted or running now, by ID.
+	// Texts maps the IDs of currently counted or running digests to their texts.
 	Texts map[string]string
 	// TLSShare is as in the latest Sample.
 	TLSShare float64
 }
 
-// Owner is the pod that an instance is of, and the policy, "namespace/name", that
-// selects it; both are empty outside Kubernetes.
+// Owner identifies an instance's pod and the policy ("namespace/name") that selects it. Both are empty
+// outside Kubernetes.
 type Owner struct {
 	Namespace, Pod, Policy string
-	// Kubelet says that the pod's kubelet writes its limits, or may.
+	// Kubelet is true if the kubelet manages, or might manage, the instance's limits.
 	Kubelet bool
 }
 
@@ -109,7 +109,7 @@ func ownerOf(s *state.Snapshot, in *state.InstanceStatus) Owner {
 	if in.Declared != nil {
 		o.Policy = in.Declared.Policy
 	}
-	// A server that nothing declares may be in a pod as well.
+	// A server that no policy selects can also run in a pod.
 	inPod := in.Source == "kubernetes" || s.LimitsWriter != "" && strings.Contains(in.Cgroup.Path, "kubepods")
 	o.Kubelet = inPod && s.LimitsWriter != "agent"
 	return o
@@ -125,7 +125,7 @@ type Book struct {
 // NewBook returns an empty book.
 func NewBook() *Book { return &Book{rings: map[string]*ring{}} }
 
-// Add takes note of a snapshot. In most ticks only gauges are looked at.
+// Add records a snapshot. Between step boundaries, it mainly updates the gauges.
 func (b *Book) Add(s *state.Snapshot) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -165,7 +165,7 @@ func (b *Book) add(s *state.Snapshot, in *state.InstanceStatus) {
 	now := SampleOf(s, in)
 	follows := since > 0 && since <= MaxGap
 	if follows && r.last.knowsMore(&now) {
-		return // it is read again in the next tick, and the step is longer
+		return // retry at the next tick, which makes the step longer
 	}
 	if follows {
 		step := Between(&r.last, &now, Digests)
@@ -182,13 +182,12 @@ func (b *Book) add(s *state.Snapshot, in *state.InstanceStatus) {
 	r.last, r.high, r.peers = now, Gauges{}, state.PeerTraffic{}
 }
 
-// knowsMore says that something could be read for one sample and not for a later
-// one.
+// knowsMore reports whether s has statements or limits that could not be read for the later sample.
 func (s *Sample) knowsMore(later *Sample) bool {
 	return s.Statements && !later.Statements || s.Limits.Known && !later.Limits.Known
 }
 
-// dropOldest forgets the instance that was not seen for the longest.
+// dropOldest removes the least recently seen instance.
 func (b *Book) dropOldest() {
 	var oldest string
 	for id, r := range b.rings {
@@ -199,8 +198,8 @@ func (b *Book) dropOldest() {
 	delete(b.rings, oldest)
 }
 
-// Last returns the newest step of the instance of that ID, false where there is none yet, or
-// none since it came back.
+// Last returns the newest step of an instance. It returns false if there is none, or none since the
+// instance reappeared.
 func (b *Book) Last(id string) (Summary, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -223,7 +222,7 @@ func (b *Book) Since(id string, t time.Time) []Summary {
 	return slices.DeleteFunc(slices.Clone(r.fine), func(s Summary) bool { return !s.Start.After(t) })
 }
 
-// History returns a copy of the history of the instance of that ID.
+// History returns a copy of an instance's history.
 func (b *Book) History(id string) (History, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -1,10 +1,8 @@
-// Package trend turns counters that only grow into what happened between two
-// moments, and keeps the last five hours of that for each instance: ten
-// minutes in steps of ten seconds, the rest in steps of five minutes.
+// Package trend converts cumulative counters into per-interval values, and keeps five hours of them for
+// each instance. The last ten minutes have ten-second steps, and the rest has five-minute steps.
 //
-// A Sample is what was counted at one moment, a Summary what happened between
-// two of them, a Book the history of a node's instances. Changes of role have
-// times of their own, since a failover may be shorter than a step. Nothing here
-// reads a clock or the kernel, and no text of a statement is kept: a digest is
-// known by its ID alone.
+// A Sample contains the counters at one time, a Summary is the difference between two samples, and a
+// Book contains the histories of a node's instances. Role changes have their own timestamps, because a
+// failover can be shorter than a step. The package reads neither the clock nor the kernel. Steps store
+// digest IDs, but no statement texts.
 package trend

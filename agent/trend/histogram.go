@@ -7,18 +7,17 @@ import (
 	"time"
 )
 
-// Histogram counts durations by the bounds of a Prometheus native histogram:
-// of schema s, the key i stands for (2^((i-1)/2^s), 2^(i/2^s)] seconds.
+// Histogram counts durations in the buckets of a Prometheus native histogram. With schema s, bucket i
+// covers (2^((i-1)/2^s), 2^(i/2^s)] seconds.
 type Histogram struct {
 	Schema  int
 	Buckets map[int]uint64
 }
 
-// maxSchema is the finest schema Prometheus knows; the coarsest is its negative
-// half.
+// maxSchema is the highest resolution that Prometheus supports. The lowest is -maxSchema/2.
 const maxSchema = 8
 
-// add counts other's buckets in as well; both have one schema.
+// add adds buckets that have the same schema as h.
 func (h *Histogram) add(other map[int]uint64) {
 	if h.Buckets == nil {
 		h.Buckets = make(map[int]uint64, len(other))
@@ -28,7 +27,7 @@ func (h *Histogram) add(other map[int]uint64) {
 	}
 }
 
-// minus is what was counted since old. A bucket that fell was begun again.
+// minus returns the increase since old. A bucket that decreased is treated as reset.
 func (h Histogram) minus(old Histogram) Histogram {
 	out := Histogram{Schema: h.Schema}
 	for i, n := range h.Buckets {
@@ -42,8 +41,7 @@ func (h Histogram) minus(old Histogram) Histogram {
 	return out
 }
 
-// Quantile returns the duration that the share q (0 to 1) of what was counted
-// did not exceed, interpolated within its bucket; 0 when nothing was counted.
+// Quantile returns the quantile q (0 to 1), interpolated within its bucket, or 0 for an empty histogram.
 func (h Histogram) Quantile(q float64) time.Duration {
 	var count float64
 	for _, n := range h.Buckets {
@@ -60,8 +58,7 @@ func (h Histogram) Quantile(q float64) time.Duration {
 		if n == 0 {
 			continue
 		}
-		// The bounds grow by a constant factor, so the place within a bucket is
-		// taken on that scale, as Prometheus does.
+		// Bucket bounds grow exponentially, so interpolate on a logarithmic scale, as Prometheus does.
 		last = math.Exp2((float64(i) - 1 + (rank-below)/n) * width)
 		if below+n >= rank {
 			break
@@ -71,7 +68,7 @@ func (h Histogram) Quantile(q float64) time.Duration {
 	return seconds(last)
 }
 
-// seconds converts without overflow.
+// seconds converts seconds to a duration without overflow.
 func seconds(s float64) time.Duration {
 	ns := s * float64(time.Second)
 	switch {
@@ -83,8 +80,8 @@ func seconds(s float64) time.Duration {
 	return time.Duration(ns)
 }
 
-// grown is by how much a counter grew. One that fell was begun again from zero
-// in between, so all it holds is new.
+// grown returns the increase of a counter. A decrease means that the counter was reset, so the increase
+// is its current value.
 func grown[T uint64 | int64 | time.Duration](now, old T) T {
 	if now < old {
 		return max(now, 0)

@@ -7,34 +7,33 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// maxRoles is how many changes are kept of an instance: a server that comes and goes at each
-// probe has no more.
+// maxRoles limits the role changes kept per instance, so that a flapping server uses bounded memory.
 const maxRoles = 64
 
-// RoleStep is what active probes found of a server from one moment on, until the next.
+// RoleStep is the state of a server according to active probes. It is valid until the next RoleStep.
 type RoleStep struct {
-	// Since is when that was found first, After when what was before it was found last: it
-	// changed between the two. After is zero where nothing was known before.
+	// Since is when this state was first seen, and After is when the previous state was last seen. The
+	// change happened in between. After is zero if there is no previous observation.
 	Since, After time.Time
-	// Known is false where nobody is asked any more, or nothing tells it. Up says that the
-	// server answered.
+	// Known is false if the server is no longer probed or there is no result. Up is true if the server
+	// responded.
 	Known, Up bool
 	// Role is state.RolePrimary, state.RoleReplica or empty.
 	Role string
 }
 
-// roles follows what probes find of one instance.
+// roles tracks the probe results of one instance.
 type roles struct {
 	steps []RoleStep
-	// heard is when the newest step was found to hold last, before the time before that.
+	// heard is the time of the latest observation, and before is the time of the previous one.
 	heard, before time.Time
 	pid           int
 }
 
-// hear takes note of an instance as it is in a snapshot of that time.
+// hear records the instance's probe result from a snapshot.
 func (r *roles) hear(in *state.InstanceStatus, now time.Time) {
 	if in.MainPID != r.pid && r.pid != 0 {
-		r.gone(now) // another server took its place: the answers there are were the former's
+		r.gone(now) // the server restarted, so existing probe results are stale
 	}
 	r.pid = in.MainPID
 	next := RoleStep{Since: now}
@@ -47,7 +46,7 @@ func (r *roles) hear(in *state.InstanceStatus, now time.Time) {
 	r.push(next)
 }
 
-// gone notes that there is no server.
+// gone records that the server is not running.
 func (r *roles) gone(now time.Time) {
 	if len(r.steps) > 0 {
 		r.push(RoleStep{Since: now, Known: true})
@@ -60,12 +59,12 @@ func (r *roles) push(next RoleStep) {
 		last = r.steps[n-1]
 	}
 	if !next.Known && !last.Up {
-		return // who did not answer has not come back because nobody asks
+		return // a server that was down stays down when probing stops
 	}
 	if next.Known != last.Known || next.Up != last.Up || next.Role != last.Role {
 		next.After = r.heard
 		if next.Since.Equal(r.heard) {
-			next.After = r.before // what a probe found can show a little later than that it ended
+			next.After = r.before // a probe's result can appear in a later snapshot than its end time
 		}
 		r.steps = append(r.steps, next)
 		r.steps = slices.Delete(r.steps, 0, max(0, len(r.steps)-maxRoles))
@@ -75,7 +74,7 @@ func (r *roles) push(next RoleStep) {
 	}
 }
 
-// answered is when a server was asked last, whether or not it answered.
+// answered returns when the latest probe ended, successfully or not. It ignores write probes.
 func answered(a *state.Active) (at time.Time) {
 	for _, p := range a.Probes {
 		if p.Kind != state.ProbeWrite && p.Ended.After(at) {

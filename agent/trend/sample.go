@@ -7,13 +7,13 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// Wait is one thing that an instance waits for.
+// Wait is a resource that an instance can wait for.
 type Wait int
 
 // The waits, in the order in which they are shown.
 const (
-	// Throttled is the time that the cgroup's run queues were held back by
-	// cpu.max, added up over CPUs (cpu.stat, kernel/sched/fair.c).
+	// Throttled is the time that cpu.max throttled the cgroup, summed over CPUs (cpu.stat,
+	// kernel/sched/fair.c).
 	Throttled Wait = iota
 	// RunQueue is the time that its threads were runnable and not running, added
 	// up over threads.
@@ -22,16 +22,16 @@ const (
 	// I/O and for memory ("some" of io.pressure and memory.pressure).
 	IO
 	Memory
-	// Fsync is the time that its threads were within fsync, added up; a Sample
-	// has it in its latency alone.
+	// Fsync is the time spent in fsync, summed over threads. A Sample stores it in its Fsync field, not
+	// in Waits.
 	Fsync
-	// Client is the time that it waited for clients to take its replies.
+	// Client is the time spent waiting for clients to read replies.
 	Client
-	// WaitCount is how many there are.
+	// WaitCount is the number of Wait values.
 	WaitCount
 )
 
-// waitNames are those used on the wire.
+// waitNames contains the names that the API uses.
 var waitNames = [WaitCount]string{"throttled", "run-queue", "io", "memory", "fsync", "client"}
 
 // String returns the name used on the wire.
@@ -42,32 +42,31 @@ func (w Wait) String() string {
 	return waitNames[w]
 }
 
-// WaitOf is the wait of that name; false where there is none.
+// WaitOf returns the Wait with the given name, or false if the name is unknown.
 func WaitOf(name string) (Wait, bool) {
 	i := slices.Index(waitNames[:], name)
 	return Wait(i), i >= 0
 }
 
-// Meter is a time that adds up, where it is measured at all.
+// Meter is a cumulative time. Known is false if it is not measured.
 type Meter struct {
 	Known bool
 	Total time.Duration
 }
 
-// Counts are those of all statements of an instance, or of one digest's.
+// Counts contains the statement counters of an instance or of one digest.
 type Counts struct {
 	Calls, Errors, Rows uint64
-	// Busy is the time spent on all of them; per second it is the average number
-	// of statements at work.
+	// Busy is the total statement time. Its rate is the average number of running statements.
 	Busy time.Duration
-	// Batched and Abandoned are among Calls. Batched calls have no part in Busy, Rows and Errors.
+	// Batched and Abandoned are included in Calls. Batched calls do not contribute to Busy, Rows or
+	// Errors.
 	Batched, Abandoned uint64
-	// Time splits Busy. That of an instance includes its logins.
+	// Time breaks Busy down by wait class. For an instance, it also includes logins.
 	Time state.TimeSplit
 }
 
-// minus is what was counted since old. If the calls fell, all of it was begun
-// again.
+// minus returns the increase since old. If Calls decreased, all counters are treated as reset.
 func (c Counts) minus(old Counts) Counts {
 	if c.Calls < old.Calls {
 		return c
@@ -88,10 +87,10 @@ func (c *Counts) add(other Counts) {
 	c.Time = c.Time.Plus(other.Time)
 }
 
-// Timed is the number of calls that have a duration of their own.
+// Timed returns the number of calls that were timed individually.
 func (c Counts) Timed() uint64 { return c.Calls - min(c.Calls, c.Batched) }
 
-// Mean is the mean duration of the timed calls, 0 where there were none.
+// Mean returns the mean duration of the timed calls, or 0 if there are none.
 func (c Counts) Mean() time.Duration {
 	if c.Timed() == 0 {
 		return 0
@@ -99,25 +98,25 @@ func (c Counts) Mean() time.Duration {
 	return time.Duration(float64(c.Busy) / float64(c.Timed()))
 }
 
-// Digest is what was counted of one digest.
+// Digest contains the cumulative counters of one digest.
 type Digest struct {
 	ID, Operation, Text string
 	Counts
 	Histogram Histogram
 }
 
-// Gauges are what is so at one moment. Of an interval, they are the highest.
+// Gauges contains instantaneous values. In a Summary, each is the maximum over the interval.
 type Gauges struct {
 	InFlight, OpenTransactions, Connections int
 	OldestInFlight, OldestTransaction       time.Duration
-	// Blocked are those in flight that wait for their client: see state.Statements.
+	// Blocked counts the running statements that are waiting for their client. See state.Statements.
 	Blocked                     int
 	OldestBlocked, OldestAtWork time.Duration
 	// Encrypted and RemotePlain count connections: see state.Statements.
 	Encrypted, RemotePlain int
 }
 
-// highest is the higher of both, figure by figure.
+// highest returns the maximum of each field.
 func (g Gauges) highest(o Gauges) Gauges {
 	return Gauges{
 		InFlight: max(g.InFlight, o.InFlight), OpenTransactions: max(g.OpenTransactions, o.OpenTransactions),
@@ -128,24 +127,24 @@ func (g Gauges) highest(o Gauges) Gauges {
 	}
 }
 
-// Limits are what an instance may use and how much of its memory it does.
+// Limits contains an instance's resource limits and memory usage.
 type Limits struct {
-	// Known says that its cgroup could be read and is its own.
+	// Known is true if the instance's cgroup is readable and not shared.
 	Known bool
-	// CPUMillicores and MemoryBytes are its limits, 0 for none.
+	// CPUMillicores and MemoryBytes are the limits. 0 means unlimited.
 	CPUMillicores, MemoryBytes int64
-	// MemoryInUse is what reclaim cannot take back.
+	// MemoryInUse is the unreclaimable memory in bytes.
 	MemoryInUse int64
-	// LocalShare is the share of its memory on the NUMA node it is confined to;
-	// LocalKnown is false where it is confined to none.
+	// LocalShare is the share of memory on the NUMA node that the instance is pinned to. LocalKnown is
+	// false if it is not pinned to one node.
 	LocalKnown bool
 	LocalShare float64
-	// LocalWithCache says that the share is of the page cache, too, which a pin leaves
-	// where it is: so on cgroup version 1.
+	// LocalWithCache is true on cgroup v1, where LocalShare includes page cache, which pinning does not
+	// migrate.
 	LocalWithCache bool
 }
 
-// Latency is a distribution of how long something took, where it is measured.
+// Latency is a cumulative latency distribution. Known is false if it is not measured.
 type Latency struct {
 	Known     bool
 	Count     uint64
@@ -153,33 +152,33 @@ type Latency struct {
 	Histogram Histogram
 }
 
-// Replication is how far an instance is behind the one it follows.
+// Replication describes an instance's role and replication lag.
 type Replication struct {
-	// Role is what a probe was told; empty where none asks.
+	// Role is the role that the server reported to the active probe, or empty without a probe.
 	Role string
 	// ProbeFailing is set if an active probe exists and its latest login or read failed.
 	ProbeFailing bool
-	// Known says that the server tells a Delay, which no primary does.
+	// Known is true if the server reports a Delay. A primary never does.
 	Known bool
 	Delay time.Duration
-	// Bytes are those not yet applied; 0 where that is not known.
+	// Bytes is the amount of log that is not yet applied, or 0 if unknown.
 	Bytes uint64
-	// Silence is by how much its newest heartbeat is older than two periods, as one waits for
-	// the probe's next read when it is due; 0 without heartbeats.
+	// Silence is the age of the newest heartbeat minus two periods, or 0 without heartbeats. One period
+	// passes until the next write, and another until the probe reads it.
 	Silence time.Duration
-	// Stopped says that the server does not replicate although it should; then there is no Delay.
+	// Stopped is true if the server should be replicating but is not. Delay is then not set.
 	Stopped bool
 }
 
-// Sample is what had been counted of one instance at one moment.
+// Sample contains the counters of one instance at one time.
 type Sample struct {
 	Time             time.Time
 	ID, Name, Engine string
-	// Cgroup and MainPID tell a remade container and a restarted server.
+	// Cgroup changes when the container is recreated, and MainPID when the server restarts.
 	Cgroup  uint64
 	MainPID int
-	// Statements says that statements are timed and could be read; without it the
-	// figures of statements are zero because nobody looked.
+	// Statements is true if statement timing is enabled and readable. Otherwise the statement metrics
+	// are zero, which means unknown.
 	Statements bool
 	Total      Counts
 	Histogram  Histogram
@@ -195,29 +194,30 @@ type Sample struct {
 	Codes  map[string]uint64
 	Limits Limits
 	CPU    Meter
-	// OOMKills counts killed processes, where Limits are known.
+	// OOMKills counts OOM-killed processes. It is valid if Limits.Known is true.
 	OOMKills int64
-	// PodOOMKills counts those of its whole pod; nil where that is not known.
+	// PodOOMKills counts the OOM kills in the whole pod, or is nil if unknown.
 	PodOOMKills *int64
 	Waits       [WaitCount]Meter
 	// Fsync and Block are the latency of fsync and of block I/O.
 	Fsync, Block Latency
-	// UsageTime is when these two and the waits of Sampled were read, which is less often than
-	// all else; zero where that is not known. Lately is what they were before; nil where nobody told.
+	// UsageTime is when Fsync, Block and the sampled waits (see Wait.Sampled) were read, or zero if
+	// unknown. They are read less often than the other fields. Lately is their latest increase, or nil
+	// if it is not reported.
 	UsageTime   time.Time
 	Lately      *Lately
 	Replication Replication
-	// SeenBytes and SocketBytes are how much of the traffic was seen; 0 where
-	// the kernel does not tell.
+	// SeenBytes is the traffic that the probe observed, and SocketBytes is the sockets' total. They are
+	// 0 if the kernel does not report them.
 	SeenBytes, SocketBytes uint64
-	// Lost is of the whole node.
+	// Lost covers the whole node.
 	Lost Losses
 }
 
-// Sampled tells the waits that are not read in every tick.
+// Sampled reports whether the wait is read less often than once per tick.
 func (w Wait) Sampled() bool { return w == RunQueue || w == IO || w == Memory || w == Fsync }
 
-// Lately is what an instance waited for between the last two readings of the waits that are Sampled.
+// Lately is the increase of the sampled waits (see Wait.Sampled) between their last two readings.
 type Lately struct {
 	Length time.Duration
 	Waits  [WaitCount]Meter
@@ -236,26 +236,25 @@ func latelyOf(in *state.InstanceStatus) *Lately {
 	return &Lately{s.Length, s.Waits, s.Fsync.Count}
 }
 
-// Losses are what the statement timer did not count as it should.
+// Losses counts the data that the statement probe lost.
 type Losses struct {
-	// Known is false where nothing is timed and where the losses could not be read.
+	// Known is false if statement timing is off or the loss counters are unreadable.
 	Known bool
-	// Uncounted is how often a connection could not be followed or a statement not
-	// be counted: these are missing everywhere. Partial is how often a statement
-	// was counted without its text, its record or its error code.
+	// Uncounted is the number of connections and statements that are missing from all metrics. Partial
+	// is the number of statements that were counted without their text, record or error code.
 	Uncounted, Partial uint64
 }
 
-// LossesOf adds up the reasons of Lost in package bpf. One that it does not know,
-// of a newer agent, is taken for partial.
+// LossesOf sums the loss counters of package bpf, which are keyed by reason. An unknown reason from a
+// newer agent counts as Partial.
 func LossesOf(reasons map[string]uint64) Losses {
 	out := Losses{Known: len(reasons) > 0}
 	for reason, n := range reasons {
 		switch reason {
 		case "connections_full", "operations_full", "pids_full", "unreadable":
 			out.Uncounted += n
-		case "aborted": // a client hung up; nothing is missing
-		case "audit": // counted under another reason, too, or whole but for what it does
+		case "aborted": // the client disconnected; no data is missing
+		case "audit": // either counted under another reason too, or only the audit class is missing
 		default:
 			out.Partial += n
 		}
@@ -263,7 +262,7 @@ func LossesOf(reasons map[string]uint64) Losses {
 	return out
 }
 
-// minus is what was lost since old.
+// minus returns the losses since old.
 func (l Losses) minus(old Losses) Losses {
 	if !l.Known || !old.Known {
 		return Losses{}
@@ -275,13 +274,13 @@ func (l Losses) plus(o Losses) Losses {
 	return Losses{l.Known || o.Known, l.Uncounted + o.Uncounted, l.Partial + o.Partial}
 }
 
-// auth is the operation that is no statement.
+// auth is the operation name of logins, which do not count as statements.
 const auth = "auth"
 
 // operationSchema is the schema of state.Operation.Native.
 const operationSchema = 3
 
-// gaugesOf reads what is cheap to read in each tick.
+// gaugesOf extracts an instance's gauges. It is cheap enough to call on every tick.
 func gaugesOf(in *state.InstanceStatus) Gauges {
 	st := in.Statements
 	if st == nil {
@@ -295,13 +294,13 @@ func gaugesOf(in *state.InstanceStatus) Gauges {
 	}
 }
 
-// SampleOf takes an instance from a snapshot. It shares the snapshot's maps.
+// SampleOf builds an instance's Sample from a snapshot. The result shares maps with the snapshot.
 func SampleOf(s *state.Snapshot, in *state.InstanceStatus) Sample {
 	out := Sample{
 		Time: s.Time, ID: in.ID, Name: in.Name, Engine: string(in.Engine), Cgroup: in.Cgroup.ID, MainPID: in.MainPID,
 		Gauges: gaugesOf(in), Histogram: Histogram{Schema: operationSchema}, Lost: LossesOf(s.Probe.Lost),
 	}
-	// Where they could not be read, some of the operations may be there.
+	// If reading the statements failed, in.Operations may be incomplete, so ignore it.
 	if in.Statements != nil {
 		out.operations(in.Operations)
 		out.statements(in.Statements)
@@ -386,7 +385,7 @@ func (s *Sample) resources(in *state.InstanceStatus) {
 	s.Waits[Throttled] = Meter{true, r.CPUThrottled}
 }
 
-// usage takes what the kernel says of the instance's waits, where it says it.
+// usage copies the available wait times and I/O latencies into the sample.
 func (s *Sample) usage(u *state.Usage) {
 	if u == nil {
 		return
@@ -412,5 +411,5 @@ func (s *Sample) usage(u *state.Usage) {
 	}
 }
 
-// fsync is the name of its latency among those of I/O.
+// fsync is the name of the fsync entry in state.Usage.IO.
 const fsync = "fsync"

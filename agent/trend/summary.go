@@ -10,23 +10,24 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// DigestSummary is what one digest did in an interval.
+// DigestSummary contains the activity of one digest in an interval.
 type DigestSummary struct {
 	ID string
 	Counts
 	P99 time.Duration
-	// Before are its timed calls and their time up to the interval's begin.
+	// BeforeCalls and BeforeBusy are the digest's cumulative timed calls and time at the start of the
+	// interval.
 	BeforeCalls uint64
 	BeforeBusy  time.Duration
 }
 
-// Code is how often an error code came.
+// Code is an error code and its number of occurrences.
 type Code struct {
 	Code  string
 	Count uint64
 }
 
-// Quick is a Latency's figures in an interval.
+// Quick summarizes a Latency over an interval.
 type Quick struct {
 	Known bool
 	Count uint64
@@ -34,24 +35,24 @@ type Quick struct {
 	P99   time.Duration
 }
 
-// Mean is the mean, 0 where nothing was counted.
+// Mean returns the mean latency, or 0 if Count is 0.
 func (q Quick) Mean() time.Duration {
 	return Counts{Calls: q.Count, Busy: q.Sum}.Mean()
 }
 
-// Summary is what happened to one instance between two moments.
+// Summary contains the activity of one instance in an interval.
 type Summary struct {
 	Start  time.Time
 	Length time.Duration
-	// Restarts counts servers that took another's place, in the interval or in a gap before it.
+	// Restarts counts the server restarts in the interval, or in a gap immediately before it.
 	Restarts int
-	// Statements says that statements were read at both ends; without it their
-	// figures are zero. OOMKills are so where one end's Limits are not known.
+	// Statements is true if statements were read at both ends of the interval. Otherwise their metrics
+	// are zero. Similarly, OOMKills requires known Limits at both ends.
 	Statements bool
 	Total      Counts
 	// Unread is the part of Total that could not be read.
 	Unread state.Unread
-	// P50 and P99 of a summary that was made of several are the highest of theirs.
+	// P50 and P99 are latency percentiles. A merged summary has the maximum of its parts.
 	P50, P99 time.Duration
 	Gauges
 	Limits Limits
@@ -63,26 +64,26 @@ type Summary struct {
 	Replication  Replication
 	// PeerTraffic is set only in the steps of a Book.
 	PeerTraffic state.PeerTraffic
-	// Codes are the commonest error codes, the commonest first.
+	// Codes lists the most frequent error codes, in descending order.
 	Codes []Code
-	// Digests are the heaviest, heaviest first, those that stand for others among
-	// them.
+	// Digests lists the digests with the most total time, in descending order. It can include aggregates
+	// such as "other".
 	Digests []DigestSummary
-	// Running are the oldest statements in flight at the end, without their texts. Of several intervals, they
-	// are those of the one that had the oldest.
+	// Running lists the oldest running statements at the end of the interval, without texts. A merged
+	// summary has the list that contains the oldest statement.
 	Running []state.RunningStatement
-	// Other figures by which the page says what it could not see.
+	// These fields show how complete the measurements are. See Sample.
 	SeenBytes, SocketBytes uint64
 	Lost                   Losses
 }
 
-// End is when the interval was over.
+// End returns the end time of the interval.
 func (s *Summary) End() time.Time { return s.Start.Add(s.Length) }
 
 // ErrorsUnknown reports whether Total.Errors is only a lower bound, because replies were not read.
 func (s *Summary) ErrorsUnknown() bool { return s.Unread.HidesErrors(s.Total.Calls) }
 
-// Rate is n per second of the interval.
+// Rate divides n by the interval's length in seconds.
 func (s *Summary) Rate(n uint64) float64 {
 	if s.Length <= 0 {
 		return 0
@@ -90,8 +91,8 @@ func (s *Summary) Rate(n uint64) float64 {
 	return float64(n) / s.Length.Seconds()
 }
 
-// Load is d per second of the interval: the average number of whatever d is the
-// time of.
+// Load divides d by the interval's length. The result is an average concurrency, such as busy CPUs or
+// active sessions.
 func (s *Summary) Load(d time.Duration) float64 {
 	if s.Length <= 0 {
 		return 0
@@ -99,12 +100,12 @@ func (s *Summary) Load(d time.Duration) float64 {
 	return d.Seconds() / s.Length.Seconds()
 }
 
-// codes is how many error codes a summary names.
+// codes is the maximum number of error codes in a summary.
 const codes = 4
 
-// Between is what happened from old to now, with the given number of digests.
-// A clock that did not go forward gives a summary without length. What could not
-// be read at one of both ends is left out: it would begin from zero.
+// Between summarizes the interval between two samples, and keeps the given number of digests. Length is
+// 0 if the clock did not advance. A metric that is missing from either sample is omitted, because its
+// whole total would look like an increase.
 func Between(old, now *Sample, digests int) Summary {
 	out := Summary{
 		Start: old.Time, Length: max(0, now.Time.Sub(old.Time)), Statements: old.Statements && now.Statements,
@@ -118,7 +119,7 @@ func Between(old, now *Sample, digests int) Summary {
 		out.Restarts = 1
 		out.OOMKills = podKills(old, now)
 	}
-	// A cgroup made again counts from zero, however far its counters have come.
+	// A recreated cgroup counts from zero, even if its counters already exceed the old values.
 	before := *old
 	if now.Cgroup != old.Cgroup {
 		before.CPU.Total, before.OOMKills = 0, 0
@@ -133,7 +134,8 @@ func Between(old, now *Sample, digests int) Summary {
 	for w := range out.Waits {
 		out.Waits[w] = meter(before.Waits[w], now.Waits[w])
 	}
-	// Where it is read less often than there are steps, it stays in the step in which it was.
+	// Rescale the sampled waits, unless they are read less often than once per step. In that case, the
+	// whole increase belongs to the step that saw it.
 	if !old.UsageTime.IsZero() && now.Lately != nil && now.Lately.Length > 0 && now.Lately.Length <= out.Length {
 		out.spread(now.UsageTime.Sub(old.UsageTime))
 	}
@@ -141,8 +143,8 @@ func Between(old, now *Sample, digests int) Summary {
 	return out
 }
 
-// podKills are the kills in the pod of a server that has been replaced. A kill that ends a
-// container is counted there alone: the container's own count goes with it.
+// podKills returns the pod's OOM kills between two samples. If a kill ends a container, only the pod's
+// counter shows it, because the container's cgroup is removed.
 func podKills(old, now *Sample) int64 {
 	if old.PodOOMKills == nil || now.PodOOMKills == nil {
 		return 0
@@ -150,7 +152,8 @@ func podKills(old, now *Sample) int64 {
 	return grown(*now.PodOOMKills, *old.PodOOMKills)
 }
 
-// spread makes what was Sampled over another time than the summary's as much a second in this.
+// spread rescales the sampled waits from their measurement period to the summary's length, preserving
+// their rates.
 func (s *Summary) spread(over time.Duration) {
 	if over <= 0 {
 		return
@@ -186,8 +189,7 @@ func (s *Summary) statements(old, now *Sample, digests int) {
 	s.Digests = digestsBetween(old, now, digests)
 }
 
-// meter is known only where both are: what had been counted when measuring
-// began says nothing of the interval.
+// meter returns the increase between two readings. The result is unknown unless both are known.
 func meter(old, now Meter) Meter {
 	if !now.Known || !old.Known {
 		return Meter{}
@@ -235,7 +237,8 @@ func digestsBetween(old, now *Sample, keep int) []DigestSummary {
 	return out
 }
 
-// heaviest sorts by load and keeps so many. The rest is given back.
+// heaviest returns the digests with the most total time. It copies them, so that the rest can be garbage
+// collected.
 func heaviest(d []DigestSummary, keep int) []DigestSummary {
 	slices.SortFunc(d, func(a, b DigestSummary) int {
 		return cmp.Or(cmp.Compare(b.Busy, a.Busy), cmp.Compare(b.Calls, a.Calls), cmp.Compare(a.ID, b.ID))
@@ -251,9 +254,8 @@ func commonest(c []Code) []Code {
 	return slices.Clip(c)
 }
 
-// Merge makes one summary of several in their order, with the given number of
-// digests. Gauges and percentiles are the highest, limits and replication those
-// of the last.
+// Merge combines chronologically ordered summaries, and keeps the given number of digests. Gauges and
+// percentiles take the maximum. Limits and replication come from the last summary.
 func Merge(all []Summary, digests int) Summary {
 	if len(all) == 0 {
 		return Summary{}
@@ -319,9 +321,9 @@ func (q Quick) plus(o Quick) Quick {
 	return Quick{q.Known || o.Known, q.Count + o.Count, q.Sum + o.Sum, max(q.P99, o.P99)}
 }
 
-// ApplicationsUseTLS reports whether a statement fault would miss the applications of these steps,
-// because they use TLS. Plaintext over a unix socket or loopback, as from health checks, does not
-// count, and a remote plaintext client, such as an exporter, does not outweigh the others.
+// ApplicationsUseTLS reports whether the applications in these steps use TLS, so that a statement fault
+// would not affect them. It ignores plaintext over Unix sockets and loopback, such as health checks. A
+// minority of remote plaintext clients, such as an exporter, does not change the result.
 func ApplicationsUseTLS(steps []Summary) bool {
 	all := Merge(steps, 0)
 	if all.Unread.Encrypted == 0 && all.Encrypted == 0 {
