@@ -1,7 +1,7 @@
 package numa
 
-// apart is for what must never suffer together: who finds another of its cluster on each node is
-// refused.
+// apart is the strict anti-affinity policy. It never places an instance on a node that has another
+// member of its cluster.
 var apart = Policy{
 	Name:  "apart",
 	Help:  "like spread, but rejects the placement if every node with capacity already has an instance of the same cluster, in any role",

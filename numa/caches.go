@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// cpuDir is where the kernel describes one CPU.
+// cpuDir returns the sysfs directory of a CPU.
 func (r *reader) cpuDir(cpu int) string {
 	return filepath.Join(r.sys, "devices/system/cpu", "cpu"+strconv.Itoa(cpu))
 }
@@ -34,10 +34,9 @@ func (r *reader) caches(cpus CPUSet) ([]CPUSet, error) {
 	return caches, nil
 }
 
-// lastLevelCache returns the CPUs that share the highest cache of one of them,
-// and none where the machine does not say, as some virtual ones. Which index
-// that cache has differs between machines, and whatever the firmware left out
-// has no file (drivers/base/cacheinfo.c, cache_default_attrs_is_visible).
+// lastLevelCache returns the CPUs that share a last-level cache with cpu. The set is empty if the
+// machine does not report caches, as on some VMs. The cache's index varies by machine, and attributes
+// that the firmware omits have no file (drivers/base/cacheinfo.c, cache_default_attrs_is_visible).
 func (r *reader) lastLevelCache(cpu int) (CPUSet, error) {
 	dir := filepath.Join(r.cpuDir(cpu), "cache")
 	entries, err := os.ReadDir(dir)
@@ -80,8 +79,8 @@ func (r *reader) lastLevelCache(cpu int) (CPUSet, error) {
 	return last, nil
 }
 
-// sockets returns the physical packages of cpus in ascending order. A machine
-// that does not know them has no file, or the number -1.
+// sockets returns the physical package IDs of cpus in ascending order. If an ID is unknown, its file is
+// missing or contains -1.
 func (r *reader) sockets(cpus CPUSet) ([]int, error) {
 	var sockets []int
 	for _, cpu := range cpus.cpus {

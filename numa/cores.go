@@ -13,7 +13,7 @@ func runsOn(n *Node, w *Workload) CPUSet {
 	return CPUSet{}
 }
 
-// wholeCores returns all CPUs of the cores that some of cpus are in.
+// wholeCores expands cpus to include all sibling threads of their cores.
 func wholeCores(n *Node, cpus CPUSet) CPUSet {
 	var whole []int
 	for _, core := range n.Cores {
@@ -33,13 +33,12 @@ func touches(cpus CPUSet, core []int) bool {
 	return false
 }
 
-// ownCPUs is how many CPUs one of so many equal parts of w needs for itself.
+// ownCPUs returns how many dedicated CPUs w needs per node when it spans the given number of nodes.
 func ownCPUs(w *Workload, parts int64) int64 {
 	return max(1, part(part(w.CPUMillicores, parts), 1000))
 }
 
-// threads is how many CPUs a workload that has its cores in such a way gets of
-// them.
+// threads returns how many CPUs the cores provide in the given mode.
 func threads(cores [][]int, how Cores) int64 {
 	if how == OneThread {
 		return int64(len(cores))
@@ -51,13 +50,13 @@ func threads(cores [][]int, how Cores) int64 {
 	return n
 }
 
-// yields says whether w may be kept off cores of its nodes, see OwnCores. Who is confined to certain
-// CPUs stays there.
+// yields reports whether cores can be taken from w and dedicated to another workload (see OwnCores). A
+// workload that is pinned to specific CPUs keeps them.
 func (w *Workload) yields() bool {
 	return w.Cores == SharedCores && w.CPUMillicores > 0 && w.CPUs.Len() == 0
 }
 
-// freeCores returns the cores of a node that somebody can have alone.
+// freeCores returns the cores of node i that can be dedicated to a workload.
 func (l *Ledger) freeCores(i int) [][]int {
 	n := l.accounts[i].node
 	var used CPUSet
@@ -75,8 +74,9 @@ func (l *Ledger) freeCores(i int) [][]int {
 	return free
 }
 
-// lacksCores says how many CPUs in cores of its own node i is short of for one of so many equal parts
-// of w, and how much CPU, in millicores, the others there would then lack.
+// lacksCores returns what node i lacks to give w dedicated cores, when w spans the given number of
+// nodes. own is the number of missing dedicated CPUs. cpu is the resulting shortage for the other
+// workloads, in millicores.
 func (l *Ledger) lacksCores(i int, w *Workload, parts int64) (own, cpu int64) {
 	a, free, need := &l.accounts[i], l.freeCores(i), ownCPUs(w, parts)
 	own = max(0, need-threads(free, w.Cores))
@@ -84,8 +84,9 @@ func (l *Ledger) lacksCores(i int, w *Workload, parts int64) (own, cpu int64) {
 	return own, max(0, -subtract(a.cpu-taken*1000, min(own, maxCPU)*1000))
 }
 
-// CPUs returns those for a workload that stays on its Nodes: cores of its own, if it asks for some, else all
-// that are nobody's own. So it does where nodes have too few for it; missing says what they lack.
+// CPUs returns the CPU set for a workload that stays on its Nodes: dedicated cores if it requests them,
+// otherwise all shared CPUs. If there are too few free cores, it returns the shared CPUs, and missing
+// describes the shortage.
 func (l *Ledger) CPUs(w *Workload) (cpus CPUSet, missing []Rejection) {
 	has, parts := *w, int64(w.Nodes.Len())
 	for i := range l.accounts {
@@ -106,8 +107,8 @@ func (l *Ledger) CPUs(w *Workload) (cpus CPUSet, missing []Rejection) {
 	return cpus, missing
 }
 
-// unlimited returns who keeps others from having so many more cores of node i alone, since nobody knows
-// how many it needs itself.
+// unlimited returns the IDs of the workloads on node i that have no CPU reservation. Their demand is
+// unknown, so their cores cannot be dedicated. It returns nil if no CPUs are lacking.
 func (l *Ledger) unlimited(i int, lacking int64) []string {
 	var ids []string
 	for j := range l.placed {
@@ -119,8 +120,8 @@ func (l *Ledger) unlimited(i int, lacking int64) []string {
 	return ids
 }
 
-// cpusFor returns the CPUs for one of so many equal parts of w on a node that
-// has room for it: all that are nobody's own, or cores for itself.
+// cpusFor returns w's CPUs on node i, when w spans the given number of nodes: either dedicated cores or
+// all shared CPUs. The node must have enough capacity.
 func (l *Ledger) cpusFor(i int, w *Workload, parts int64) CPUSet {
 	n := l.accounts[i].node
 	if w.Cores != SharedCores {
@@ -135,9 +136,9 @@ func (l *Ledger) cpusFor(i int, w *Workload, parts int64) CPUSet {
 	return open
 }
 
-// chooseCores takes cores until w has need CPUs: first those that it has, then
-// those of the last-level cache that has the fewest too many, and where none has
-// enough, of the one that has the most.
+// chooseCores selects free cores that provide the needed number of CPUs. It prefers the cores that w
+// already uses. It then uses the last-level cache that fits most tightly or, if none is large enough,
+// the one with the most free CPUs.
 func chooseCores(n *Node, free [][]int, w *Workload, need int64) CPUSet {
 	var chosen []int
 	take := func(from func(core []int) bool) {
@@ -168,7 +169,7 @@ func chooseCores(n *Node, free [][]int, w *Workload, need int64) CPUSet {
 				best, most = cache, t
 			}
 		}
-		if most == 0 { // the caches are not known, or w was promised more than there is
+		if most == 0 { // the caches are unknown, or no free cores remain
 			take(func([]int) bool { return true })
 			break
 		}

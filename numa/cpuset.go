@@ -7,9 +7,8 @@ import (
 	"strings"
 )
 
-// maxCPU is the highest CPU number ParseCPUSet accepts. The kernel's largest
-// NR_CPUS is 8192; the bound keeps a damaged file from asking for memory
-// without end.
+// maxCPU is the highest CPU number that ParseCPUSet accepts. The kernel's largest NR_CPUS is 8192. The
+// limit prevents a corrupt file from causing a huge allocation.
 const maxCPU = 1<<16 - 1
 
 // CPUSet is an immutable set of CPU numbers (or of NUMA node numbers, which
@@ -18,8 +17,8 @@ type CPUSet struct {
 	cpus []int // ascending, no duplicates; nil when empty
 }
 
-// NewCPUSet returns the set of the given CPU numbers, in any order. Negative
-// numbers are left out: no CPU has one.
+// NewCPUSet returns the set of the given CPU numbers, which can be in any order. It ignores negative
+// numbers.
 func NewCPUSet(cpus ...int) CPUSet {
 	sorted := make([]int, 0, len(cpus))
 	for _, c := range cpus {
@@ -59,8 +58,7 @@ func ParseCPUSet(list string) (CPUSet, error) {
 		if high < low {
 			return CPUSet{}, fmt.Errorf("parse CPU list %q: range %q is in descending order", list, item)
 		}
-		// A list of overlapping ranges is legal but must not grow beyond what
-		// a set can hold.
+		// Overlapping ranges are valid. Remove duplicates to bound memory usage.
 		if len(cpus)+high-low > 2*maxCPU {
 			cpus = NewCPUSet(cpus...).cpus
 		}
@@ -106,10 +104,10 @@ func (s CPUSet) String() string {
 // Len returns the number of CPUs in the set.
 func (s CPUSet) Len() int { return len(s.cpus) }
 
-// List returns the CPU numbers in ascending order. The slice is the caller's.
+// List returns a copy of the CPU numbers in ascending order.
 func (s CPUSet) List() []int { return slices.Clone(s.cpus) }
 
-// Contains says whether cpu is in the set.
+// Contains reports whether cpu is in the set.
 func (s CPUSet) Contains(cpu int) bool {
 	_, found := slices.BinarySearch(s.cpus, cpu)
 	return found
@@ -140,10 +138,10 @@ func (s CPUSet) filter(keep func(int) bool) CPUSet {
 	return CPUSet{cpus: cpus}
 }
 
-// Equal says whether both sets hold the same CPUs.
+// Equal reports whether both sets contain the same CPUs.
 func (s CPUSet) Equal(o CPUSet) bool { return slices.Equal(s.cpus, o.cpus) }
 
-// First returns the lowest number of the set, and -1 where it is empty.
+// First returns the lowest number in the set, or -1 if the set is empty.
 func (s CPUSet) First() int {
 	if len(s.cpus) == 0 {
 		return -1

@@ -8,15 +8,15 @@ import (
 
 // Device is a disk or a network device.
 type Device struct {
-	// Name is the kernel's, such as "nvme0n1p1".
+	// Name is the kernel's device name, such as "nvme0n1p1".
 	Name string
-	// Nodes are the NUMA nodes to which it is attached: several for a volume on several disks,
-	// and none where the machine does not say.
+	// Nodes are the NUMA nodes that the device is attached to. A volume on several disks can have
+	// several. The set is empty if the machine does not report it.
 	Nodes CPUSet
 }
 
-// Near returns the nodes to which the disk of these numbers is attached. Of one that is reached
-// over the network, and where nobody knows, they are those of the network devices.
+// Near returns the NUMA nodes of the disk with the given "major:minor" number. For a network disk or an
+// unknown location, it returns the nodes of the network interfaces.
 func (t *Topology) Near(disk string) CPUSet {
 	near := t.Disks[disk].Nodes
 	if near.Len() > 0 {
@@ -28,8 +28,8 @@ func (t *Topology) Near(disk string) CPUSet {
 	return near
 }
 
-// devices looks to which nodes devices are attached. What cannot be read is as if the machine did
-// not say it: nothing that is placed depends on it.
+// devices reads the NUMA nodes of disks and network interfaces. It treats read errors as an unknown
+// location, because device locality is only a preference.
 func (r *reader) devices(t *Topology) {
 	r.attached = map[string]CPUSet{}
 	for _, numbers := range names(filepath.Join(r.sys, "dev/block")) {
@@ -44,7 +44,7 @@ func (r *reader) devices(t *Topology) {
 		link := filepath.Join(r.sys, "class/net", name)
 		state, err := os.ReadFile(filepath.Join(link, "operstate"))
 		if err != nil || strings.TrimSpace(string(state)) == "down" {
-			continue // nobody is reached by it
+			continue // the interface carries no traffic
 		}
 		if nodes := r.nodesOf(target(link)); nodes.Len() > 0 {
 			t.Interfaces = append(t.Interfaces, Device{name, nodes})
@@ -52,9 +52,9 @@ func (r *reader) devices(t *Topology) {
 	}
 }
 
-// nodesOf returns the nodes to which the device with a directory below /sys/devices is attached.
-// The bus knows, whose directory is one above it; its -1 says that the firmware does not. Of a
-// volume or array the disks know, and of an NVMe disk that may have several ways its controllers.
+// nodesOf returns the NUMA nodes of the device at dir, which is below /sys/devices. The numa_node file
+// is in the directory of a parent bus device, and contains -1 if the firmware reports no node. A volume
+// or RAID array has the nodes of its disks, and a multipath NVMe disk those of its controllers.
 func (r *reader) nodesOf(dir string) CPUSet {
 	if !strings.HasPrefix(dir, filepath.Join(r.sys, "devices")+"/") {
 		return CPUSet{}
@@ -62,7 +62,7 @@ func (r *reader) nodesOf(dir string) CPUSet {
 	if nodes, known := r.attached[dir]; known {
 		return nodes
 	}
-	r.attached[dir] = CPUSet{} // nothing is made of itself, whatever the links say
+	r.attached[dir] = CPUSet{} // prevents infinite recursion if the links form a cycle
 	nodes := CPUSet{}
 	if id, err := readInt(filepath.Join(dir, "numa_node")); err == nil {
 		nodes = NewCPUSet(int(id))
@@ -77,11 +77,11 @@ func (r *reader) nodesOf(dir string) CPUSet {
 	return nodes
 }
 
-// madeOf returns the directories of what a block device is made of.
+// madeOf returns the sysfs directories of a block device's underlying devices.
 func madeOf(dir string) []string {
 	in, prefix := filepath.Join(dir, "slaves"), ""
 	if strings.HasPrefix(filepath.Base(dir), "nvme-subsys") {
-		in, prefix = dir, "nvme" // beside them are the disks, which are no links
+		in, prefix = dir, "nvme" // controllers are symbolic links; disks have the same prefix but are directories
 	}
 	var parts []string
 	for _, name := range names(in) {
@@ -92,7 +92,7 @@ func madeOf(dir string) []string {
 	return parts
 }
 
-// names lists a directory in the order of names, nothing where there is none.
+// names returns the sorted entries of a directory, or nil if it cannot be read.
 func names(dir string) []string {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -105,7 +105,7 @@ func names(dir string) []string {
 	return all
 }
 
-// target is where a link of sysfs leads, "" for what is none.
+// target resolves a relative symbolic link in sysfs. It returns "" if the path is not a link.
 func target(link string) string {
 	to, err := os.Readlink(link)
 	if err != nil {

@@ -1,39 +1,38 @@
-// Package numa reads the memory topology of a machine and decides on which
-// NUMA node a database instance should live.
+// Package numa reads a machine's memory topology and chooses NUMA nodes for database instances. In this
+// package, "node" always means a NUMA node.
 //
-// It has two halves that meet in Topology. Read takes the topology from /sys
-// (or from a fixture with the same layout); Place takes a topology, the
-// instances already placed and one request, and answers with a Placement or
-// with an error that says, node by node, what is missing. Whoever places many
-// keeps a Ledger.
+// Read builds a Topology from /sys, or from a fixture with the same layout. Place takes a topology, the
+// existing workloads and one request. It returns a Placement, or an error that lists what each node
+// lacks. Use a Ledger to place many workloads.
 //
-// Place is pure: it reads no file and no clock, it computes in integers, and
-// it walks slices in a fixed order, so the same question always has the same
-// answer and whoever holds the inputs can check it. It places one workload and
-// never moves another; one that has room where it is stays there, whatever the
-// policy. An instance on several nodes counts as an equal part on each, since
-// its threads, and with them its memory, spread over all.
+// Place is deterministic, so its result can be reproduced from its inputs. It reads no files or clocks,
+// uses integer arithmetic and iterates in a fixed order. It never moves other workloads. Under every
+// policy, a workload stays on its current node if it still fits. A workload on several nodes counts
+// equally on each, because its threads and memory spread over all of them.
 //
-// An instance that runs and is confined to no node yet gets, of the nodes with room, the one to
-// which the least of its memory has to move, counted in quarters of what is set aside for it. Only
-// keeping a cluster apart, which the policies spread and apart do, goes before that.
+// # Ranking
 //
-// Then come the nodes that it leaves below their blue lines, where whoever asks has such lines
-// (package agent/pool): from others it might soon be moved off again. Nobody is refused for that.
+// Among the nodes with enough capacity, cluster anti-affinity (the spread and apart policies) has the
+// highest priority. Next, a running instance that is not pinned yet prefers the node that requires the
+// least memory migration, measured in quarters of its reservation.
 //
-// Among equals it gets one of those nearest to the disk with its
-// data, or to the network where nobody knows where the disk is (-1 in numa_node, a network
-// file system). That goes behind keeping a cluster apart and before the best fit. Nobody is
-// refused or moved for it, and the policy spread heeds it only between nodes that are about
-// as empty as one another, since all would end up beside one disk.
+// Next come the nodes that would stay below their blue threshold, if the caller sets one (package
+// agent/pool). On a fuller node, rebalancing might soon move the instance again. This preference never
+// causes a rejection.
 //
-// Moving is for Plan alone, which nobody has to ask. It proposes moves that relieve
-// a node, bring apart what is to be apart, or make room for an instance of a usual
-// size, within a Budget.
+// Next come the nodes nearest to the data disk, or to the network interfaces if the disk's location is
+// unknown (-1 in numa_node, or a network file system). This preference never causes a rejection or a
+// move. The spread policy applies it only between nodes with similar free capacity, because all
+// instances would otherwise gather near one disk. The best fit is the last criterion.
 //
-// On 1,000 machines of 4 nodes, three quarters full with 22,000 instances, over 30
-// days in which two thirds of 66,000 leave again (`mooringctl simulate`), so much of
-// all is free and of no use to instances of usual sizes:
+// # Rebalancing
+//
+// Plan is optional. Within a Budget, it proposes moves that reduce overcommitment, restore
+// anti-affinity, or free capacity for instances of typical sizes.
+//
+// The table shows stranded capacity, which is free but unusable for typical instance sizes. It comes
+// from `mooringctl simulate` with 1,000 machines of 4 nodes, 75% full with 22,000 instances. Over 30
+// days, 66,000 instances arrive and two thirds of them leave.
 //
 //	                    CPU    memory   memory on another node
 //	single-node, Plan   7.8%   14.1%    0.0%   0.40 moves an instance
@@ -43,33 +42,28 @@
 //	kubelet, one node   9.8%   16.1%    0.0%
 //	random             11.9%   18.2%    3.6%
 //
-// On other shapes, with 200 machines, single-node stranded less than best fit by CPU where nodes have 16 or
-// 32 CPUs, and as much within a tenth of a point where they have 24 or 48; that way has memory
-// wherever there is some. To take the fullest node, and nothing else, stranded 0.5 to 1.5 points more
-// of the CPUs than best fit on all of them.
+// With 200 machines, single-node stranded less than best fit by CPU on nodes with 16 or 32 CPUs. With 24
+// or 48 CPUs, the two were within 0.1 percentage points, but best fit takes memory from any node. Always
+// choosing the fullest node stranded 0.5 to 1.5 points more CPU than best fit in all these cases.
 //
-// In the first row each machine makes the best move of Plan once a day. No agent does that by
-// itself: for a NodePool it moves instances off a node that is above a yellow line (package
-// agent/pool), which is not simulated, and it leaves all other moves to a person, who finds them
-// with `mooringctl plan`. What agents reach alone is the row of the policy that they are given:
-// single-node, unless a DatabasePolicy says pack.
+// In the first row, each machine makes the best move from Plan once a day. Agents do not do this
+// automatically. In a NodePool, they only move instances off a node that exceeds its yellow threshold
+// (package agent/pool), which is not simulated. Users find other moves with `mooringctl plan`. Without
+// manual moves, the single-node row applies, or the pack row if a DatabasePolicy specifies it.
 //
-// To place 10,000 instances on those machines takes a Ledger each and less than 50 ms
-// in all (BenchmarkPlaceFleet).
+// With one Ledger per machine, placing 10,000 instances takes less than 50 ms (BenchmarkPlaceFleet).
 //
-// The package writes nothing. Turning a Placement into control files is the
-// business of whoever owns the cgroup.
+// The package writes nothing. The caller applies a Placement to the cgroup.
 //
 // # Concurrency
 //
-// A Topology is immutable once read and may be shared. Read and Place keep no
-// state; they may be called from any goroutine. A Ledger is for one at a time.
+// A Topology is immutable and can be shared. Read and Place are safe for concurrent use. A Ledger is
+// not.
 //
 // # Failure
 //
-// Read fails as a whole: a topology that is half known would lead to a
-// placement on the wrong node. Place never widens a request: what has no room is
-// refused, and several nodes are used only by a policy that says so.
+// Read never returns a partial topology, which could cause an incorrect placement. Place rejects a
+// request that does not fit. It uses several nodes only if the policy allows that.
 //
 // # Adding a policy
 //

@@ -78,11 +78,11 @@ func parseMeminfo(r io.Reader, n *Node) error {
 	return nil
 }
 
-// parseKiB reads "4 kB", in which the kernel means 1024 bytes, as bytes.
+// parseKiB converts a value such as "4 kB" to bytes. The kernel's kB is 1024 bytes.
 func parseKiB(s string) (int64, error) {
 	number, unit, _ := strings.Cut(strings.TrimSpace(s), " ")
 	kib, err := strconv.ParseInt(number, 10, 64)
-	// Two file lists are added up: leave room for both.
+	// The limit ensures that the sum of Active(file) and Inactive(file) cannot overflow.
 	if err != nil || kib < 0 || kib > math.MaxInt64>>12 || unit != "kB" {
 		return 0, fmt.Errorf("%q is not a size in kB", s)
 	}

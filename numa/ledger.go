@@ -5,32 +5,32 @@ import (
 	"slices"
 )
 
-// Ledger keeps count of what is set aside on the nodes of one machine, for whoever
-// places many instances in a row. It is for one goroutine at a time.
+// Ledger tracks the reservations on the NUMA nodes of one machine, for callers that place many
+// instances. It is not safe for concurrent use.
 type Ledger struct {
 	accounts []account // by index in the topology's Nodes
 	placed   []Workload
-	spare    []account // for who tries something
+	spare    []account // scratch space for evaluating a move
 }
 
-// account is one node's.
+// account is the capacity of one node.
 type account struct {
 	node  *Node
 	alone CPUSet // the node's number, as a set
-	// cpu, in millicores, and memory, in bytes, are what is set aside for nobody;
-	// negative when too much was given away.
+	// cpu (millicores) and memory (bytes) are the unreserved capacity. They are negative if the node is
+	// overcommitted.
 	cpu, memory int64
-	open        int64 // CPUs that are nobody's own
-	cpus        int64 // all of the node's, in millicores
-	// others is memory (bytes) that cannot be reclaimed and is in use by whom none is set
-	// aside for here: the kernel, programs nobody told us of, instances on their way elsewhere.
+	open        int64 // number of CPUs that are not dedicated
+	cpus        int64 // total CPU capacity, in millicores
+	// others is the unreclaimable memory, in bytes, that no reservation on this node covers. It belongs
+	// to the kernel, to unknown programs and to instances that are migrating away.
 	others int64
-	// freeHuge is what is free of huge pages (bytes), huge the same once those are there that are on
-	// their way; less than nothing is what the kernel will have to make for them.
+	// freeHuge is the free huge page memory in bytes. huge is what remains of it after pending
+	// migrations. If huge is negative, the kernel must allocate more huge pages.
 	freeHuge, huge int64
 }
 
-// NewLedger returns the ledger of a machine with those who were there when its
+// NewLedger returns a ledger for a machine. placed lists the workloads that were running when the
 // topology was read.
 func NewLedger(t *Topology, placed ...Workload) *Ledger {
 	l := &Ledger{accounts: make([]account, len(t.Nodes)), placed: slices.Clone(placed)}
@@ -59,20 +59,20 @@ func (w *Workload) usedOn(node int) int64 {
 	return w.InUse[node]
 }
 
-// Add sets aside what w asks for, on the nodes and CPUs that it says it is on,
-// whether there is room or not.
+// Add reserves w's resources on its current nodes and CPUs, even if that overcommits them.
 func (l *Ledger) Add(w Workload) {
 	l.placed = append(l.placed, w)
 	l.charge(&l.placed[len(l.placed)-1])
 }
 
-// Remove gives back what was set aside for the workload of that ID, if any was.
+// Remove releases the reservation of the workload with the given ID, if it has one.
 func (l *Ledger) Remove(id string) {
 	l.placed = slices.DeleteFunc(l.placed, func(w Workload) bool { return w.ID == id })
 	l.count()
 }
 
-// count starts anew, since charges of absurd sizes cannot be taken back one by one.
+// count recomputes all accounts. Charges saturate for very large sizes, so they cannot be undone
+// individually.
 func (l *Ledger) count() {
 	for i := range l.accounts {
 		a := &l.accounts[i]
@@ -102,8 +102,8 @@ func (l *Ledger) charge(w *Workload) {
 	}
 }
 
-// hugeToCome is how much of w's huge pages lies elsewhere than on a node that is to have one of so
-// many equal parts of them.
+// hugeToCome returns how many bytes of w's huge pages must still migrate to a node, when w spans the
+// given number of nodes.
 func (w *Workload) hugeToCome(node int, parts int64) int64 {
 	if len(w.HugePages) == 0 {
 		return 0
@@ -111,7 +111,7 @@ func (w *Workload) hugeToCome(node int, parts int64) int64 {
 	return max(0, part(sum(w.HugePages), parts)-w.HugePages[node])
 }
 
-// part is one of so many equal parts, rounded up.
+// part returns whole/parts, rounded up.
 func part(whole, parts int64) int64 {
 	if whole%parts > 0 {
 		return whole/parts + 1
@@ -119,8 +119,8 @@ func part(whole, parts int64) int64 {
 	return whole / parts
 }
 
-// subtract is a-b for b >= 0 that stops at a large negative number, so that
-// absurd sizes cannot wrap around into room. A negative b counts as zero.
+// subtract returns a-b, but saturates at a large negative number, so that overflow cannot create free
+// capacity. A negative b counts as zero.
 func subtract(a, b int64) int64 {
 	const floor = math.MinInt64 / 4
 	if b <= 0 {
@@ -132,9 +132,9 @@ func subtract(a, b int64) int64 {
 	return a - b
 }
 
-// memoryFor is what one of so many equal parts of w could have of a node's memory, beside its
-// huge pages. What others have in use counts for a newcomer. For a workload that is there
-// already that question is settled: its own memory may be part of it.
+// memoryFor returns the node's memory that is available to w, excluding huge pages, when w spans the
+// given number of nodes. Usage without a reservation is subtracted only if w is new to the node.
+// Otherwise that usage may include w's own memory.
 func (a *account) memoryFor(w *Workload, parts int64) int64 {
 	if w.Nodes.Contains(a.node.ID) {
 		return a.memory
@@ -142,8 +142,8 @@ func (a *account) memoryFor(w *Workload, parts int64) int64 {
 	return subtract(a.memory-a.others, a.hugeToMake(w, parts))
 }
 
-// hugeToMake is how much of a node's memory the kernel would have to make into huge pages before one
-// of so many equal parts of w is there: for it, and for those who are on their way.
+// hugeToMake returns how many bytes of new huge pages the kernel must allocate on the node for w's part
+// and for pending migrations.
 func (a *account) hugeToMake(w *Workload, parts int64) int64 {
 	if w.Nodes.Contains(a.node.ID) {
 		return 0
@@ -158,13 +158,13 @@ func sum(byNode map[int]int64) (all int64) {
 	return all
 }
 
-// lack is what keeps a workload off a node; the zero value is nothing.
+// lack describes why a workload does not fit on a node. The zero value means that it fits.
 type lack struct {
 	noCPUs, noMemory, apart bool
-	cpu, memory, own        int64 // millicores, bytes, CPUs in cores of its own
+	cpu, memory, own        int64 // millicores, bytes, dedicated CPUs
 }
 
-// lacks says what node i is short of for one of so many equal parts of w.
+// lacks returns what node i lacks for w, when w spans the given number of nodes.
 func (l *Ledger) lacks(i int, w *Workload, parts int64) lack {
 	a := &l.accounts[i]
 	switch {
@@ -176,7 +176,7 @@ func (l *Ledger) lacks(i int, w *Workload, parts int64) lack {
 	short := lack{memory: max(0, -subtract(a.memoryFor(w, parts), part(w.MemoryBytes, parts)))}
 	if w.Cores == SharedCores {
 		short.cpu = max(0, -subtract(a.cpu, part(w.CPUMillicores, parts)))
-		if a.open <= 0 { // it needs a CPU to run on, even if none is set aside
+		if a.open <= 0 { // even a workload without a reservation needs one shared CPU
 			short.cpu = max(short.cpu, (1-a.open)*1000)
 		}
 	} else {
@@ -186,7 +186,7 @@ func (l *Ledger) lacks(i int, w *Workload, parts int64) lack {
 	return short
 }
 
-// mustPart says whether somebody on node i and w are to be kept apart.
+// mustPart reports whether anti-affinity with another workload keeps w off node i.
 func (l *Ledger) mustPart(i int, w *Workload) bool {
 	id := l.accounts[i].node.ID
 	if w.Cluster == "" || w.Nodes.Contains(id) {
@@ -205,24 +205,24 @@ func keptApart(a, b *Workload) bool {
 	return (alike || a.Alone || b.Alone) && a.Cluster == b.Cluster && a.Cluster != ""
 }
 
-// freeAfter is how empty a node would be with w on it: the shares of CPU and of
-// memory left over, in parts per million, added up.
+// freeAfter returns the sum of the free CPU and memory shares of node i after placing w, in parts per
+// million.
 func (l *Ledger) freeAfter(i int, w *Workload) int64 {
 	a := &l.accounts[i]
 	return share(a.cpu-w.CPUMillicores, a.cpus) + share(a.memoryFor(w, 1)-w.MemoryBytes, a.node.MemTotalBytes)
 }
 
-// toMove is how much of w would have to be copied if it were to live on node i alone.
+// toMove returns how much of w's memory, in quarters, must migrate if w is pinned to node i.
 func (l *Ledger) toMove(i int, w *Workload) int64 {
 	return w.quartersBeside(w.has(l.accounts[i].node.ID))
 }
 
-// has is how much memory w has on a node, wherever it is confined to.
+// has returns w's current memory on a node, including huge pages.
 func (w *Workload) has(node int) int64 { return w.InUse[node] + w.HugePages[node] }
 
-// quartersBeside returns how much memory w has in use beside so many bytes, in quarters of what is
-// set aside for it. They are rounded: a server that has just started goes where it fits best, and
-// two nodes with about half of it each are alike.
+// quartersBeside returns w's used memory minus bytes, in rounded quarters of its reservation. The
+// rounding makes small differences irrelevant. A newly started server therefore gets the best fit, and
+// two nodes with about half of the memory each rank equally.
 func (w *Workload) quartersBeside(bytes int64) int64 {
 	huge, inUse := sum(w.HugePages), sum(w.InUse)
 	whole := huge + max(w.MemoryBytes, inUse)
@@ -232,7 +232,8 @@ func (w *Workload) quartersBeside(bytes int64) int64 {
 	return (4*share(huge+inUse-bytes, whole) + 500_000) / 1_000_000
 }
 
-// aboveBlue is 1 where one of so many equal parts of w would bring node i above its blue line.
+// aboveBlue returns 1 if node i would exceed its blue threshold when w spans the given number of nodes,
+// otherwise 0.
 func (l *Ledger) aboveBlue(i int, w *Workload, parts int64) int64 {
 	if w.Blue[l.accounts[i].node.ID] > parts {
 		return 1
@@ -240,8 +241,8 @@ func (l *Ledger) aboveBlue(i int, w *Workload, parts int64) int64 {
 	return 0
 }
 
-// far is the distance from node i to the nearest device of w; 0 where that is on the node, or
-// nobody knows where it is.
+// far returns the NUMA distance from node i to w's nearest device. It returns 0 if the device is local
+// or its location is unknown.
 func (l *Ledger) far(i int, w *Workload) int64 {
 	from := l.accounts[i].node
 	if w.Near.Len() == 0 || w.Near.Contains(from.ID) {
@@ -256,14 +257,14 @@ func (l *Ledger) far(i int, w *Workload) int64 {
 	return least
 }
 
-// Free returns what node i of the topology has for a newcomer, in millicores and bytes; less than
-// nothing where too much was given away.
+// Free returns the capacity of node i for a new workload, in millicores and bytes. A value is negative
+// if the node is overcommitted.
 func (l *Ledger) Free(i int) (cpu, memory int64) {
 	return l.accounts[i].cpu, l.accounts[i].memory - l.accounts[i].others
 }
 
-// share is part/whole in parts per million, for 0 < whole. Both are first scaled
-// down to where the product cannot overflow.
+// share returns part/whole in parts per million. whole must be positive. Large inputs are scaled down to
+// avoid overflow.
 func share(part, whole int64) int64 {
 	for whole > math.MaxInt64/2_000_000 {
 		part, whole = part>>1, whole>>1
@@ -271,10 +272,9 @@ func share(part, whole int64) int64 {
 	return max(-whole, min(part, whole)) * 1_000_000 / whole
 }
 
-// Choose returns the nodes that a request should go to, and false where nothing
-// has room or the policy is unknown. It is Place without the reasons, and
-// allocates nothing while one node will do and no cores of its own are asked for.
-// The workload must not be in the ledger, and r.Node does not count.
+// Choose returns the nodes for a request, or false if the request does not fit or the policy is unknown.
+// Unlike Place, it gives no reasons. It does not allocate for a single-node placement with shared cores.
+// The workload must not be in the ledger. r.Node is ignored.
 func (l *Ledger) Choose(r *Request) (CPUSet, bool) {
 	p, w := find(r.Policy), &r.Workload
 	if p == nil {
@@ -290,7 +290,7 @@ func (l *Ledger) Choose(r *Request) (CPUSet, bool) {
 		if l.lacks(i, w, 1) != (lack{}) {
 			continue
 		}
-		// Of several nodes that it is on, one is as good as half a move.
+		// Prefer a node that w already uses, because part of its memory is there.
 		here := w.Nodes.Contains(l.accounts[i].node.ID)
 		if r := p.rank(l, i, w); best < 0 || here && !bestHere || here == bestHere && r.less(least) {
 			best, bestHere, least = i, here, r
@@ -305,8 +305,8 @@ func (l *Ledger) Choose(r *Request) (CPUSet, bool) {
 	return CPUSet{}, false
 }
 
-// mayStay says whether w has room where it is, which goes before everything else:
-// moving costs a copy of its memory.
+// mayStay reports whether w still fits on its current nodes. Staying has the highest priority, because a
+// move copies the workload's memory.
 func (l *Ledger) mayStay(p *Policy, w *Workload) bool {
 	parts := w.Nodes.Len()
 	if parts == 0 || parts > 1 && !p.several {
@@ -320,5 +320,5 @@ func (l *Ledger) mayStay(p *Policy, w *Workload) bool {
 			parts--
 		}
 	}
-	return parts == 0 // else one of its nodes is not of this machine
+	return parts == 0 // false if one of w's nodes does not exist on this machine
 }

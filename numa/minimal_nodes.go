@@ -2,8 +2,8 @@ package numa
 
 import "math/bits"
 
-// minimalNodes is for instances larger than a node: one node where that will do,
-// else as few as will, near to one another.
+// minimalNodes is the policy for instances that can be larger than a node. It uses as few nodes as
+// possible, and prefers nodes that are close to each other.
 var minimalNodes = Policy{
 	Name:    "minimal-nodes",
 	Help:    "the fewest nodes that have enough capacity, closest to each other",
@@ -12,15 +12,12 @@ var minimalNodes = Policy{
 	rank:    singleNode.rank,
 }
 
-// together is how many nodes are looked at for one set, so that a search ends:
-// of 16 nodes there are at most 12,870 sets of one size.
+// together limits the candidate nodes, to bound the search. 16 nodes have at most 12,870 subsets of one
+// size.
 const together = 16
 
-// nearest returns the smallest set of two or more nodes with room for an equal
-// part of w each. Of sets of one size the one that keeps the most of w where it
-// is wins, then the one to which the least of its memory would have to move, then the one with
-// the least distance within, then the one with the fewest nodes that it brings above their blue
-// lines. Where more than 16 nodes have room, only the first 16 are combined.
+// nearest returns the smallest set of two or more nodes that can each fit an equal part of w. rankSet
+// chooses among sets of the same size. Only the first 16 nodes with enough capacity are considered.
 func (l *Ledger) nearest(w *Workload) (CPUSet, bool) {
 	for parts := 2; parts <= min(len(l.accounts), together); parts++ {
 		var able [together]int
@@ -52,16 +49,16 @@ func (l *Ledger) nearest(w *Workload) (CPUSet, bool) {
 	return CPUSet{}, false
 }
 
-// nextOfSize returns the next larger number with as many bits set.
+// nextOfSize returns the next larger number with the same number of set bits.
 func nextOfSize(set uint) uint {
 	lowest := set & -set
 	carried := set + lowest
 	return carried | (carried^set)/lowest>>2
 }
 
-// rankSet ranks the nodes of able whose bits are in set: how many of them are
-// new to w, how much of it would have to move, the largest distance between two, all distances,
-// how many would be above their blue lines, and the distances to w's devices.
+// rankSet ranks the candidate nodes that the bit mask set selects. The criteria, in order, are: nodes
+// that are new to w, memory to migrate, the largest distance between nodes, the sum of those distances,
+// nodes above their blue threshold, and the distance to w's devices.
 func (l *Ledger) rankSet(able []int, set uint, w *Workload) rank {
 	var r rank
 	var there int64
@@ -76,7 +73,7 @@ func (l *Ledger) rankSet(able []int, set uint, w *Workload) rank {
 		r[4] += l.aboveBlue(from, w, int64(bits.OnesCount(set)))
 		r[5] += l.far(from, w)
 		for j, to := range able {
-			// Firmware may give another distance there than back.
+			// Firmware can report asymmetric distances, so count both directions.
 			if distances := l.accounts[from].node.Distances; set&(1<<j) != 0 && to != from && to < len(distances) {
 				r[2] = max(r[2], int64(distances[to]))
 				r[3] += int64(distances[to])

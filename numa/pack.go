@@ -1,7 +1,7 @@
 package numa
 
-// pack is singleNode for whoever wants some nodes full and others empty: it takes the fuller node
-// also where an emptier one has too much of just what the instance needs.
+// pack is the bin-packing policy, which fills some nodes and leaves others empty. Unlike singleNode, it
+// prefers the fuller node even if that leaves CPU and memory unbalanced.
 var pack = Policy{
 	Name: "pack",
 	Help: "the fullest node among those that preserve the most capacity for instances of typical sizes",

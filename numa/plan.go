@@ -9,24 +9,24 @@ import (
 	"time"
 )
 
-// Budget is what a plan may move. The planner has no clock: how long ago something
-// was is for the caller to say. The zero value moves nothing.
+// Budget limits the moves in a plan. The planner has no clock, so the caller supplies elapsed times. The
+// zero value allows no moves.
 type Budget struct {
-	// Moves is how many moves a plan may have, which are made one at a time.
+	// Moves is the maximum number of moves in a plan. They are executed one at a time.
 	Moves int
-	// Gap is the least time between two moves on one machine, Since how long ago the
-	// last one ended.
+	// Gap is the minimum time between two moves on a machine. Since is the time since the last move
+	// ended.
 	Gap, Since time.Duration
-	// ReplicaRest and OtherRest are how long a replica, and whoever is not known to
-	// be one, stays where it was moved to.
+	// ReplicaRest and OtherRest are the cooldown periods after a move, for replicas and for all other
+	// instances.
 	ReplicaRest, OtherRest time.Duration
-	// Moved says how long ago instances were moved, by ID; who is not there never was.
+	// Moved is the time since each instance's last move, by ID. Instances that never moved have no
+	// entry.
 	Moved map[string]time.Duration
 }
 
-// Cautious is a budget for a machine on which nothing was moved yet: one move at a
-// time, a quarter of an hour between two, four hours of rest for a replica and a
-// day for a primary.
+// Cautious returns a budget for a machine with no earlier moves. It allows one move every 15 minutes,
+// with a cooldown of four hours for a replica and one day for a primary.
 func Cautious() Budget {
 	return Budget{Moves: 1, Gap: 15 * time.Minute, Since: 15 * time.Minute, ReplicaRest: 4 * time.Hour, OtherRest: 24 * time.Hour}
 }
@@ -34,7 +34,7 @@ func Cautious() Budget {
 // replica is the role of an instance that is moved before others.
 const replica = "replica"
 
-// resting says whether w was moved too short a time ago.
+// resting reports whether w is still in its cooldown period.
 func (b *Budget) resting(w *Workload) bool {
 	ago, moved := b.Moved[w.ID]
 	if w.Role == replica {
@@ -43,30 +43,30 @@ func (b *Budget) resting(w *Workload) bool {
 	return moved && ago < b.OtherRest
 }
 
-// Move is one instance that would do better, or let others do better, on another
-// node.
+// Move is a proposal to move one instance to another node.
 type Move struct {
 	ID string
-	// From and To are the nodes, CPUs those that it would run on.
+	// From and To are the source and target nodes. CPUs is the CPU set after the move.
 	From CPUSet
 	To   int
 	CPUs CPUSet
-	// Bytes are what there is to copy at most.
+	// Bytes is the maximum amount of memory to migrate.
 	Bytes int64
-	// Gain and Cost say in words what the move is for and what it takes.
+	// Gain and Cost describe the benefit and cost of the move for users.
 	Gain, Cost string
 }
 
-// Plan proposes moves between the nodes of one machine. It is pure. The moves are
-// to be made in their order, one at a time; whoever has made one should ask again.
-// Nothing is moved that is nowhere, that rests, or twice, nor to where it would bring a node
-// above its blue line (Workload.Blue). Each move makes the machine better by the measure of
-// strain, so that planning comes to an end.
+// Plan proposes moves between the nodes of one machine, without side effects. Execute the moves in
+// order, one at a time, and plan again after each.
+//
+// Plan skips instances that are not pinned or are in their cooldown period, and moves each instance at
+// most once. It never makes a node exceed its blue threshold (Workload.Blue). Each move strictly
+// improves the machine's score, so repeated planning terminates.
 func Plan(t *Topology, placed []Workload, b Budget) []Move {
 	return NewLedger(t, placed...).plan(b)
 }
 
-// Plan is the function Plan for the machine of the ledger, which stays as it is.
+// Plan is like the function Plan, for the ledger's machine. It does not modify the ledger.
 func (l *Ledger) Plan(b Budget) []Move {
 	scratch := &Ledger{accounts: slices.Clone(l.accounts), placed: slices.Clone(l.placed)}
 	return scratch.plan(b)
@@ -86,7 +86,7 @@ func (l *Ledger) plan(b Budget) []Move {
 	return moves
 }
 
-// step is one instance on its way to another node.
+// step is a candidate move.
 type step struct {
 	w             Workload
 	to            int // index of the node
@@ -94,9 +94,8 @@ type step struct {
 	before, after strain
 }
 
-// bestStep returns the step that is best to make next. Replicas go before others,
-// then what relieves the machine most, then what ends nearest to its devices, then what is
-// least to copy.
+// bestStep returns the best next move. It prefers, in order: replicas, the largest improvement, the
+// shortest distance to devices, and the least memory to migrate.
 func (l *Ledger) bestStep(may func(*Workload) bool) (step, bool) {
 	var best step
 	found := false
@@ -109,7 +108,7 @@ func (l *Ledger) bestStep(may func(*Workload) bool) (step, bool) {
 		rest := before
 		rest.together -= beside(&w, l.placed) - beside(&w, l.placed[i:i+1])
 		rest.spread -= spreadOf(&w)
-		l.placed[i] = Workload{} // which takes no room
+		l.placed[i] = Workload{} // an empty workload reserves nothing
 		l.count()
 		for to := range l.accounts {
 			if s := (step{w: w, to: to, before: before}); l.try(&s, rest) && (!found || s.compare(&best) < 0) {
@@ -122,9 +121,8 @@ func (l *Ledger) bestStep(may func(*Workload) bool) (step, bool) {
 	return best, found
 }
 
-// try fills in what the step comes to, and says whether it is worth making. The
-// instance is not in the ledger meanwhile; rest is the strain without it, so far as
-// that is between instances.
+// try computes the effect of a move and reports whether it is worthwhile. The instance must not be in
+// the ledger. rest contains the anti-affinity and remote memory scores without the instance.
 func (l *Ledger) try(s *step, rest strain) bool {
 	home := l.accounts[s.to].node.ID
 	if s.w.Nodes.Len() == 1 && s.w.Nodes.Contains(home) || l.lacks(s.to, &s.w, 1) != (lack{}) || l.aboveBlue(s.to, &s.w, 1) > 0 {
@@ -144,7 +142,7 @@ func (l *Ledger) try(s *step, rest strain) bool {
 	return s.after.worth(s.before, s.bytes)
 }
 
-// arrived is the instance where it is to go; it is not in the ledger yet.
+// arrived returns the workload as it would be after the move. The workload must not be in the ledger.
 func (s *step) arrived(l *Ledger) Workload {
 	there := s.w
 	there.Nodes, there.CPUs = l.accounts[s.to].alone, CPUSet{}
@@ -164,7 +162,7 @@ func (s *step) compare(o *step) int {
 	return cmp.Or(cmp.Compare(isReplica(s), isReplica(o)), s.after.compare(o.after), cmp.Compare(s.far, o.far), cmp.Compare(s.bytes, o.bytes), cmp.Compare(s.w.ID, o.w.ID))
 }
 
-// carryOut enters a step into the ledger.
+// carryOut applies a move to the ledger and returns its description.
 func (l *Ledger) carryOut(s step) Move {
 	sizes := l.counts()
 	l.Remove(s.w.ID)
@@ -176,16 +174,14 @@ func (l *Ledger) carryOut(s step) Move {
 	return m
 }
 
-// strain measures what is wrong with a machine, the worst first: memory (bytes) and
-// CPU (millicores) that were given away twice, instances that are beside one they
-// are to be kept apart from, memory (bytes) of instances on several nodes that is
-// not on their first, and what instances of usual sizes could still have, of which
-// more is better.
+// strain scores the placement on a machine. Its fields, most important first, are: overcommitted memory
+// (bytes), overcommitted CPU (millicores), anti-affinity violations, remote memory of multi-node
+// instances (bytes), and capacity for typical instance sizes. Lower is better, except for the last.
 type strain struct {
 	memory, cpu, together, spread, usable int64
 }
 
-// most keeps sums of absurd sizes from wrapping around.
+// most caps each term of a sum, to prevent overflow.
 const most = int64(1) << 52
 
 func (l *Ledger) strain() strain {
@@ -197,7 +193,7 @@ func (l *Ledger) strain() strain {
 	return s
 }
 
-// nodeStrain is the part of strain that the nodes' accounts tell.
+// nodeStrain computes the overcommitment and usable capacity of all nodes.
 func (l *Ledger) nodeStrain() strain {
 	var s strain
 	for i := range l.accounts {
@@ -209,7 +205,7 @@ func (l *Ledger) nodeStrain() strain {
 	return s
 }
 
-// beside counts those of others that share a node with w and are to be apart.
+// beside counts the workloads that share a node with w in violation of anti-affinity.
 func beside(w *Workload, others []Workload) int64 {
 	var n int64
 	for i := range others {
@@ -232,15 +228,15 @@ func (s strain) compare(o strain) int {
 		cmp.Compare(s.spread, o.spread), cmp.Compare(o.usable, s.usable))
 }
 
-// What a move must do that is for nothing but room: make so many bytes usable, as a
-// mean over the usual sizes, and copy at most so many times as many. Simulations
-// chose them: with less to gain, moves become many and the room hardly more.
+// A move whose only benefit is defragmentation must make at least leastGain bytes usable, averaged over
+// the typical sizes. It may migrate at most costForGain times its gain. In simulations, a lower
+// threshold caused many more moves for little extra capacity.
 const (
 	leastGain   = 16 << 30
 	costForGain = 2
 )
 
-// worth says whether s is so much better than before that it pays to copy bytes.
+// worth reports whether the improvement from before to s justifies migrating the given bytes.
 func (s strain) worth(before strain, bytes int64) bool {
 	if s.compare(before) >= 0 {
 		return false
@@ -251,7 +247,7 @@ func (s strain) worth(before strain, bytes int64) bool {
 	return relieved.compare(before) < 0 || gain >= leastGain && bytes <= gain*costForGain
 }
 
-// counts returns how many instances of each usual size have room.
+// counts returns how many more instances of each typical size fit on the machine.
 func (l *Ledger) counts() [usualSizes]int64 {
 	var n [usualSizes]int64
 	for i := range l.accounts {

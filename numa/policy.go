@@ -6,109 +6,106 @@ import (
 	"strings"
 )
 
-// Workload is a database instance as the placer sees it.
+// Workload describes a database instance for placement.
 type Workload struct {
 	ID string
-	// CPUMillicores and MemoryBytes are what to set aside for it: its limits,
-	// or, where it has none, what it is expected to use. Zero sets nothing
-	// aside. Negative values are refused in a request.
+	// CPUMillicores and MemoryBytes are the resources to reserve: the limits, or the expected usage if
+	// there are no limits. Zero reserves nothing. A request with a negative value is rejected.
 	CPUMillicores int64
 	MemoryBytes   int64
-	// Nodes are the NUMA nodes that it is confined to now, each of which bears
-	// an equal part of it; none means that it may be anywhere.
+	// Nodes are the NUMA nodes that the workload is pinned to. Each is charged an equal part. Empty
+	// means not pinned.
 	Nodes CPUSet
-	// InUse is how much memory it has in use on each node, in bytes by the node's number, also
-	// where it is not confined to. Of nodes with room it gets one to which little of that has to
-	// move. Nil is not known: then it is taken to use all that is set aside for it.
+	// InUse is the used memory in bytes by node number, including nodes outside Nodes. Placement prefers
+	// a node that requires little migration. If InUse is nil, the workload is assumed to use its whole
+	// reservation.
 	InUse map[int]int64
-	// HugePages is how much memory of hugetlbfs it has on each node, in bytes. That comes on top
-	// of MemoryBytes and InUse. A node that it moves to needs as many huge pages that are free, or
-	// memory to make them of: for who is to be placed, and for who is confined there while they lie
-	// elsewhere still.
+	// HugePages is the hugetlbfs memory in bytes by node number, in addition to MemoryBytes and InUse. A
+	// target node needs enough free huge pages, or memory to allocate them from. This also applies to a
+	// pinned workload whose huge pages have not migrated yet.
 	HugePages map[int]int64
-	// Cores says whether it shares its cores with others.
+	// Cores selects shared or dedicated cores.
 	Cores Cores
-	// CPUs are those that it may run on now; none means all of its Nodes.
-	// Exclusive ones count without Nodes, too: so the placer is told of CPUs
-	// that are somebody else's, such as those that a kubelet gave away.
+	// CPUs is the current CPU set. Empty means all CPUs of Nodes. Dedicated CPUs are reserved even if
+	// Nodes is empty, so a Workload can also represent CPUs that the kubelet assigned exclusively.
 	CPUs CPUSet
-	// Cluster is the database cluster that it belongs to, Role its part there,
-	// such as "primary"; both may be unknown and empty.
+	// Cluster is the database cluster, and Role is the role in it, such as "primary". Each is empty if
+	// unknown.
 	Cluster, Role string
-	// Apart keeps it and others of its cluster and role off each other's nodes.
-	// Whoever is on one node already stays.
+	// Apart forbids sharing a node with a workload of the same cluster and role. Workloads that already
+	// share a node can stay.
 	Apart bool
-	// Alone does the same with all others of its cluster, whatever their role. The policy apart
-	// sets it in the request, so that it also counts for those that come later.
+	// Alone is like Apart, but applies to all roles. The apart policy sets it in the request, so that it
+	// also affects later placements.
 	Alone bool
-	// Near are the nodes to which its disk or network device is attached, see
-	// Topology.Near. Of nodes with room it gets one of the nearest; nobody is refused
-	// or moved for that.
+	// Near contains the nodes of the workload's disk or network device (see Topology.Near). Placement
+	// prefers nodes close to them, but never rejects or moves a workload for this reason.
 	Near CPUSet
-	// Blue has the nodes that the whole of it would bring above their blue lines, each with the number
-	// of equal parts of which one would not. Of nodes with room the others go first; nobody is refused
-	// or moved for that, and no Plan moves anybody there.
+	// Blue lists the nodes that the whole workload would push above their blue threshold (package
+	// agent/pool). The value is the number of equal parts needed for one part to stay below it.
+	// Placement prefers other nodes, but never rejects or moves a workload for this reason. Plan never
+	// moves the workload to these nodes.
 	Blue map[int]int64
 }
 
-// Cores says how a workload has its CPU cores.
+// Cores is the CPU allocation mode of a workload.
 type Cores string
 
-// The ways to have cores.
+// The CPU allocation modes.
 const (
-	// SharedCores are also there for others.
+	// SharedCores shares cores with other workloads.
 	SharedCores Cores = ""
-	// OwnCores are whole cores on which nobody else runs that is placed. Who shares a node gives them
-	// up as long as all who do so still have what is set aside for them; whoever has nothing set aside
-	// may need all that it runs on, and gives up none.
+	// OwnCores dedicates whole cores, which no other placed workload uses. They are taken from the
+	// shared cores, as long as the remainder covers all reservations. They are never taken from a
+	// workload without a CPU reservation, because its demand is unknown.
 	OwnCores Cores = "own"
 	// OneThread is OwnCores with one thread of each core in use, the others idle.
 	OneThread Cores = "one-thread"
 )
 
-// Request asks where one workload should live.
+// Request is a placement request for one workload.
 type Request struct {
 	Workload
-	// Policy is a name of the table Policies; empty means SingleNode.
+	// Policy is the name of one of the Policies. Empty means SingleNode.
 	Policy string
-	// Node asks for one node; nil leaves the choice to the policy.
+	// Node requests a specific node. If it is nil, the policy chooses.
 	Node *int
 }
 
-// Placement is where a workload should live.
+// Placement is the location chosen for a workload.
 type Placement struct {
 	Policy string
-	// Node is its NUMA node, the first where there are several.
+	// Node is the NUMA node, or the first one if there are several.
 	Node int
 	// CPUs and Mems are the CPUs it may run on and the nodes it may take
 	// memory from; neither is ever empty.
 	CPUs CPUSet
 	Mems []int
-	// Own says that CPUs are in cores of its own.
+	// Own is true if CPUs consists of dedicated cores.
 	Own bool
-	// Reasons say why, one sentence for each node, in the order of the nodes.
+	// Reasons explains the choice, with one sentence per node, in node order.
 	Reasons []string
 }
 
 // SingleNode is the policy that keeps CPUs and memory on one node.
 const SingleNode = "single-node"
 
-// Policy is one line of the table of policies: a way to choose among the nodes
-// that have room. Where a workload is already goes before all of them.
+// Policy chooses among the nodes that have enough capacity. Every policy keeps a workload on its current
+// node if it fits there.
 type Policy struct {
 	Name string
 	Help string
-	// why ends the sentence "it is chosen".
+	// why completes the phrase "selected ..." in Placement.Reasons.
 	why string
-	// rank is what a node is compared by; the least wins, then the lowest number.
+	// rank returns a node's sort key. The lowest key wins, and then the lowest node number.
 	rank func(l *Ledger, node int, w *Workload) rank
-	// several allows more than one node where none has room alone.
+	// several allows multiple nodes if no single node has enough capacity.
 	several bool
 	// alone sets Workload.Alone.
 	alone bool
 }
 
-// rank is compared number by number.
+// rank is a sort key that is compared lexicographically.
 type rank [7]int64
 
 func (r rank) less(o rank) bool {
@@ -120,7 +117,7 @@ func (r rank) less(o rank) bool {
 	return false
 }
 
-// policies is the table, in the order in which it is shown.
+// policies lists all policies in display order.
 var policies = [...]Policy{singleNode, minimalNodes, spread, apart, pack}
 
 // Policies returns the table of policies in the order in which they are shown.
@@ -139,16 +136,16 @@ func find(name string) *Policy {
 	return nil
 }
 
-// Place answers a request. It is pure: see the package comment. placed may hold
-// the workload itself, which counts as its own. Where nothing has room the error
-// is a *NoRoomError, with what each node lacks.
+// Place chooses nodes and CPUs for a request, without side effects. If placed contains the workload
+// itself, its reservation counts as available. If the request does not fit, the error is a *NoRoomError
+// that lists what each node lacks.
 func Place(t *Topology, placed []Workload, r Request) (Placement, error) {
 	if r.Node != nil {
 		node := t.Node(*r.Node)
 		if node == nil {
 			return Placement{}, fmt.Errorf("NUMA node %d does not exist: this machine has %s", *r.Node, nodesText(t))
 		}
-		// Who sees one node can choose no other.
+		// Restrict the topology to the requested node.
 		t = &Topology{Nodes: []Node{*node}}
 	}
 	others := slices.DeleteFunc(slices.Clone(placed), func(w Workload) bool { return w.ID == r.ID })

@@ -9,31 +9,30 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// NoRoomError says that no node can take a workload, and why each cannot.
+// NoRoomError reports that a workload fits on no node, with the reason for each node.
 type NoRoomError struct {
 	ID         string
 	Rejections []Rejection // in the order of the nodes
 	several    bool
 }
 
-// Rejection is why one node cannot take a workload: what it would have to have
-// beyond what it has. With all of that it could.
+// Rejection lists everything that one node lacks to fit a workload.
 type Rejection struct {
 	Node int
-	// NoCPUs and NoMemory are nodes of one kind alone, which are never a home.
+	// NoCPUs and NoMemory mark memory-only and CPU-only nodes, which never get a workload.
 	NoCPUs, NoMemory bool
-	// CPUMillicores are also what those would lack who share the node with an instance that has cores
-	// of its own.
+	// CPUMillicores is the CPU shortage. For dedicated cores, it includes what the other workloads on
+	// the node would lack.
 	CPUMillicores int64
 	MemoryBytes   int64
-	// HugeBytes are the huge pages that the kernel would have to make of its memory. Free ones
-	// would do as well.
+	// HugeBytes is the size of the huge pages that the kernel would have to allocate from the node's
+	// memory, because too few are free.
 	HugeBytes int64
-	// OwnCPUs are CPUs in cores that nobody else may run on, Unlimited the instances, by ID, that may
-	// need all cores of the node, as nothing is set aside for them.
+	// OwnCPUs is the number of missing CPUs in dedicated cores. Unlimited lists the IDs of instances
+	// without a CPU reservation, whose cores cannot be dedicated.
 	OwnCPUs   int64
 	Unlimited []string
-	// Leave are the instances that it must be apart from, by ID.
+	// Leave lists the IDs of the instances on the node that conflict with the workload's anti-affinity.
 	Leave []string
 }
 
@@ -50,7 +49,7 @@ func (e *NoRoomError) Error() string {
 	return fmt.Sprintf("no NUMA node fits %q%s: %s", e.ID, nor, strings.Join(lacks, ", "))
 }
 
-// String returns what the node lacks as the rest of a sentence.
+// String describes the shortage as a phrase that follows "node N".
 func (r Rejection) String() string {
 	switch {
 	case r.NoCPUs:
@@ -66,7 +65,7 @@ func (r Rejection) String() string {
 		}
 		lacks = append(lacks, memory)
 	}
-	if r.CPUMillicores > r.OwnCPUs*1000 { // else the same CPUs are meant
+	if r.CPUMillicores > r.OwnCPUs*1000 { // otherwise both values describe the same shortage
 		lacks = append(lacks, fmt.Sprintf("%dm CPU", r.CPUMillicores))
 	}
 	if r.OwnCPUs > 0 {
@@ -85,12 +84,12 @@ func (r Rejection) String() string {
 	return strings.Join(all, " and ")
 }
 
-// reject spells out why node i cannot take one of so many equal parts of w.
+// reject explains why node i cannot fit w, when w spans the given number of nodes.
 func (l *Ledger) reject(i int, w *Workload, parts int64) Rejection {
 	r := Rejection{Node: l.accounts[i].node.ID}
 	short := l.lacks(i, w, parts)
 	if short.apart {
-		// What else is missing is less once they have left.
+		// Compute the remaining shortage without the conflicting instances.
 		rest := &Ledger{accounts: slices.Clone(l.accounts)}
 		for j := range l.placed {
 			if p := &l.placed[j]; keptApart(p, w) && p.Nodes.Contains(r.Node) {
@@ -112,7 +111,7 @@ func (l *Ledger) reject(i int, w *Workload, parts int64) Rejection {
 	return r
 }
 
-// Place is Choose with the CPUs, and with the reasons for people.
+// Place is like Choose, but also selects the CPUs and explains the choice.
 func (l *Ledger) Place(r *Request) (Placement, error) {
 	w, policy := &r.Workload, find(r.Policy)
 	switch {
@@ -151,7 +150,7 @@ func (l *Ledger) Place(r *Request) (Placement, error) {
 	return p, nil
 }
 
-// counting says what of w goes before the fit.
+// counting describes the preferences of w that have priority over the best fit.
 func counting(w *Workload) string {
 	var all []string
 	if w.quartersBeside(0) > 0 {
@@ -169,8 +168,7 @@ func counting(w *Workload) string {
 	return ", considering " + strings.Join(all, " and ")
 }
 
-// reason says in a sentence how node i would fare with one of so many equal
-// parts of w.
+// reason describes in one sentence why node i is rejected, or what capacity it would have left.
 func (l *Ledger) reason(i int, w *Workload, parts int64) string {
 	a := &l.accounts[i]
 	if l.lacks(i, w, parts) != (lack{}) {

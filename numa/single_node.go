@@ -1,8 +1,7 @@
 package numa
 
-// singleNode is the policy of whoever names none. A node on which CPUs would be left without
-// memory, or memory without CPUs, goes last; of the others the fuller one goes first, so that large
-// gaps stay whole for large newcomers.
+// singleNode is the default policy. It avoids leaving a node with free CPUs but no memory, or the
+// reverse. It then prefers the fuller node, which preserves capacity for large instances.
 var singleNode = Policy{
 	Name: SingleNode,
 	Help: "all CPUs and memory on the single node that fits best and preserves the most capacity for other instances",
@@ -13,12 +12,12 @@ var singleNode = Policy{
 	},
 }
 
-// skewWeight is how many times as much the skew counts as what is left free. In the simulator,
-// on five shapes of machines, all weights from 4 up strand about as little.
+// skewWeight is the weight of the skew relative to free capacity. In simulations of five machine types,
+// all weights of 4 or more stranded about the same capacity.
 const skewWeight = 4
 
-// skew is how much further apart w would leave the free shares of node i's CPUs and of its memory,
-// in parts per million; less than nothing where it takes what the node has too much of.
+// skew returns how much w would increase the difference between the free CPU and memory shares of node
+// i, in parts per million. It is negative if w improves the balance.
 func (l *Ledger) skew(i int, w *Workload) int64 {
 	a := &l.accounts[i]
 	gap := func(cpu, memory int64) int64 {

@@ -1,11 +1,11 @@
 package numa
 
-// much is how much emptier a node is that goes before one nearer to the instance's devices: a
-// quarter of its CPUs, of its memory, or some of both. All would crowd there otherwise.
+// much is the difference in free capacity (25%, CPU and memory combined) that outweighs device locality.
+// Without it, all instances would gather near the same device.
 const much = 250_000
 
-// spread is for what must not suffer together: instances of one cluster and
-// role, such as its primaries, then any of one cluster.
+// spread is the soft anti-affinity policy. It avoids nodes with instances of the same cluster and role,
+// and then nodes with any instance of the cluster.
 var spread = Policy{
 	Name: "spread",
 	Help: "a single node, preferably the emptiest one with no instance of the same cluster and role",
@@ -17,8 +17,8 @@ var spread = Policy{
 	},
 }
 
-// relatives counts who else of w's cluster is on a node: those of w's role and
-// those of another.
+// relatives counts the other members of w's cluster on a node, separately for the same role and for
+// other roles.
 func (l *Ledger) relatives(node int, w *Workload) (alike, others int64) {
 	if w.Cluster == "" {
 		return 0, 0

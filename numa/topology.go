@@ -15,10 +15,10 @@ import (
 type Topology struct {
 	// Nodes are the NUMA nodes, sorted by ID; there is at least one.
 	Nodes []Node
-	// Disks are the block devices by their numbers, such as "259:1", partitions and volumes
-	// included.
+	// Disks contains the block devices, including partitions and volumes, by device number such as
+	// "259:1".
 	Disks map[string]Device
-	// Interfaces are the network devices that are in use and attached to some node, by name.
+	// Interfaces lists the active network devices whose NUMA node is known, sorted by name.
 	Interfaces []Device
 }
 
@@ -31,17 +31,16 @@ type Node struct {
 	// Cores groups CPUs by physical core: each element holds the threads of
 	// one core in ascending order.
 	Cores [][]int
-	// Caches groups CPUs by last-level cache. A machine that does not publish
-	// its caches shows one a node.
+	// Caches groups CPUs by last-level cache. If the machine does not report caches, there is one group
+	// per node.
 	Caches []CPUSet
-	// Sockets are the physical packages that the CPUs are in: one, unless the
-	// firmware hides the nodes, and none where the machine does not say.
+	// Sockets lists the physical packages of the CPUs. There is one, unless the firmware hides NUMA
+	// nodes. It is empty if the machine does not report them.
 	Sockets []int
-	// MemTotalBytes and MemFreeBytes are the node's memory and what of it is
-	// free now.
+	// MemTotalBytes and MemFreeBytes are the node's total and free memory.
 	MemTotalBytes, MemFreeBytes int64
-	// MemReclaimableBytes is file cache the kernel can drop for a newcomer:
-	// the file LRU lists, so neither shared memory nor locked pages.
+	// MemReclaimableBytes is the page cache that the kernel can reclaim. It is the size of the file LRU
+	// lists, which exclude shared memory and locked pages.
 	MemReclaimableBytes int64
 	// HugePages are the reserved huge pages by page size in bytes.
 	HugePages map[int64]HugePages
@@ -74,7 +73,7 @@ func (t *Topology) Node(id int) *Node {
 	return nil
 }
 
-// Only returns the topology with no other CPUs than those of a set. Memory stays.
+// Only returns a copy of the topology that is restricted to the given CPUs. Memory is unchanged.
 func (t *Topology) Only(cpus CPUSet) *Topology {
 	out := &Topology{Nodes: slices.Clone(t.Nodes), Disks: t.Disks, Interfaces: t.Interfaces}
 	for i := range out.Nodes {
@@ -101,7 +100,7 @@ func (t *Topology) Only(cpus CPUSet) *Topology {
 type reader struct {
 	sys, proc string
 	cpus      CPUSet
-	// attached are the nodes of devices that were looked at, by their directories.
+	// attached caches the NUMA nodes of devices by sysfs directory.
 	attached map[string]CPUSet
 }
 
@@ -221,7 +220,7 @@ func (r *reader) onlyNode() (Node, error) {
 	return n, err
 }
 
-// describe fills in how the CPUs of n belong together.
+// describe reads the cores, caches and sockets of n.
 func (r *reader) describe(n *Node) error {
 	var err error
 	if n.Cores, err = r.cores(n.CPUs); err != nil {
@@ -234,8 +233,8 @@ func (r *reader) describe(n *Node) error {
 	return err
 }
 
-// cores groups cpus by core. A CPU whose siblings are not published, as in
-// some virtual machines, is a core of its own.
+// cores groups cpus by core. If the machine does not report a CPU's siblings, as on some VMs, that CPU
+// counts as a separate core.
 func (r *reader) cores(cpus CPUSet) ([][]int, error) {
 	var cores [][]int
 	var seen CPUSet

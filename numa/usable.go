@@ -1,20 +1,20 @@
 package numa
 
-// The usual sizes of instances, for which a node should keep room, are this one
-// and its doubles: 2, 4, 8 and 16 CPUs, with 4 GiB of memory for each CPU.
+// The typical instance sizes for which placement preserves capacity are 2, 4, 8 and 16 CPUs, with 4 GiB
+// of memory per CPU. These constants are the smallest size and the number of sizes.
 const (
 	usualCPU    = 2000
 	usualMemory = 8 << 30
 	usualSizes  = 4
 )
 
-// holds returns how many instances of the smallest usual size have room in what is
-// free on a node; of the next ones it is half as many each time, rounded down.
+// holds returns how many instances of the smallest typical size fit in the given free capacity. The
+// count halves for each larger size.
 func holds(cpu, memory int64) int64 { return max(0, min(cpu/usualCPU, memory/usualMemory)) }
 
-// usable measures how whole what is free on one node is: what instances of each
-// usual size could still have there, added up over the sizes, in instances of the
-// smallest. It never grows when something is taken away.
+// usable scores a node's free capacity. For each typical size, it computes how much capacity instances
+// of that size could use, and returns the sum in units of the smallest size. Less free capacity never
+// scores higher.
 func usable(cpu, memory int64) int64 {
 	n, sum := holds(cpu, memory), int64(0)
 	for size := range usualSizes {
@@ -23,16 +23,16 @@ func usable(cpu, memory int64) int64 {
 	return sum
 }
 
-// lost is how much less usable node i would be with w on it.
+// lost returns how much placing w would reduce the usable capacity of node i.
 func (l *Ledger) lost(i int, w *Workload) int64 {
 	a := &l.accounts[i]
 	free := a.memoryFor(w, 1)
 	return usable(a.cpu, free) - usable(a.cpu-w.CPUMillicores, free-w.MemoryBytes)
 }
 
-// Stranded returns what is free on one node and yet of no use: what is left over
-// when the node is filled up with instances of one size, as a mean over the usual
-// sizes of 2, 4, 8 and 16 CPUs with 4 GiB of memory for each CPU.
+// Stranded returns the part of a node's free capacity that is unusable. This is the remainder after
+// filling the node with instances of one size, averaged over sizes of 2, 4, 8 and 16 CPUs with 4 GiB of
+// memory per CPU.
 func Stranded(cpuMillicores, memoryBytes int64) (cpu, memory int64) {
 	cpu, memory = max(0, cpuMillicores), max(0, memoryBytes)
 	used := usable(cpu, memory)

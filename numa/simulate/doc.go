@@ -1,15 +1,14 @@
-// Package simulate replays what comes and goes on many machines, and compares
-// ways to place instances on their NUMA nodes.
+// Package simulate replays instance arrivals, departures and resizes on many machines, to compare NUMA
+// placement strategies. A strategy is called a Way.
 //
-// All ways see the same trace, machines and scheduler, which knows no NUMA nodes
-// and takes the emptiest machine with room, as kube-scheduler does unless it is
-// told otherwise. What they differ in is which node of that machine an instance
-// gets, and what becomes of one that has outgrown its node.
+// All strategies use the same trace, machines and scheduler. Like the default kube-scheduler, the
+// scheduler ignores NUMA and picks the least allocated machine that fits. Strategies differ in which
+// NUMA node an instance gets, and in how they handle an instance that outgrows its node.
 //
-// Everything is deterministic: one Config makes one trace, and one trace has one
-// result. The package reads no clock and touches no machine.
+// The simulation is deterministic: the same Config produces the same trace and result. The package does
+// not read the clock or the host's topology.
 //
-// # Adding a way
+// # Adding a strategy
 //
 // Write a function that chooses a node and add it to the table in ways.go.
 package simulate

@@ -9,40 +9,40 @@ import (
 	"github.com/mooring-dev/mooring/numa"
 )
 
-// Result is how one way fared. Amounts that are not counts are means over the days.
+// Result is the outcome of one strategy. Values other than event counts are averages of daily samples.
 type Result struct {
 	Way string `json:"way"`
-	// Instances is how many there were at a time.
+	// Instances is the average number of running instances.
 	Instances float64 `json:"instances"`
-	// Placed counts placements, Refused instances for which no machine had a node,
-	// and TurnedAway machines that had room, but none on a node that would do.
+	// Placed counts placements. Refused counts instances that fit on no machine. TurnedAway counts
+	// attempts in which a machine had enough total capacity, but no suitable node.
 	Placed     int `json:"placed"`
 	Refused    int `json:"refused"`
 	TurnedAway int `json:"turnedAway"`
-	// Moved counts moves between the nodes of a machine, Remade instances that had
-	// outgrown their place and were made again on another machine.
+	// Moved counts moves between the nodes of a machine. Remade counts instances that had to be
+	// recreated for a resize.
 	Moved  int `json:"moved"`
 	Remade int `json:"remade"`
-	// MovesPerMonth are those of one instance in 30 days.
+	// MovesPerMonth is the average number of moves per instance in 30 days.
 	MovesPerMonth float64 `json:"movesPerInstanceAndMonth"`
-	// StrandedCPU and StrandedMemory are what is free and yet of no use to instances
-	// of usual sizes (numa.Stranded), as a share of all there is.
+	// StrandedCPU and StrandedMemory are the shares of total capacity that are free but unusable for
+	// typical instance sizes (numa.Stranded).
 	StrandedCPU    float64 `json:"strandedCPU"`
 	StrandedMemory float64 `json:"strandedMemory"`
-	// Remote is the share of the instances' memory that is on another node than they.
+	// Remote is the share of instance memory that is on a remote NUMA node.
 	Remote float64 `json:"remote"`
 }
 
-// resident is an instance with its place.
+// resident is a simulated instance and its location.
 type resident struct {
 	w       numa.Workload
 	machine *machine
 	node    int
-	memory  []int64 // on each node
-	moved   int     // hour
+	memory  []int64 // bytes on each node
+	moved   int     // hour of the last move
 }
 
-// fleet is a run.
+// fleet is the state of one simulation run.
 type fleet struct {
 	Config
 	way       Way
@@ -54,9 +54,8 @@ type fleet struct {
 	result    Result
 }
 
-// Run replays a trace, which takes seconds for a thousand machines. It returns an
-// error where the trace tells of an instance that is not there, or of one twice, and
-// when ctx ends.
+// Run replays a trace, which takes seconds for a thousand machines. It returns an error if the trace
+// refers to an unknown instance or creates one twice, or if ctx is canceled.
 func Run(ctx context.Context, c Config, trace []Event, way Way) (Result, error) {
 	f := newFleet(c, way)
 	next := 0
@@ -111,7 +110,7 @@ func newFleet(c Config, way Way) *fleet {
 	return f
 }
 
-// Topology returns what a machine of the configuration looks like while it is empty.
+// Topology returns the topology of an empty machine in the configuration.
 func Topology(c Config) *numa.Topology {
 	t := &numa.Topology{}
 	for id := range c.Nodes {
@@ -159,7 +158,7 @@ func (f *fleet) happen(e *Event) error {
 	return nil
 }
 
-// arrive offers an instance to the machines, the emptiest first.
+// arrive tries to place an instance, starting with the least allocated machine.
 func (f *fleet) arrive(r *resident) {
 	f.asked++
 	for {
@@ -178,8 +177,7 @@ func (f *fleet) arrive(r *resident) {
 	}
 }
 
-// emptiest returns the machine with the largest share free of those with room that
-// were not tried yet.
+// emptiest returns the least allocated machine that fits w and has not been tried yet.
 func (f *fleet) emptiest(w *numa.Workload) *machine {
 	best, most := -1, 0.0
 	forCPU, forMemory := 1/float64(f.CPUs*1000), 1/float64(f.MemoryBytes)
@@ -198,8 +196,7 @@ func (f *fleet) emptiest(w *numa.Workload) *machine {
 	return &f.machines[best]
 }
 
-// settle puts an instance on a node. Memory that the node does not have comes from
-// the next ones.
+// settle assigns an instance to a node. Memory that does not fit there comes from the following nodes.
 func (f *fleet) settle(r *resident, m *machine, node int) {
 	r.machine, r.node, r.w.Nodes = m, node, m.sets[node]
 	m.cpu[node] -= r.w.CPUMillicores
@@ -230,8 +227,8 @@ func (f *fleet) release(r *resident) {
 	r.machine, r.w.Nodes = nil, numa.CPUSet{}
 }
 
-// resize gives an instance its new size where it is, or on another node of its
-// machine, or makes it again elsewhere.
+// resize resizes an instance on its current node, moves it to another node of the machine, or recreates
+// it.
 func (f *fleet) resize(r *resident, e *Event) {
 	m, home := r.machine, r.node
 	f.release(r)
@@ -256,7 +253,7 @@ func (f *fleet) moved(r *resident) {
 	r.moved, r.machine.lastMove = f.hour, f.hour
 }
 
-// plan makes the move that each machine would have today.
+// plan executes the daily rebalancing move on each machine.
 func (f *fleet) plan() {
 	recent := make(map[*machine]map[string]time.Duration)
 	for _, r := range f.residents {

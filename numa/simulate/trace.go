@@ -8,22 +8,21 @@ import (
 	"math/rand/v2"
 )
 
-// Config is a number of equal machines and what happens on them.
+// Config describes a fleet of identical machines and its load.
 type Config struct {
 	Machines int `json:"machines"`
-	// Nodes is how many NUMA nodes a machine has, CPUs and MemoryBytes what each
-	// of them has.
+	// Nodes is the number of NUMA nodes per machine. CPUs and MemoryBytes are the capacity of each node.
 	Nodes       int   `json:"nodes"`
 	CPUs        int   `json:"cpus"`
 	MemoryBytes int64 `json:"memoryBytes"`
 	Days        int   `json:"days"`
-	// Fill is how much of the machines is set aside, in percent of CPUs or memory,
-	// whichever is more. Only Generate reads it.
+	// Fill is the target reservation, as a percentage of CPU or memory, whichever is higher. Only
+	// Generate uses it.
 	Fill int    `json:"fill,omitempty"`
 	Seed uint64 `json:"seed"`
 }
 
-// Validate says what is wrong with a configuration.
+// Validate returns an error if a value is out of range.
 func (c Config) Validate() error {
 	for _, f := range []struct {
 		what              string
@@ -43,7 +42,7 @@ func (c Config) Validate() error {
 	return nil
 }
 
-// Kind is what happens to an instance.
+// Kind is the type of an event.
 type Kind string
 
 // The kinds of events.
@@ -54,8 +53,8 @@ const (
 	Role   Kind = "role"
 )
 
-// Event is one thing that happens to one instance. Sizes are of those that arrive
-// or are resized, Role and Cluster of those that arrive, Role of those that change it.
+// Event is one change to one instance. Arrive uses all fields, Resize uses the sizes, and Role uses the
+// role.
 type Event struct {
 	Hour          int    `json:"hour"`
 	Kind          Kind   `json:"kind"`
@@ -66,7 +65,7 @@ type Event struct {
 	Role          string `json:"role,omitempty"`
 }
 
-// Read reads a trace: one Event after another as JSON, in the order of their hours.
+// Read parses a trace, which is a sequence of JSON events sorted by hour.
 func Read(r io.Reader) ([]Event, error) {
 	var trace []Event
 	decoder := json.NewDecoder(r)
@@ -90,15 +89,15 @@ func Read(r io.Reader) ([]Event, error) {
 	}
 }
 
-// How often things happen to a cluster: it lives for half a month, and once a
-// month it fails over and once it is resized. Each has a primary and two replicas.
+// On average, a cluster exists for 15 days, and has one failover and one resize per 30 days. Each
+// cluster has a primary and two replicas.
 const (
 	lifetimeHours = 15 * 24
 	changeHours   = 30 * 24
 	members       = 3
 )
 
-// cluster is one of a generated trace.
+// cluster is a database cluster in a generated trace.
 type cluster struct {
 	name        string
 	cpu, memory int64 // of each member
@@ -113,18 +112,18 @@ func (c *cluster) event(hour int, kind Kind, member int) Event {
 	return e
 }
 
-// generator keeps as much set aside as it is told to.
+// generator creates events that keep the total reservation close to Config.Fill.
 type generator struct {
 	Config
 	random      *rand.Rand
 	events      []Event
 	clusters    []*cluster
-	cpu, memory int64 // set aside
+	cpu, memory int64 // total reserved
 	made        int
 }
 
-// Generate returns the trace of a configuration. In its first hour the machines
-// are filled; from then on clusters leave, and others come in their place.
+// Generate returns a trace for a configuration. The first hour fills the machines. After that, new
+// clusters replace those that leave.
 func Generate(c Config) []Event {
 	g := &generator{Config: c, random: rand.New(rand.NewPCG(c.Seed, 0))}
 	for hour := range c.Days * 24 {
@@ -146,8 +145,8 @@ func Generate(c Config) []Event {
 	return g.events
 }
 
-// draw returns a cluster of some size: mostly small ones, a few large, with half,
-// once or twice as much memory for each CPU as the machines have.
+// draw returns a cluster of random size, usually small. Its memory per CPU is 0.5, 1 or 2 times that of
+// the machines.
 func (g *generator) draw() *cluster {
 	cpus := []int64{1, 1, 2, 2, 2, 4, 4, 4, 8, 16}[g.random.IntN(10)]
 	halves := []int64{1, 1, 2, 2, 4}[g.random.IntN(5)]
@@ -155,12 +154,13 @@ func (g *generator) draw() *cluster {
 	return &cluster{cpu: cpus * 1000, memory: g.memoryFor(cpus * halves), primary: g.random.IntN(members)}
 }
 
-// memoryFor returns half of what machines have for so many CPUs, in whole MiB.
+// memoryFor returns half of a node's memory per CPU, multiplied by cpus and rounded down to whole MiB.
 func (g *generator) memoryFor(cpus int64) int64 {
 	return min(g.MemoryBytes/2, g.MemoryBytes/int64(2*g.CPUs)*cpus) >> 20 << 20
 }
 
-// fits says whether another cluster, or a larger one, leaves the machines within Fill.
+// fits reports whether the fleet stays within Fill if each member of one cluster reserves this much
+// more.
 func (g *generator) fits(cpu, memory int64) bool {
 	nodes := int64(g.Machines * g.Nodes)
 	return (g.cpu+members*cpu)*100 <= nodes*int64(g.CPUs)*1000*int64(g.Fill) &&
@@ -199,7 +199,7 @@ func (g *generator) failOver(hour int, c *cluster) {
 	g.events = append(g.events, c.event(hour, Role, old), c.event(hour, Role, c.primary))
 }
 
-// resize doubles a cluster or halves it, where that is possible, replicas first.
+// resize doubles or halves the size of a cluster's members if possible, replicas first.
 func (g *generator) resize(hour int, c *cluster) {
 	cpu, memory := c.cpu*2, c.memory*2
 	if g.random.IntN(2) == 0 {

@@ -6,18 +6,18 @@ import (
 	"github.com/mooring-dev/mooring/numa"
 )
 
-// Way is a way to place instances on NUMA nodes.
+// Way is a strategy for placing instances on NUMA nodes.
 type Way struct {
 	Name string
 	Help string
-	// choose returns the node of a machine for w, which is on node home now, or
-	// nowhere where that is -1; -1 is none.
+	// choose returns the node for w, or -1 if none fits. home is w's current node, or -1 for a new
+	// instance.
 	choose func(m *machine, w *numa.Workload, home int) int
-	// planned has moves planned once a day.
+	// planned enables one rebalancing move per machine and day.
 	planned bool
 }
 
-// Ways returns the table of ways in the order in which they are shown.
+// Ways returns all strategies in display order.
 func Ways() []Way {
 	return []Way{
 		{"mooring", "the single-node policy, plus the best move from `mooringctl plan` on each machine once a day (a manual step)", by(numa.SingleNode), true},
@@ -29,7 +29,7 @@ func Ways() []Way {
 	}
 }
 
-// by is the placer of package numa with one of its policies.
+// by returns a choose function that uses a policy of package numa.
 func by(policy string) func(m *machine, w *numa.Workload, home int) int {
 	return func(m *machine, w *numa.Workload, home int) int {
 		r := &m.request
@@ -55,9 +55,9 @@ func bestFitByCPU(m *machine, w *numa.Workload, home int) int {
 	return best
 }
 
-// kubelet takes the narrowest set of nodes, and of several the one with the lowest
-// numbers (pkg/kubelet/cm/topologymanager/bitmask, IsNarrowerThan). It resizes no
-// pod whose CPUs are its own: the pod has to be made again.
+// kubelet models the Topology Manager, which picks the narrowest set of nodes and then the lowest
+// numbers (pkg/kubelet/cm/topologymanager/bitmask, IsNarrowerThan). A pod with exclusive CPUs cannot be
+// resized in place, so it is recreated.
 func kubelet(m *machine, w *numa.Workload, home int) int {
 	for i, free := range m.cpu {
 		if home < 0 && free >= w.CPUMillicores && m.memory[i] >= w.MemoryBytes {
@@ -83,7 +83,7 @@ func anyNode(m *machine, w *numa.Workload, home int) int {
 	return able[m.random.IntN(len(able))]
 }
 
-// stay is for ways that leave an instance where it is while it has enough CPUs.
+// stay returns home if that node has enough free CPU, otherwise -1.
 func (m *machine) stay(w *numa.Workload, home int) int {
 	if m.cpu[home] >= w.CPUMillicores {
 		return home
@@ -91,21 +91,21 @@ func (m *machine) stay(w *numa.Workload, home int) int {
 	return -1
 }
 
-// machine is one of the fleet.
+// machine is one simulated machine.
 type machine struct {
 	ledger *numa.Ledger
 	sets   []numa.CPUSet // each node as a set, shared by all machines
-	// cpu and memory are what is free on each node, total their sums.
+	// cpu and memory are the free capacity of each node. total contains their sums.
 	cpu, memory []int64
 	total       *total
-	lastMove    int // hour
+	lastMove    int // hour of the last move
 	random      *rand.Rand
-	request     numa.Request // kept, so that to ask allocates nothing
+	request     numa.Request // reused to avoid allocations
 }
 
-// total is what a scheduler sees of a machine. Those of all machines are side by
-// side in memory, as they are read for each arrival.
+// total is a machine's free capacity as the scheduler sees it. The totals of all machines are stored in
+// one slice for cache efficiency, because each arrival scans them.
 type total struct {
 	cpu, memory int64
-	tried       int // the last instance that the machine could not take
+	tried       int // number of the last arrival that the machine rejected
 }
