@@ -52,6 +52,6 @@
 // get a digest immediately (see promote).
 //
 // An evicted digest is recreated when its text arrives again. The text of a prepared statement arrives
-// only once, so its digest is recreated at the next execution if it is still cached (see maxFormer). The
+// only once, so its digest is recreated at the next execution if it is still cached (see maxEvicted). The
 // table stores only normalized texts of at most maxText bytes, never the raw input of Table.Text.
 package digest

@@ -25,8 +25,8 @@ const (
 	sampleEvery = 2 * time.Second
 )
 
-// contest finds the heavy statements among those that have no digest because the table is full.
-type contest struct {
+// candidateSet finds the heavy statements among those that have no digest because the table is full.
+type candidateSet struct {
 	// candidates accumulates counts by digest key until the next tick.
 	candidates map[uint64]*candidate
 	// otherTime and fixedTime are the time of "other" and of all fixed digests at the last tick.
@@ -47,7 +47,7 @@ func dominates(part, total time.Duration) bool {
 }
 
 // enter adds a statement to its candidate. It returns false if there are too many candidates.
-func (c *contest) enter(k Kept, hash uint64, one *counts) bool {
+func (c *candidateSet) enter(k Kept, hash uint64, one *counts) bool {
 	found := c.candidates[k.Key]
 	if found == nil {
 		if n := len(c.candidates); n >= 2*maxCandidates || n >= maxCandidates && one.sum < dominantTime {
@@ -65,18 +65,18 @@ func (c *contest) enter(k Kept, hash uint64, one *counts) bool {
 
 // countAsOther makes the kernel count a text as "other". It does nothing while a sample is in progress,
 // because the kernel would stop reporting all texts that count as "other".
-func (t *Table) countAsOther(in *instance, hash uint64, s sighting) {
-	if in.contest.remaining > 0 {
-		in.contest.remaining--
+func (t *Table) countAsOther(in *instance, hash uint64, s textInfo) {
+	if in.promotion.remaining > 0 {
+		in.promotion.remaining--
 		return
 	}
-	t.mapped(t.kernel.MapText(in.ID, hash, NumberOther, s.holds))
+	t.countKernelError(t.kernel.MapText(in.ID, hash, NumberOther, s.holds))
 }
 
 // promote processes the candidates at the end of a tick. If statements without a digest dominate, the
 // heaviest replace existing digests. The rest count as "other".
 func (t *Table) promote(in *instance, now time.Time) (err error) {
-	c := &in.contest
+	c := &in.promotion
 	candidates := slices.SortedFunc(maps.Values(c.candidates), func(a, b *candidate) int {
 		return cmp.Or(cmp.Compare(b.counts.sum, a.counts.sum), cmp.Compare(a.Key, b.Key))
 	})
@@ -107,7 +107,7 @@ func (t *Table) promote(in *instance, now time.Time) (err error) {
 // displace creates a digest for a candidate. If the table is full, it evicts another digest first.
 func (t *Table) displace(in *instance, k *candidate) (*entry, error) {
 	if t.full(in) {
-		if err := t.evict(t.giver(in), 1); err != nil {
+		if err := t.evict(t.evictionSource(in), 1); err != nil {
 			return nil, err
 		}
 	}
@@ -116,13 +116,13 @@ func (t *Table) displace(in *instance, k *candidate) (*entry, error) {
 		return nil, nil
 	}
 	e.hash = k.hash
-	t.mapped(t.kernel.MapText(in.ID, k.hash, e.number, k.Holds))
+	t.countKernelError(t.kernel.MapText(in.ID, k.hash, e.number, k.Holds))
 	return e, nil
 }
 
 // tickTime is the statement time since the last tick.
 func (in *instance) tickTime() time.Duration {
-	total := in.fixedTime() - in.contest.fixedTime
+	total := in.fixedTime() - in.promotion.fixedTime
 	for _, e := range in.byKey {
 		total += e.pending.sum
 	}

@@ -95,7 +95,7 @@ func (t *Table) Text(x Text) {
 	s, describe := t.identify(in, x)
 	e, ok := in.byKey[s.key]
 	if !ok {
-		again := t.recent.sighted(in.serial, s.key)
+		again := t.recent.markSeen(in.serial, s.key)
 		if e, ok = t.admit(in, s.key, again); !ok {
 			t.overflow(in, x, s, describe, again)
 			return
@@ -106,8 +106,8 @@ func (t *Table) Text(x Text) {
 	if !e.described || x.Truncated && !e.truncated {
 		k := describe()
 		e.described, e.truncated, e.privileges = true, x.Truncated, e.privileges || k.Privileges
-		e.is(k.Operation)
-		in.name(e, k.Text)
+		e.setOperation(k.Operation)
+		in.setText(e, k.Text)
 	}
 	// Texts of one digest can differ after the point where normalization stops, so merge their classes.
 	e.holds |= s.holds
@@ -116,32 +116,32 @@ func (t *Table) Text(x Text) {
 	if x.Prepared {
 		in.prepare(x.Hash, s)
 	}
-	t.mapped(t.kernel.MapText(x.ID, x.Hash, e.number, s.holds))
+	t.countKernelError(t.kernel.MapText(x.ID, x.Hash, e.number, s.holds))
 }
 
 // identify returns the key and audit classes of a text. The full description is expensive, so it is
 // returned as a function.
-func (t *Table) identify(in *instance, x Text) (sighting, func() Kept) {
+func (t *Table) identify(in *instance, x Text) (textInfo, func() Kept) {
 	if len(x.Members) > 0 || x.MoreMembers {
 		b := t.batch(in, x)
-		return sighting{key: b.Key, batch: true}, func() Kept { return b }
+		return textInfo{key: b.Key, batch: true}, func() Kept { return b }
 	}
 	lexer := in.Lexer
 	if in.WholeLexer != nil && !x.Truncated {
 		lexer = in.WholeLexer
 	}
-	s := sighting{key: lexer.Key(x.Text), holds: lexer.Holds(x.Text)}
+	s := textInfo{key: lexer.Key(x.Text), holds: lexer.Holds(x.Text)}
 	return s, func() Kept { return describe(lexer, x, s) }
 }
 
 // prepare caches a prepared statement, whose text arrives only once. The entry stays until the same
 // instance has prepared at least maxNumbers other statements.
-func (in *instance) prepare(hash uint64, s sighting) {
+func (in *instance) prepare(hash uint64, s textInfo) {
 	in.prepared.put(in.serial, hash, s, len(in.prepared.young) >= maxNumbers)
 }
 
-// sighting returns the cached information about a text.
-func (t *Table) sighting(in *instance, hash uint64) (sighting, bool) {
+// cachedText returns the cached information about a text.
+func (t *Table) cachedText(in *instance, hash uint64) (textInfo, bool) {
 	if s, ok := t.recent.find(in.serial, hash); ok {
 		return s, true
 	}
@@ -153,7 +153,7 @@ func (t *Table) sighting(in *instance, hash uint64) (sighting, bool) {
 // Two kinds of text get no number in the kernel, so that the kernel keeps sending them. One is a new
 // text: most never recur, and one that does can replace another digest. The other is audited DDL,
 // because each audit record needs the text.
-func (t *Table) overflow(in *instance, x Text, s sighting, describe func() Kept, again bool) {
+func (t *Table) overflow(in *instance, x Text, s textInfo, describe func() Kept, again bool) {
 	t.stats.Overflowed++
 	k := describe()
 	s.privileges = k.Privileges
@@ -181,8 +181,8 @@ func (t *Table) overflow(in *instance, x Text, s sighting, describe func() Kept,
 	}
 }
 
-// mapped counts a failed kernel call in the statistics.
-func (t *Table) mapped(err error) {
+// countKernelError counts a failed kernel call in the statistics.
+func (t *Table) countKernelError(err error) {
 	switch {
 	case err == nil:
 	case errors.Is(err, syscall.E2BIG), errors.Is(err, syscall.ENOSPC):
@@ -193,7 +193,7 @@ func (t *Table) mapped(err error) {
 }
 
 // describe derives a digest's description from a statement text.
-func describe(lexer Lexer, x Text, s sighting) Kept {
+func describe(lexer Lexer, x Text, s textInfo) Kept {
 	k := Kept{Key: s.key, Operation: x.Operation, Privileges: lexer.Privileges(x.Text), Holds: s.holds}
 	if lexer.Sensitive(x.Text) {
 		return k
@@ -217,8 +217,8 @@ func describe(lexer Lexer, x Text, s sighting) Kept {
 func (t *Table) lookUp(in *instance, number uint32, hash uint64) (Kept, bool) {
 	e := in.byNumber[number]
 	if e == nil {
-		k, _, found := t.without(in.serial, hash)
-		if s, ok := t.sighting(in, hash); ok && !found {
+		k, _, found := t.findDisplaced(in.serial, hash)
+		if s, ok := t.cachedText(in, hash); ok && !found {
 			if k, found = t.overflowed.find(in.serial, s.key); !found {
 				k, found = Kept{Key: s.key, Text: s.text, Privileges: s.privileges, Holds: s.holds}, true
 			}
@@ -238,7 +238,7 @@ func (t *Table) Describe(id string, number uint32, hash uint64) Known {
 	defer t.mu.Unlock()
 	if in, ok := t.instances[id]; ok && !in.Off && (number == 0 || number == NumberOther || number >= FirstNumber) {
 		if k, ok := t.lookUp(in, number, hash); ok {
-			return in.sighted(k.sighting())
+			return in.knownFromCache(k.textInfo())
 		}
 	}
 	if number == 0 {
@@ -276,10 +276,10 @@ func (t *Table) Count(s Statement) Known {
 	}
 	now := t.now()
 	one := s.counts()
-	sighted, known := t.sighting(in, s.Hash)
-	kept, waits, given := t.without(in.serial, s.Hash)
+	sighted, known := t.cachedText(in, s.Hash)
+	kept, waits, given := t.findDisplaced(in.serial, s.Hash)
 	if given {
-		sighted, known = kept.sighting(), true
+		sighted, known = kept.textInfo(), true
 	}
 	if !known || in.Off {
 		in.unsampled.add(&one)
@@ -294,29 +294,29 @@ func (t *Table) Count(s Statement) Known {
 			kept, given = t.overflowed.find(in.serial, sighted.key)
 			kept.Holds = sighted.holds
 		}
-		if !given || !in.contest.enter(kept, s.Hash, &one) {
+		if !given || !in.promotion.enter(kept, s.Hash, &one) {
 			in.other.add(&one)
 		}
 		if waits {
 			t.countAsOther(in, s.Hash, sighted)
 		}
-		return in.sighted(sighted)
+		return in.knownFromCache(sighted)
 	}
 	e.pending.add(&one)
 	e.active, e.hash = now, s.Hash
-	e.is(s.Operation)
+	e.setOperation(s.Operation)
 	// Map the hash now, because a client sends the text of a prepared statement only once.
-	t.mapped(t.kernel.MapText(s.ID, s.Hash, e.number, sighted.holds))
+	t.countKernelError(t.kernel.MapText(s.ID, s.Hash, e.number, sighted.holds))
 	return e.known()
 }
 
-// without finds a text whose digest was evicted or not admitted because the table was full. waits is
+// findDisplaced finds a text whose digest was evicted or not admitted because the table was full. waits is
 // true if the kernel counts the text as "other" until the table has capacity.
-func (t *Table) without(serial uint32, hash uint64) (k Kept, waits, found bool) {
+func (t *Table) findDisplaced(serial uint32, hash uint64) (k Kept, waits, found bool) {
 	if k, waits = t.waiting.find(serial, hash); waits {
 		return k, true, true
 	}
-	k, found = t.former.find(serial, hash)
+	k, found = t.evicted.find(serial, hash)
 	return k, false, found
 }
 
@@ -330,9 +330,9 @@ func (t *Table) Audited(id string, hash uint64) (audited, found bool) {
 	if !ok {
 		return false, false
 	}
-	s, found := t.sighting(in, hash)
-	if kept, _, given := t.without(in.serial, hash); given && !found {
-		s, found = kept.sighting(), true
+	s, found := t.cachedText(in, hash)
+	if kept, _, given := t.findDisplaced(in.serial, hash); given && !found {
+		s, found = kept.textInfo(), true
 	}
 	found = found && !s.batch
 	return found && in.audits(s.holds), found
@@ -344,8 +344,8 @@ func (in *instance) audits(holds state.Audit) bool {
 	return classes != 0 && (classes&holds != 0 || (classes|holds)&state.AuditAll != 0)
 }
 
-// is sets the operation unless a specific one is already known.
-func (e *entry) is(operation string) {
+// setOperation sets the operation unless a specific one is already known.
+func (e *entry) setOperation(operation string) {
 	if e.operation == "" || e.operation == "other" {
 		e.operation = operation
 	}
@@ -354,31 +354,31 @@ func (e *entry) is(operation string) {
 // known returns the digest of a statement that the kernel has counted.
 func (t *Table) known(in *instance, s Statement) Known {
 	if e, ok := in.byNumber[s.Number]; ok {
-		e.is(s.Operation)
+		e.setOperation(s.Operation)
 		return e.known()
 	}
 	if id := fixedName(s.Number); id != state.DigestOther {
 		return Known{Digest: id}
 	}
-	if sighted, ok := t.sighting(in, s.Hash); ok {
-		return in.sighted(sighted)
+	if sighted, ok := t.cachedText(in, s.Hash); ok {
+		return in.knownFromCache(sighted)
 	}
 	return Known{Digest: state.DigestOther}
 }
 
 func (e *entry) known() Known {
-	return Known{Digest: name(e.key), Text: e.text, Privileges: e.privileges, Holds: e.holds}
+	return Known{Digest: digestID(e.key), Text: e.text, Privileges: e.privileges, Holds: e.holds}
 }
 
-// name formats a key as a state.Digest.ID.
-func name(key uint64) string { return fmt.Sprintf("%016x", key) }
+// digestID formats a key as a state.Digest.ID.
+func digestID(key uint64) string { return fmt.Sprintf("%016x", key) }
 
 // Limits per cache generation: maxRecent for Table.recent, maxRecentTexts for its entries that store a
-// text, maxFormer for the cache of evicted digests, and maxWaiting for Table.waiting.
+// text, maxEvicted for the cache of evicted digests, and maxWaiting for Table.waiting.
 const (
 	maxRecent      = 16384
 	maxRecentTexts = 2048
-	maxFormer      = 2048
+	maxEvicted     = 2048
 	maxWaiting     = 4096
 )
 
@@ -388,9 +388,9 @@ type recentKey struct {
 	hash   uint64
 }
 
-// sighting is the cached information about a text. The text field is normalized. It is set only if an
+// textInfo is the cached information about a text. The text field is normalized. It is set only if an
 // audit needs the text and no digest stores it.
-type sighting struct {
+type textInfo struct {
 	key        uint64
 	privileges bool
 	batch      bool
@@ -398,9 +398,9 @@ type sighting struct {
 	text       string
 }
 
-// sighted describes a text that has no table entry.
-func (in *instance) sighted(s sighting) Known {
-	k := Known{Digest: name(s.key), Text: s.text, Privileges: s.privileges, Holds: s.holds}
+// knownFromCache describes a text that has no table entry.
+func (in *instance) knownFromCache(s textInfo) Known {
+	k := Known{Digest: digestID(s.key), Text: s.text, Privileges: s.privileges, Holds: s.holds}
 	if in.NoText {
 		k.Text = ""
 	}
@@ -430,12 +430,12 @@ func (g *generations[V]) find(serial uint32, hash uint64) (V, bool) {
 // recent caches recently seen texts for statement records that have not arrived yet. It also tracks the
 // keys that were seen without a table entry.
 type recent struct {
-	generations[sighting]
-	texts int // entries of the young generation that store a text
-	doors [4096]recentKey
+	generations[textInfo]
+	texts    int // entries of the young generation that store a text
+	seenKeys [4096]recentKey
 }
 
-func (r *recent) remember(serial uint32, hash uint64, s sighting) {
+func (r *recent) remember(serial uint32, hash uint64, s textInfo) {
 	full := len(r.young) >= maxRecent || r.texts >= maxRecentTexts
 	if full {
 		r.texts = 0
@@ -446,11 +446,11 @@ func (r *recent) remember(serial uint32, hash uint64, s sighting) {
 	r.put(serial, hash, s, full)
 }
 
-// sighted records a key that has no digest, and reports whether the key was seen before. False negatives
+// markSeen records a key that has no digest, and reports whether the key was seen before. False negatives
 // are possible, but false positives are not.
-func (r *recent) sighted(serial uint32, key uint64) bool {
+func (r *recent) markSeen(serial uint32, key uint64) bool {
 	k := recentKey{serial, key}
-	door := &r.doors[key%uint64(len(r.doors))]
+	door := &r.seenKeys[key%uint64(len(r.seenKeys))]
 	was := *door == k
 	*door = k
 	return was

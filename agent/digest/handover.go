@@ -36,16 +36,16 @@ func (e *entry) kept() Kept {
 	return Kept{Key: e.key, Text: e.text, Operation: e.operation, Privileges: e.privileges, Holds: e.holds}
 }
 
-func (k *Kept) sighting() sighting {
+func (k *Kept) textInfo() textInfo {
 	batch := k.Operation == state.OperationBatch
-	return sighting{key: k.Key, privileges: k.Privileges, batch: batch, holds: k.Holds, text: k.Text}
+	return textInfo{key: k.Key, privileges: k.Privileges, batch: batch, holds: k.Holds, text: k.Text}
 }
 
 // resume restores a saved description into a new entry.
 func (in *instance) resume(e *entry, k Kept) {
 	e.operation, e.privileges, e.holds = k.Operation, k.Privileges, k.Holds
 	e.described = k.Text != ""
-	in.name(e, k.Text)
+	in.setText(e, k.Text)
 }
 
 // Resume restores the digests that a previous table saved for a watched server. The kernel must use the
@@ -58,7 +58,7 @@ func (t *Table) Resume(id string, all []Kept) {
 		return
 	}
 	for _, k := range all {
-		s := sighting{key: k.Key, privileges: k.Privileges, holds: k.Holds}
+		s := textInfo{key: k.Key, privileges: k.Privileges, holds: k.Holds}
 		t.recent.remember(in.serial, k.Key, s)
 		in.prepare(k.Key, s)
 		if in.byKey[k.Key] != nil {

@@ -31,13 +31,13 @@ const (
 const Sticky = 30 * time.Minute
 
 const (
-	// guaranteed is the number of extra slots for the digests with the most errors. The digests with the
+	// extraSlots is the number of extra slots for the digests with the most errors. The digests with the
 	// longest statements get the same number.
-	guaranteed = 20
+	extraSlots = 20
 	// maxShown limits the digests that a node shows. MostShown lowers this limit on a node with many
-	// instances, but allows leastShown per instance even if the scrape then exceeds maxSamples.
-	maxShown   = 3000
-	leastShown = 10
+	// instances, but allows minShown per instance even if the scrape then exceeds maxSamples.
+	maxShown = 3000
+	minShown = 10
 	// maxNumbers limits the digests per instance, and maxNodeNumbers per node. The kernel map has 16,384
 	// entries, which must also hold the reserved numbers.
 	maxNumbers     = 1000
@@ -147,9 +147,9 @@ type Table struct {
 	numbers int    // total digests of all instances
 	ticks   uint64
 	recent  recent
-	// former caches evicted digests by the hash of their latest text. The text of a prepared statement
+	// evicted caches evicted digests by the hash of their latest text. The text of a prepared statement
 	// arrives only once, but the statement can be executed for days.
-	former generations[Kept]
+	evicted generations[Kept]
 	// waiting caches texts that were seen twice while the table was full. The kernel counts them as
 	// "other" and does not report them until sweep finds free capacity.
 	waiting generations[Kept]
@@ -179,20 +179,20 @@ type instance struct {
 	serial   uint32
 	byKey    map[uint64]*entry
 	byNumber map[uint32]*entry
-	prepared generations[sighting]
+	prepared generations[textInfo]
 	// other, unsampled, tls, none and batch are the fixed digests. seen stores the last kernel counts of
 	// each number that has no table entry.
 	other, unsampled, tls, none, batch counts
 	seen                               map[uint32]*stray
 	shown                              int
 	// listed sums the counts that digests collected while they were in the top list.
-	listed  Totals
-	contest contest
+	listed    Totals
+	promotion candidateSet
 	// noIdle and noStale are true if a search since the last tick found no digest that was idle for
 	// idleAfter or replaceAfter, respectively.
 	noIdle, noStale bool
-	// offered is the time of the last capacity check for the texts in Table.waiting.
-	offered time.Time
+	// capacityPolled is the time of the last capacity check for the texts in Table.waiting.
+	capacityPolled time.Time
 	// budget and chosen are the size limit and time of the last top-list selection. grown is true if the
 	// set of eligible digests has changed since then.
 	budget int
@@ -236,7 +236,7 @@ type entry struct {
 	// time, errors and peak are the ranking scores. The first two decay. peak is the bucket of the
 	// longest statement, counted from 1.
 	time, errors float64
-	faded        time.Time
+	decayedAt    time.Time
 	peak         int
 	peaked       time.Time
 }
@@ -277,14 +277,14 @@ func (t *Table) set(s Server) {
 	}
 	if in.NoText != s.NoText || in.Off != s.Off {
 		for _, e := range in.byKey {
-			s.name(e, cmp.Or(e.text, e.withheld))
+			s.setText(e, cmp.Or(e.text, e.withheld))
 		}
 	}
 	in.Server = s
 }
 
-// name sets a digest's normalized text, and hides it if the settings require that.
-func (s *Server) name(e *entry, text string) {
+// setText sets a digest's normalized text, and hides it if the settings require that.
+func (s *Server) setText(e *entry, text string) {
 	e.text, e.withheld = text, ""
 	if s.NoText || s.Off {
 		e.text, e.withheld = "", text

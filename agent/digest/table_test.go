@@ -250,7 +250,7 @@ func TestAnAuditedChangeKeepsItsTextWithoutRoom(t *testing.T) {
 			b.run("a", "drop "+strconv.Itoa(i), time.Second, false)
 		}
 		texts := 0
-		for _, generation := range []map[recentKey]sighting{b.table.recent.young, b.table.recent.old} {
+		for _, generation := range []map[recentKey]textInfo{b.table.recent.young, b.table.recent.old} {
 			for _, s := range generation {
 				if s.text != "" {
 					texts++
@@ -355,7 +355,7 @@ func TestANodeWithMoreInstancesShowsFewerDigests(t *testing.T) {
 	require.Equal(t, maxShown, MostShown(1))
 	require.Equal(t, maxShown, MostShown(30), "a hundred each")
 	require.Less(t, MostShown(50), MostShown(40))
-	require.Equal(t, 200*leastShown, MostShown(200))
+	require.Equal(t, 200*minShown, MostShown(200))
 }
 
 func TestTheKernelRefuses(t *testing.T) {

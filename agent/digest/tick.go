@@ -25,12 +25,12 @@ func (t *Table) Tick() (map[string][]state.Digest, error) {
 	}
 	budget := t.budget()
 	for _, in := range t.instances {
-		in.weigh(now)
+		in.updateScores(now)
 		in.choose(budget[in], now)
 	}
 	out := make(map[string][]state.Digest, len(t.instances))
 	for id, in := range t.instances {
-		in.settle()
+		in.flushPending()
 		out[id] = in.digests()
 	}
 	return out, errors.Join(errs...)
@@ -96,7 +96,7 @@ func (t *Table) read(in *instance, now time.Time) error {
 		if before == nil {
 			before = new(stray)
 		}
-		in.kind(k.Number).add(c.since(&before.counts))
+		in.fixedCounts(k.Number).add(c.since(&before.counts))
 		in.seen[k.Number] = &stray{counts: *c, read: t.ticks}
 	}
 	in.forget(t.ticks)
@@ -117,9 +117,9 @@ func (in *instance) forget(tick uint64) {
 	}
 }
 
-// kind returns the fixed digest for a number that has no table entry. A number of at least FirstNumber
+// fixedCounts returns the fixed digest for a number that has no table entry. A number of at least FirstNumber
 // belongs to a digest that was evicted while one of its statements was running.
-func (in *instance) kind(number uint32) *counts {
+func (in *instance) fixedCounts(number uint32) *counts {
 	switch number {
 	case NumberNone:
 		return &in.none
@@ -138,7 +138,7 @@ func (in *instance) kind(number uint32) *counts {
 // frequent ones get a digest first.
 func (t *Table) sweep(in *instance) error {
 	for number := range in.seen {
-		if number < FirstNumber && (number != NumberOther || !t.offers(in)) {
+		if number < FirstNumber && (number != NumberOther || !t.pollCapacity(in)) {
 			continue
 		}
 		if err := t.dropStray(in, number); err != nil {
@@ -152,7 +152,7 @@ func (t *Table) sweep(in *instance) error {
 func (t *Table) dropStray(in *instance, number uint32) error {
 	last, err := t.kernel.DropDigest(in.ID, number)
 	if err != nil {
-		t.mapped(err)
+		t.countKernelError(err)
 		return fmt.Errorf("drop digest %d of %q: %w", number, in.ID, err)
 	}
 	in.other.add(last.counts().since(&in.seen[number].counts))
@@ -160,8 +160,8 @@ func (t *Table) dropStray(in *instance, number uint32) error {
 	return nil
 }
 
-// settle adds each digest's pending counts to its published total, or to "other" if it is not shown.
-func (in *instance) settle() {
+// flushPending adds each digest's pending counts to its published total, or to "other" if it is not shown.
+func (in *instance) flushPending() {
 	for _, e := range in.byKey {
 		if e.shown {
 			e.counted.add(&e.pending)
@@ -171,7 +171,7 @@ func (in *instance) settle() {
 		}
 		e.pending = counts{}
 	}
-	in.contest.otherTime, in.contest.fixedTime = in.other.sum, in.fixedTime()
+	in.promotion.otherTime, in.promotion.fixedTime = in.other.sum, in.fixedTime()
 }
 
 // digests returns a copy of the top digests and the fixed digests.
@@ -187,7 +187,7 @@ func (in *instance) digests() []state.Digest {
 	})
 	out := make([]state.Digest, 0, len(entries)+5)
 	for _, e := range entries {
-		d := e.counted.digest(name(e.key))
+		d := e.counted.digest(digestID(e.key))
 		d.Operation, d.Text, d.Since = e.operation, e.text, e.since
 		out = append(out, d)
 	}

@@ -7,33 +7,33 @@ import (
 	"time"
 )
 
-// room returns the maximum number of digests per instance.
-func (t *Table) room() int { return min(maxNumbers, maxNodeNumbers/max(1, len(t.instances))) }
+// instanceLimit returns the maximum number of digests per instance.
+func (t *Table) instanceLimit() int { return min(maxNumbers, maxNodeNumbers/max(1, len(t.instances))) }
 
 // full reports whether a new digest for the instance requires an eviction.
 func (t *Table) full(in *instance) bool {
-	return len(in.byKey) >= t.room() || t.numbers >= maxNodeNumbers
+	return len(in.byKey) >= t.instanceLimit() || t.numbers >= maxNodeNumbers
 }
 
-// offers reports whether the table could admit a recurring key. It checks at most once per replaceAfter,
+// pollCapacity reports whether the table could admit a recurring key. It checks at most once per replaceAfter,
 // and returns false in between.
-func (t *Table) offers(in *instance) bool {
+func (t *Table) pollCapacity(in *instance) bool {
 	now := t.now()
-	if in.Off || now.Sub(in.offered) < replaceAfter {
+	if in.Off || now.Sub(in.capacityPolled) < replaceAfter {
 		return false
 	}
-	in.offered = now
-	return !t.full(in) || len(t.giver(in).idle(now, replaceAfter, 1)) > 0
+	in.capacityPolled = now
+	return !t.full(in) || len(t.evictionSource(in).idle(now, replaceAfter, 1)) > 0
 }
 
 // admit creates a digest, or returns false if the table stays full. A recurring key (again) can replace
 // a digest that has been idle for replaceAfter.
 func (t *Table) admit(in *instance, key uint64, again bool) (*entry, bool) {
-	if t.full(in) && !t.makeRoom(in, again) {
+	if t.full(in) && !t.freeCapacity(in, again) {
 		return nil, false
 	}
 	now := t.now()
-	e := &entry{key: key, number: t.next, active: now, faded: now}
+	e := &entry{key: key, number: t.next, active: now, decayedAt: now}
 	t.next++
 	t.numbers++
 	in.grown = true
@@ -50,21 +50,21 @@ func (t *Table) revive(in *instance, k Kept) (*entry, bool) {
 	return e, ok
 }
 
-// giver returns the instance that must evict a digest so that the given instance can add one. This is
+// evictionSource returns the instance that must evict a digest so that the given instance can add one. This is
 // the instance itself if it has used its share, and otherwise the instance with the most digests.
-func (t *Table) giver(in *instance) *instance {
-	if len(in.byKey) < t.room() {
+func (t *Table) evictionSource(in *instance) *instance {
+	if len(in.byKey) < t.instanceLimit() {
 		return t.largest()
 	}
 	return in
 }
 
-// makeRoom evicts digests that were idle for idleAfter, or for replaceAfter if the new key is recurring.
+// freeCapacity evicts digests that were idle for idleAfter, or for replaceAfter if the new key is recurring.
 // It reports whether it evicted any.
-func (t *Table) makeRoom(in *instance, again bool) bool {
-	from := t.giver(in)
+func (t *Table) freeCapacity(in *instance, again bool) bool {
+	from := t.evictionSource(in)
 	if !from.noIdle {
-		from.noIdle = t.giveUp(from, idleAfter, maxNumbers/8) == 0
+		from.noIdle = t.evictIdle(from, idleAfter, maxNumbers/8) == 0
 		if !from.noIdle {
 			return true
 		}
@@ -72,12 +72,12 @@ func (t *Table) makeRoom(in *instance, again bool) bool {
 	if !again || from.noStale {
 		return false
 	}
-	from.noStale = t.giveUp(from, replaceAfter, maxReplaced) == 0
+	from.noStale = t.evictIdle(from, replaceAfter, maxReplaced) == 0
 	return !from.noStale
 }
 
-// giveUp evicts up to n digests that were idle for the given duration, and returns how many it evicted.
-func (t *Table) giveUp(in *instance, after time.Duration, n int) int {
+// evictIdle evicts up to n digests that were idle for the given duration, and returns how many it evicted.
+func (t *Table) evictIdle(in *instance, after time.Duration, n int) int {
 	var dropped int
 	for _, e := range in.idle(t.now(), after, n) {
 		if t.drop(in, e) == nil {
@@ -126,7 +126,7 @@ func compareBool(a, b bool) int {
 
 // trim evicts the digests that exceed an instance's share, which shrinks when instances are added.
 func (t *Table) trim(in *instance) error {
-	over := len(in.byKey) - t.room()
+	over := len(in.byKey) - t.instanceLimit()
 	if in.Off {
 		over = len(in.byKey)
 	}
@@ -159,7 +159,7 @@ func (t *Table) evict(in *instance, n int) error {
 func (t *Table) drop(in *instance, e *entry) error {
 	last, err := t.kernel.DropDigest(in.ID, e.number)
 	if err != nil {
-		t.mapped(err)
+		t.countKernelError(err)
 		return fmt.Errorf("drop digest %d of %q: %w", e.number, in.ID, err)
 	}
 	in.other.add(last.counts().since(&e.kernel))
@@ -167,7 +167,7 @@ func (t *Table) drop(in *instance, e *entry) error {
 	if e.shown {
 		in.shown--
 	}
-	t.former.put(in.serial, e.hash, e.kept(), len(t.former.young) >= maxFormer)
+	t.evicted.put(in.serial, e.hash, e.kept(), len(t.evicted.young) >= maxEvicted)
 	t.numbers--
 	in.grown = true
 	delete(in.byKey, e.key)

@@ -38,7 +38,7 @@ const (
 // MostShown returns the maximum number of digests shown on a node with the given number of instances.
 func MostShown(instances int) int {
 	left := maxSamples - samplesOfNode - instances*samplesOfInstance
-	return min(maxShown, max(left/samplesOfDigest, instances*leastShown))
+	return min(maxShown, max(left/samplesOfDigest, instances*minShown))
 }
 
 // budget divides the node's limit of shown digests among its instances. Each instance gets what it
@@ -47,7 +47,7 @@ func (t *Table) budget() map[*instance]int {
 	want := make(map[*instance]int, len(t.instances))
 	order := make([]*instance, 0, len(t.instances))
 	for _, in := range t.instances {
-		want[in] = in.wants()
+		want[in] = in.demand()
 		order = append(order, in)
 	}
 	slices.SortFunc(order, func(a, b *instance) int {
@@ -61,19 +61,19 @@ func (t *Table) budget() map[*instance]int {
 	return want
 }
 
-// wants returns how many digests an instance would show without the node's limit.
-func (in *instance) wants() int {
+// demand returns how many digests an instance would show without the node's limit.
+func (in *instance) demand() int {
 	if in.Off {
 		return 0
 	}
-	return min(len(in.byKey), in.Top+2*min(in.Top, guaranteed))
+	return min(len(in.byKey), in.Top+2*min(in.Top, extraSlots))
 }
 
 // slots divides a budget of shown digests among the reasons. If the budget covers the instance's demand,
 // each reason gets its full number of slots.
 func (in *instance) slots(budget int) [reasons]int {
-	extra := min(guaranteed, in.Top)
-	if budget >= in.wants() {
+	extra := min(extraSlots, in.Top)
+	if budget >= in.demand() {
 		return [reasons]int{forTime: in.Top, forErrors: extra, forPeak: extra}
 	}
 	extra = min(extra, budget/5)
@@ -90,7 +90,7 @@ func (in *instance) choose(budget int, now time.Time) {
 	in.budget, in.grown, in.chosen = budget, false, now
 	all := make([]*entry, 0, len(in.byKey))
 	for _, e := range in.byKey {
-		e.fade(now)
+		e.decay(now)
 		all = append(all, e)
 	}
 	slots := in.slots(budget)
@@ -115,7 +115,7 @@ func (in *instance) choose(budget int, now time.Time) {
 	for reason := range reasons {
 		rank(all, reason)
 		for i, e := range all {
-			if slots[reason] == 0 || e.score(reason) == 0 || reason != forTime && i >= guaranteed {
+			if slots[reason] == 0 || e.score(reason) == 0 || reason != forTime && i >= extraSlots {
 				break
 			}
 			if _, ok := keep[e]; !ok {
@@ -149,8 +149,8 @@ func (e *entry) score(reason int) float64 {
 	return e.time
 }
 
-// weigh adds the counts since the last tick to each digest's scores.
-func (in *instance) weigh(now time.Time) {
+// updateScores adds the counts since the last tick to each digest's scores.
+func (in *instance) updateScores(now time.Time) {
 	total := in.tickTime()
 	for _, e := range in.byKey {
 		e.dominant = dominates(e.pending.sum, total)
@@ -158,7 +158,7 @@ func (in *instance) weigh(now time.Time) {
 		if !timed && e.pending.batched == 0 {
 			continue
 		}
-		e.fade(now)
+		e.decay(now)
 		// A digest whose time score was zero becomes eligible now, so recompute the top list.
 		in.grown = in.grown || e.time == 0 || e.dominant && !e.shown
 		// Add one nanosecond, so that a statement with zero duration also counts.
@@ -170,12 +170,12 @@ func (in *instance) weigh(now time.Time) {
 	}
 }
 
-// fade applies exponential decay to the scores. Very small scores become zero.
-func (e *entry) fade(now time.Time) {
-	factor := math.Exp2(-float64(now.Sub(e.faded)) / float64(halfLife))
+// decay applies exponential decay to the scores. Very small scores become zero.
+func (e *entry) decay(now time.Time) {
+	factor := math.Exp2(-float64(now.Sub(e.decayedAt)) / float64(halfLife))
 	e.time *= factor
 	e.errors *= factor
-	e.faded = now
+	e.decayedAt = now
 	if e.time < 1e-3 {
 		e.time = 0
 	}

@@ -41,7 +41,7 @@ func (words) Holds(text []byte) state.Audit {
 	return 0
 }
 
-func key(shape string) string { return name(words{}.Key([]byte(shape))) }
+func key(shape string) string { return digestID(words{}.Key([]byte(shape))) }
 
 // mapping is where the fake kernel holds a text.
 type mapping struct {
