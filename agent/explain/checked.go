@@ -80,14 +80,14 @@ func (v *view) notMeasured() []string {
 	add(!s.Fsync.Known && !s.Block.Known, "fsync and block I/O latency: not measured on this node")
 	add(!s.Limits.LocalKnown, "remote NUMA memory: the instance is not pinned to one NUMA node")
 	add(s.Limits.LocalWithCache, "impact of remote NUMA memory: cgroup v1 includes page cache, which pinning does not migrate")
-	untold := !s.Replication.Known && !s.Replication.Stopped
-	add(untold && s.Replication.ProbeFailing, "replication: the active probe is failing (see mooringctl instances)")
-	untold = untold && !s.Replication.ProbeFailing
-	add(untold && s.Replication.Role == "", "replication: the instance has no active probe, or reports no role")
-	add(untold && s.Replication.Role == state.RoleReplica, "replication lag in seconds: the server does not report it")
+	lagUnknown := !s.Replication.Known && !s.Replication.Stopped
+	add(lagUnknown && s.Replication.ProbeFailing, "replication: the active probe is failing (see mooringctl instances)")
+	lagUnknown = lagUnknown && !s.Replication.ProbeFailing
+	add(lagUnknown && s.Replication.Role == "", "replication: the instance has no active probe, or reports no role")
+	add(lagUnknown && s.Replication.Role == state.RoleReplica, "replication lag in seconds: the server does not report it")
 	add(s.Statements && s.SocketBytes == 0, "coverage: socket byte counters are not read on this node")
-	if !v.meanNormal.known {
-		add(true, fmt.Sprintf("baseline: the history has %d of the %s samples required", len(v.points), digits(math.Ceil(normalPoints.value()))))
+	if !v.meanBaseline.known {
+		add(true, fmt.Sprintf("baseline: the history has %d of the %s samples required", len(v.points), digits(math.Ceil(baselinePoints.value()))))
 	}
 	return out
 }

@@ -9,12 +9,12 @@ import (
 	"github.com/mooring-dev/mooring/agent/trend"
 )
 
-// most is the maximum number of digests reported for one kind of finding.
-const most = 3
+// maxDigestFindings is the maximum number of digests reported for one kind of finding.
+const maxDigestFindings = 3
 
-// named returns false for digests that mix unrelated statements, because their mean latency changes with
+// hasStableMean returns false for digests that mix unrelated statements, because their mean latency changes with
 // the mix. The "tls" digest is an exception, because it can be the only digest of an instance.
-func named(id string) bool {
+func hasStableMean(id string) bool {
 	return id != state.DigestOther && id != state.DigestUnsampled && id != state.DigestNone && id != state.DigestBatch
 }
 
@@ -27,10 +27,10 @@ func digestOf(p *trend.Summary, id string) *trend.DigestSummary {
 	return nil
 }
 
-// digestNormal returns a digest's baseline mean latency: the lower quartile of its points, or its mean
+// digestBaseline returns a digest's baseline mean latency: the lower quartile of its points, or its mean
 // before the history started, whichever is less.
-func (v *view) digestNormal(id string) normal {
-	n := v.usual(0.25, func(p *trend.Summary) (float64, bool) {
+func (v *view) digestBaseline(id string) baseline {
+	n := v.baselineOf(0.25, func(p *trend.Summary) (float64, bool) {
 		if d := digestOf(p, id); d != nil {
 			return d.Mean().Seconds(), d.Timed() > 0
 		}
@@ -43,7 +43,7 @@ func (v *view) digestNormal(id string) normal {
 		}
 		before := trend.Counts{Calls: d.BeforeCalls, Busy: d.BeforeBusy}.Mean().Seconds()
 		if float64(d.BeforeCalls) >= knownCalls.value() && (!n.known || before < n.value) {
-			return normal{true, before}
+			return baseline{true, before}
 		}
 		break
 	}
@@ -60,11 +60,11 @@ type slowed struct {
 }
 
 func (v *view) slowed(id string) (slowed, bool) {
-	n := v.digestNormal(id)
+	n := v.digestBaseline(id)
 	if !n.known {
 		return slowed{}, false
 	}
-	r, ok := v.episode(lasting.time(), func(p *trend.Summary) bool {
+	r, ok := v.episode(minDuration.time(), func(p *trend.Summary) bool {
 		d := digestOf(p, id)
 		return d != nil && d.Mean().Seconds() >= max(slowFactor.value()*n.value, n.value+slowExcess.value()) && p.Load(d.Busy) >= slowLoad.value()
 	})
@@ -78,11 +78,11 @@ func (v *view) slowed(id string) (slowed, bool) {
 
 // slowDigests reports digests that became slow. If at least half of the digests are slow and an earlier
 // finding explains the same period, they are reported as symptoms of that finding.
-func (v *view) slowDigests(told []Finding) []Finding {
+func (v *view) slowDigests(earlier []Finding) []Finding {
 	var all []slowed
 	judged := 0
 	for _, d := range v.window.Digests {
-		if !named(d.ID) {
+		if !hasStableMean(d.ID) {
 			continue
 		}
 		judged++
@@ -94,7 +94,7 @@ func (v *view) slowDigests(told []Finding) []Finding {
 	var out []Finding
 	for _, s := range all {
 		f := v.slowDigest(s)
-		if cause := coincides(told, s.run); cause != "" && general {
+		if cause := overlappingCause(earlier, s.run); cause != "" && general {
 			f.Severity = Notice
 			f.Evidence = append(f.Evidence, fmt.Sprintf("%d of %d digests are slow, and the %s finding covers the same period", len(all), judged, cause))
 			f.Next = "resolve " + cause + " first; check this statement again if it is still slow"
@@ -107,13 +107,13 @@ func (v *view) slowDigests(told []Finding) []Finding {
 // heaviest returns the findings with the highest impact.
 func heaviest(f []Finding) []Finding {
 	slices.SortStableFunc(f, func(a, b Finding) int { return cmp.Or(cmp.Compare(b.impact, a.impact), cmp.Compare(a.Title, b.Title)) })
-	return f[:min(len(f), most)]
+	return f[:min(len(f), maxDigestFindings)]
 }
 
-// coincides returns the kind of a root-cause finding that overlaps r, or "" if there is none.
-func coincides(told []Finding, r run) string {
+// overlappingCause returns the kind of a root-cause finding that overlaps r, or "" if there is none.
+func overlappingCause(earlier []Finding, r run) string {
 	causes := []string{KindThrottled, KindMemory, KindIO, KindLock, KindHeavy, KindQueue, KindClient}
-	for _, f := range told {
+	for _, f := range earlier {
 		if slices.Contains(causes, f.Kind) && f.run.overlaps(r) {
 			return f.Kind
 		}
@@ -138,7 +138,7 @@ func (v *view) slowDigest(s slowed) Finding {
 		},
 		Next: "compare its current plan with the previous one (EXPLAIN); check for a dropped index, stale statistics, table growth or a lock wait",
 	}
-	usual := v.usual(0.25, func(p *trend.Summary) (float64, bool) {
+	usual := v.baselineOf(0.25, func(p *trend.Summary) (float64, bool) {
 		if d := digestOf(p, s.id); d != nil {
 			return rowsPerCall(d.Counts), d.Timed() > 0
 		}
@@ -174,15 +174,15 @@ func (v *view) text(id string) []string {
 // They may have run earlier, because a digest is counted only while it is in that list. If there is too
 // little history before the window, nothing is reported.
 func (v *view) newDigests() []Finding {
-	if v.first == 0 || float64(v.first) < normalPoints.value() && v.points[v.first].Start.Sub(v.points[0].Start) < DefaultSince {
+	if v.first == 0 || float64(v.first) < baselinePoints.value() && v.points[v.first].Start.Sub(v.points[0].Start) < DefaultSince {
 		return nil
 	}
 	var out []Finding
 	for _, d := range v.window.Digests {
-		if !named(d.ID) || d.BeforeCalls > 0 || slices.ContainsFunc(v.points[:v.first], func(p trend.Summary) bool { return digestOf(&p, d.ID) != nil }) {
+		if !hasStableMean(d.ID) || d.BeforeCalls > 0 || slices.ContainsFunc(v.points[:v.first], func(p trend.Summary) bool { return digestOf(&p, d.ID) != nil }) {
 			continue
 		}
-		r, ok := v.episode(lasting.time(), func(p *trend.Summary) bool {
+		r, ok := v.episode(minDuration.time(), func(p *trend.Summary) bool {
 			in := digestOf(p, d.ID)
 			return in != nil && p.Load(in.Busy) >= newLoad.value() && in.Busy.Seconds() >= newShare.value()*p.Total.Busy.Seconds()
 		})

@@ -138,7 +138,7 @@ func (v *view) findings() []Finding {
 	all = append(all, v.longRunning(all)...)
 	all = append(all, v.transactions(all)...)
 	all = append(all, v.slowDigests(all)...)
-	v.lead(all)
+	v.markLeadingCause(all)
 	slices.SortStableFunc(all, func(a, b Finding) int {
 		return cmp.Or(
 			cmp.Compare(b.Severity, a.Severity),

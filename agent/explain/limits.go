@@ -9,8 +9,8 @@ import (
 type limit int
 
 const (
-	lasting limit = iota
-	normalPoints
+	minDuration limit = iota
+	baselinePoints
 	slowFactor
 	slowExcess
 	slowLoad
@@ -69,8 +69,8 @@ type Limit struct {
 
 // limits defines all thresholds.
 var limits = [limitCount]Limit{
-	lasting:      {"minimum duration of a finding", 30, "s", "three samples; one alone may be a checkpoint, a backup starting or a burst"},
-	normalPoints: {"samples required for a baseline", 6, "", "one minute; with fewer, one sample decides the quartile"},
+	minDuration:    {"minimum duration of a finding", 30, "s", "three samples; one alone may be a checkpoint, a backup starting or a burst"},
+	baselinePoints: {"samples required for a baseline", 6, "", "one minute; with fewer, one sample decides the quartile"},
 
 	slowFactor:   {"slow digest: mean relative to baseline", 3, "x", "cache state moves a mean by 50%; users notice 3x"},
 	slowExcess:   {"slow digest: minimum increase", 0.001, "s", "smaller changes are network and scheduler noise"},

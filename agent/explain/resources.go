@@ -21,7 +21,7 @@ func throttled(p *trend.Summary) float64 {
 func isThrottled(p *trend.Summary) bool { return throttled(p) >= throttledShare.value() }
 
 func (v *view) throttling() []Finding {
-	r, ok := v.episode(lasting.time(), isThrottled)
+	r, ok := v.episode(minDuration.time(), isThrottled)
 	if !ok {
 		return nil
 	}
@@ -78,7 +78,7 @@ func isQueued(p *trend.Summary) bool {
 }
 
 func (v *view) queue() []Finding {
-	r, ok := v.episode(lasting.time(), isQueued)
+	r, ok := v.episode(minDuration.time(), isQueued)
 	if !ok {
 		return nil
 	}
@@ -103,7 +103,7 @@ func stalled(p *trend.Summary, w trend.Wait) float64 {
 }
 
 // slow reports whether a mean latency exceeds the absolute threshold or is far above its baseline.
-func slow(q trend.Quick, usual normal, absolute float64) bool {
+func slow(q trend.Quick, usual baseline, absolute float64) bool {
 	mean := q.Mean().Seconds()
 	if q.Count == 0 || !q.Known {
 		return false
@@ -112,11 +112,11 @@ func slow(q trend.Quick, usual normal, absolute float64) bool {
 }
 
 func (v *view) isIOSlow(p *trend.Summary) bool {
-	return stalled(p, trend.IO) >= ioStall.value() || slow(p.Fsync, v.fsyncNormal, fsyncSlow.value()) || slow(p.Block, v.blockNormal, blockSlow.value())
+	return stalled(p, trend.IO) >= ioStall.value() || slow(p.Fsync, v.fsyncBaseline, fsyncSlow.value()) || slow(p.Block, v.blockBaseline, blockSlow.value())
 }
 
 func (v *view) io() []Finding {
-	r, ok := v.episode(lasting.time(), v.isIOSlow)
+	r, ok := v.episode(minDuration.time(), v.isIOSlow)
 	if !ok {
 		return nil
 	}
@@ -126,17 +126,17 @@ func (v *view) io() []Finding {
 		Title: fmt.Sprintf("stalled on I/O %s of the time", percent(stalled(s, trend.IO))),
 		Next:  "check the volume's latency and provider limits, and other users of the device; a checkpoint, backup or vacuum that started at that time is the usual cause",
 	}
-	if slow(s.Fsync, v.fsyncNormal, fsyncSlow.value()) {
+	if slow(s.Fsync, v.fsyncBaseline, fsyncSlow.value()) {
 		f.Title = fmt.Sprintf("fsync is slow: %s on average", duration(s.Fsync.Mean()))
 		f.Next = "every commit waits for fsync: " + f.Next
-	} else if slow(s.Block, v.blockNormal, blockSlow.value()) {
+	} else if slow(s.Block, v.blockBaseline, blockSlow.value()) {
 		f.Title = fmt.Sprintf("the block device is slow: %s on average", duration(s.Block.Mean()))
 	}
 	if q := s.Fsync; q.Count > 0 {
-		f.Evidence = append(f.Evidence, "fsync "+latency(q, v.fsyncNormal, s))
+		f.Evidence = append(f.Evidence, "fsync "+latency(q, v.fsyncBaseline, s))
 	}
 	if q := s.Block; q.Count > 0 {
-		f.Evidence = append(f.Evidence, "block I/O "+latency(q, v.blockNormal, s))
+		f.Evidence = append(f.Evidence, "block I/O "+latency(q, v.blockBaseline, s))
 	}
 	if s.Waits[trend.IO].Known {
 		f.Evidence = append(f.Evidence, fmt.Sprintf("at least one task stalled on I/O for %s of %s (io.pressure)", percent(stalled(s, trend.IO)), duration(s.Length)))
@@ -147,7 +147,7 @@ func (v *view) io() []Finding {
 	return []Finding{v.finding(r, f)}
 }
 
-func latency(q trend.Quick, usual normal, s *trend.Summary) string {
+func latency(q trend.Quick, usual baseline, s *trend.Summary) string {
 	text := fmt.Sprintf("mean %s, p99 %s, %s over %s", duration(q.Mean()), duration(q.P99), rate(s.Rate(q.Count)), duration(s.Length))
 	if usual.known {
 		text += ", normally " + duration(span(usual.value))
@@ -170,7 +170,7 @@ func isMemoryShort(p *trend.Summary) bool {
 }
 
 func (v *view) memory() []Finding {
-	r, ok := v.episode(lasting.time(), isMemoryShort)
+	r, ok := v.episode(minDuration.time(), isMemoryShort)
 	if !ok {
 		return nil
 	}
@@ -225,7 +225,7 @@ func (v *view) restarts() []Finding {
 }
 
 func (v *view) remote() []Finding {
-	r, ok := v.episode(lasting.time(), func(p *trend.Summary) bool {
+	r, ok := v.episode(minDuration.time(), func(p *trend.Summary) bool {
 		return p.Limits.LocalKnown && !p.Limits.LocalWithCache && p.Limits.LocalShare < localShare.value()
 	})
 	if !ok {
@@ -241,7 +241,7 @@ func (v *view) remote() []Finding {
 }
 
 func (v *view) replication() []Finding {
-	r, ok := v.episode(lasting.time(), func(p *trend.Summary) bool {
+	r, ok := v.episode(minDuration.time(), func(p *trend.Summary) bool {
 		return p.Replication.Stopped || max(p.Replication.Delay, p.Replication.Silence) >= replicaLate.time()
 	})
 	if !ok {

@@ -47,17 +47,17 @@ func (v *view) grew(p *trend.Summary, c state.WaitClass) bool {
 	return v.added(p, c) >= max(addedLoad.value(), addedShare.value()*p.Load(t.Total()), p.Load(t.Of(c))/2)
 }
 
-// awake reports whether the time split rules out a lock wait, because another wait class grew more than
+// rulesOutLock reports whether the time split rules out a lock wait, because another wait class grew more than
 // sleep.
-func (v *view) awake(p *trend.Summary) bool {
+func (v *view) rulesOutLock(p *trend.Summary) bool {
 	lost := max(v.added(p, state.WaitAsleep), waiters(p)/2)
 	return slices.ContainsFunc([]state.WaitClass{state.WaitCPU, state.WaitRunQueue, state.WaitDisk, state.WaitClient},
 		func(c state.WaitClass) bool { return v.grew(p, c) && v.added(p, c) > lost })
 }
 
-// behindResource reports whether a resource shortage explains the added sleep. Sessions then wait for a
+// resourceExplainsSleep reports whether a resource shortage explains the added sleep. Sessions then wait for a
 // delayed task, such as a throttled lock holder or a log flusher.
-func (v *view) behindResource(p *trend.Summary) bool {
+func (v *view) resourceExplainsSleep(p *trend.Summary) bool {
 	least := holderShare.value() * v.added(p, state.WaitAsleep)
 	return isMemoryStalled(p) || isThrottled(p) && p.Load(p.Total.Time.RunQueue) >= least ||
 		v.isIOSlow(p) && max(v.added(p, state.WaitDisk), p.Load(p.Fsync.Sum)) >= least
@@ -67,21 +67,21 @@ func (v *view) behindResource(p *trend.Summary) bool {
 // only when it ends. The run can therefore include points with long running statements, if the run as a
 // whole meets the condition.
 func (v *view) splitEpisode(met func(*trend.Summary) bool) (run, bool) {
-	if r, ok := v.episode(lasting.time(), met); ok {
+	if r, ok := v.episode(minDuration.time(), met); ok {
 		return r, true
 	}
-	r, ok := v.episode(lasting.time(), func(p *trend.Summary) bool { return met(p) || len(p.Running) > 0 })
+	r, ok := v.episode(minDuration.time(), func(p *trend.Summary) bool { return met(p) || len(p.Running) > 0 })
 	return r, ok && met(v.sum(r))
 }
 
 // addedWaits reports the wait classes that grew, unless the instance's own counters have shown the cause.
-func (v *view) addedWaits(told []Finding) []Finding {
+func (v *view) addedWaits(earlier []Finding) []Finding {
 	var out []Finding
 	for _, c := range []state.WaitClass{state.WaitRunQueue, state.WaitDisk, state.WaitClient, state.WaitAsleep} {
 		r, ok := v.splitEpisode(func(p *trend.Summary) bool {
-			return v.grew(p, c) && (c != state.WaitAsleep || !v.behindResource(p))
+			return v.grew(p, c) && (c != state.WaitAsleep || !v.resourceExplainsSleep(p))
 		})
-		if !ok || slices.ContainsFunc(told, func(f Finding) bool { return classOf[f.Kind] == c && f.run.overlaps(r) }) {
+		if !ok || slices.ContainsFunc(earlier, func(f Finding) bool { return classOf[f.Kind] == c && f.run.overlaps(r) }) {
 			continue
 		}
 		s := v.sum(r)
@@ -111,7 +111,7 @@ func (v *view) addedWaits(told []Finding) []Finding {
 func (v *view) heavyStatements() []Finding {
 	var out []Finding
 	for _, d := range v.window.Digests {
-		if !named(d.ID) {
+		if !hasStableMean(d.ID) {
 			continue
 		}
 		r, ok := v.splitEpisode(func(p *trend.Summary) bool {
@@ -192,9 +192,9 @@ func largest(all []trend.DigestSummary, value func(trend.DigestSummary) float64)
 	return &d
 }
 
-// lead marks the cause that added the most time, preferring ongoing causes. That cause gets the severity
+// markLeadingCause marks the cause that added the most time, preferring ongoing causes. That cause gets the severity
 // of its worst symptom, so that it sorts before the symptom.
-func (v *view) lead(all []Finding) {
+func (v *view) markLeadingCause(all []Finding) {
 	var cause *Finding
 	for i := range all {
 		f := &all[i]

@@ -22,7 +22,7 @@ func isBlocked(p *trend.Summary) bool {
 }
 
 func (v *view) client() []Finding {
-	r, ok := v.episode(lasting.time(), isBlocked)
+	r, ok := v.episode(minDuration.time(), isBlocked)
 	if !ok {
 		return nil
 	}
@@ -41,9 +41,9 @@ func (v *view) client() []Finding {
 
 // hungClients reports clients that have stopped reading. Their wait appears in the totals only after
 // they resume.
-func (v *view) hungClients(told []Finding) []Finding {
-	r, ok := v.episode(lasting.time(), func(p *trend.Summary) bool { return p.OldestBlocked >= clientHung.time() })
-	if !ok || slices.ContainsFunc(told, func(f Finding) bool { return f.Kind == KindClient && f.run.overlaps(r) }) {
+func (v *view) hungClients(earlier []Finding) []Finding {
+	r, ok := v.episode(minDuration.time(), func(p *trend.Summary) bool { return p.OldestBlocked >= clientHung.time() })
+	if !ok || slices.ContainsFunc(earlier, func(f Finding) bool { return f.Kind == KindClient && f.run.overlaps(r) }) {
 		return nil
 	}
 	s := v.sum(r)
@@ -59,12 +59,12 @@ func rowsPerCall(c trend.Counts) float64 { return ratio(float64(c.Rows), float64
 
 // slower reports whether mean latency is far enough above the baseline to suggest a lock wait.
 func (v *view) slower(p *trend.Summary) bool {
-	return v.meanNormal.known && p.Total.Mean().Seconds() >= max(lockFactor.value()*v.meanNormal.value, v.meanNormal.value+slowExcess.value())
+	return v.meanBaseline.known && p.Total.Mean().Seconds() >= max(lockFactor.value()*v.meanBaseline.value, v.meanBaseline.value+slowExcess.value())
 }
 
-// lockShaped reports whether a point suggests lock contention: statements are much slower or stalled,
+// suggestsLock reports whether a point suggests lock contention: statements are much slower or stalled,
 // and CPU, I/O, memory and clients do not explain it.
-func (v *view) lockShaped(p *trend.Summary) bool {
+func (v *view) suggestsLock(p *trend.Summary) bool {
 	atWork, oldest := float64(p.InFlight-p.Blocked), p.OldestInFlight
 	if p.Blocked > 0 {
 		oldest = p.OldestAtWork
@@ -75,7 +75,7 @@ func (v *view) lockShaped(p *trend.Summary) bool {
 	if isThrottled(p) || queued || isMemoryStalled(p) || isBlocked(p) || v.isIOSlow(p) || atWork < lockInFlight.value() {
 		return false
 	}
-	if v.awake(p) {
+	if v.rulesOutLock(p) {
 		return false
 	}
 	// CPU usage is needed to distinguish waiting from additional work.
@@ -83,15 +83,15 @@ func (v *view) lockShaped(p *trend.Summary) bool {
 		return false
 	}
 	aged := max(oldest, p.OldestTransaction) >= lockAge.time()
-	more := v.inFlightNormal.known && atWork >= 2*max(1, v.inFlightNormal.value)
+	more := v.inFlightBaseline.known && atWork >= 2*max(1, v.inFlightBaseline.value)
 	stuck := more && oldest >= lockAge.time()
-	stalled := waiters(p) >= lockInFlight.value() && v.rateNormal.known &&
-		p.Rate(p.Total.Calls) < lockRate.value()*v.rateNormal.value
+	stalled := waiters(p) >= lockInFlight.value() && v.rateBaseline.known &&
+		p.Rate(p.Total.Calls) < lockRate.value()*v.rateBaseline.value
 	return stuck || stalled || v.slower(p) && (aged || more)
 }
 
 func (v *view) locks() []Finding {
-	r, ok := v.episode(lasting.time(), v.lockShaped)
+	r, ok := v.episode(minDuration.time(), v.suggestsLock)
 	if !ok {
 		return nil
 	}
@@ -109,8 +109,8 @@ func (v *view) locks() []Finding {
 	if s.OldestAtWork >= lockAge.time() {
 		f.added = max(f.added, float64(s.InFlight-s.Blocked))
 	}
-	if v.meanNormal.known {
-		f.Evidence[0] += ", normally " + duration(span(v.meanNormal.value))
+	if v.meanBaseline.known {
+		f.Evidence[0] += ", normally " + duration(span(v.meanBaseline.value))
 	}
 	if !s.Waits[trend.IO].Known && !s.Fsync.Known {
 		f.Evidence[2] = fmt.Sprintf("CPU %s, normally %s; I/O waits are not measured on this node, so slow I/O is also possible", cores(s.Load(s.CPU.Total)), cores(v.cpuMedian.value))
@@ -136,9 +136,9 @@ func lockQuery(engine string) string {
 }
 
 // transactions reports a long-running transaction, unless a lock finding already covers it.
-func (v *view) transactions(told []Finding) []Finding {
+func (v *view) transactions(earlier []Finding) []Finding {
 	r, ok := v.episode(0, func(p *trend.Summary) bool { return p.OldestTransaction >= oldTransaction.time() })
-	if !ok || slices.ContainsFunc(told, func(f Finding) bool { return f.Kind == KindLock && f.run.overlaps(r) }) {
+	if !ok || slices.ContainsFunc(earlier, func(f Finding) bool { return f.Kind == KindLock && f.run.overlaps(r) }) {
 		return nil
 	}
 	s := v.sum(r)
@@ -193,7 +193,7 @@ func (v *view) gaps() []state.Gap {
 }
 
 func (v *view) errors() []Finding {
-	r, ok := v.episode(lasting.time(), func(p *trend.Summary) bool {
+	r, ok := v.episode(minDuration.time(), func(p *trend.Summary) bool {
 		return errorRatio(p) >= errorShare.value()
 	})
 	if !ok {
@@ -207,9 +207,9 @@ func (v *view) errors() []Finding {
 		Evidence: []string{fmt.Sprintf("%d errors of %d statements over %s", s.Total.Errors, s.Total.Calls, duration(s.Length))},
 		Next:     "look up the error codes in the database's manual and log; the newest connections lead to the application that receives them",
 	}
-	if v.errorNormal.known {
-		f.Evidence[0] += ", normally " + percent(v.errorNormal.value)
-		if share < errorFactor.value()*v.errorNormal.value {
+	if v.errorBaseline.known {
+		f.Evidence[0] += ", normally " + percent(v.errorBaseline.value)
+		if share < errorFactor.value()*v.errorBaseline.value {
 			f.Severity = Notice
 			f.Title += ", which is normal for this instance"
 		}

@@ -46,7 +46,7 @@ func waiters(p *trend.Summary) (n float64) {
 }
 
 // longRunning reports long-running statements that no other finding explains.
-func (v *view) longRunning(told []Finding) []Finding {
+func (v *view) longRunning(earlier []Finding) []Finding {
 	all := v.running()
 	if len(all) == 0 || all[0].Age < runningLong.time() {
 		return nil
@@ -55,7 +55,7 @@ func (v *view) longRunning(told []Finding) []Finding {
 	if all[0].Blocked {
 		explained = KindClient
 	}
-	if slices.ContainsFunc(told, func(f Finding) bool { return f.Kind == explained && f.Until.IsZero() }) {
+	if slices.ContainsFunc(earlier, func(f Finding) bool { return f.Kind == explained && f.Until.IsZero() }) {
 		return nil
 	}
 	last := len(v.points) - 1

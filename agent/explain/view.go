@@ -20,13 +20,13 @@ type view struct {
 	// window merges all points in the window.
 	window trend.Summary
 
-	meanNormal, fsyncNormal, blockNormal, errorNormal, cpuMedian, inFlightNormal, rateNormal normal
+	meanBaseline, fsyncBaseline, blockBaseline, errorBaseline, cpuMedian, inFlightBaseline, rateBaseline baseline
 	// perCall is the usual time of each wait class in one call, in seconds.
-	perCall map[state.WaitClass]normal
+	perCall map[state.WaitClass]baseline
 }
 
-// normal is the baseline value of a metric. It is unknown if the history is too short.
-type normal struct {
+// baseline is the baseline value of a metric. It is unknown if the history is too short.
+type baseline struct {
 	known bool
 	value float64
 }
@@ -46,24 +46,24 @@ func newView(h trend.History, o Options) *view {
 		v.from = v.points[v.first].Start
 	}
 	v.window = trend.Merge(v.points[v.first:], 1<<30)
-	v.meanNormal = v.usual(0.25, func(p *trend.Summary) (float64, bool) {
+	v.meanBaseline = v.baselineOf(0.25, func(p *trend.Summary) (float64, bool) {
 		return p.Total.Mean().Seconds(), p.Total.Calls > 0
 	})
-	v.fsyncNormal = v.usual(0.25, func(p *trend.Summary) (float64, bool) { return p.Fsync.Mean().Seconds(), p.Fsync.Count > 0 })
-	v.blockNormal = v.usual(0.25, func(p *trend.Summary) (float64, bool) { return p.Block.Mean().Seconds(), p.Block.Count > 0 })
-	v.errorNormal = v.usual(0.25, func(p *trend.Summary) (float64, bool) {
+	v.fsyncBaseline = v.baselineOf(0.25, func(p *trend.Summary) (float64, bool) { return p.Fsync.Mean().Seconds(), p.Fsync.Count > 0 })
+	v.blockBaseline = v.baselineOf(0.25, func(p *trend.Summary) (float64, bool) { return p.Block.Mean().Seconds(), p.Block.Count > 0 })
+	v.errorBaseline = v.baselineOf(0.25, func(p *trend.Summary) (float64, bool) {
 		return ratio(float64(p.Total.Errors), float64(p.Total.Calls)), p.Total.Calls > 0
 	})
 	// Exclude the slow periods from the CPU baseline, because they can cover most of the history.
-	v.cpuMedian = v.usual(0.5, func(p *trend.Summary) (float64, bool) { return p.Load(p.CPU.Total), p.CPU.Known && !v.slower(p) })
+	v.cpuMedian = v.baselineOf(0.5, func(p *trend.Summary) (float64, bool) { return p.Load(p.CPU.Total), p.CPU.Known && !v.slower(p) })
 	if !v.cpuMedian.known {
-		v.cpuMedian = v.usual(0.5, func(p *trend.Summary) (float64, bool) { return p.Load(p.CPU.Total), p.CPU.Known })
+		v.cpuMedian = v.baselineOf(0.5, func(p *trend.Summary) (float64, bool) { return p.Load(p.CPU.Total), p.CPU.Known })
 	}
-	v.inFlightNormal = v.usual(0.25, func(p *trend.Summary) (float64, bool) { return float64(p.InFlight), p.Statements })
-	v.rateNormal = v.usual(0.75, func(p *trend.Summary) (float64, bool) { return p.Rate(p.Total.Calls), p.Statements })
-	v.perCall = map[state.WaitClass]normal{}
+	v.inFlightBaseline = v.baselineOf(0.25, func(p *trend.Summary) (float64, bool) { return float64(p.InFlight), p.Statements })
+	v.rateBaseline = v.baselineOf(0.75, func(p *trend.Summary) (float64, bool) { return p.Rate(p.Total.Calls), p.Statements })
+	v.perCall = map[state.WaitClass]baseline{}
 	for _, c := range state.WaitClasses() {
-		v.perCall[c] = v.usual(0.25, func(p *trend.Summary) (float64, bool) {
+		v.perCall[c] = v.baselineOf(0.25, func(p *trend.Summary) (float64, bool) {
 			return ratio(p.Total.Time.Of(c).Seconds(), float64(p.Total.Calls)), p.Total.Calls > 0
 		})
 	}
@@ -78,29 +78,29 @@ func (v *view) span() time.Duration {
 	return max(0, v.now.Sub(v.points[0].Start))
 }
 
-// usual returns the quantile q of a metric over the history. Points are weighted by their length.
-func (v *view) usual(q float64, figure func(*trend.Summary) (float64, bool)) normal {
+// baselineOf returns the quantile q of a metric over the history. Points are weighted by their length.
+func (v *view) baselineOf(q float64, metric func(*trend.Summary) (float64, bool)) baseline {
 	type weighed struct{ value, seconds float64 }
 	var all []weighed
 	var sum float64
 	for i := range v.points {
-		if f, ok := figure(&v.points[i]); ok {
+		if f, ok := metric(&v.points[i]); ok {
 			s := v.points[i].Length.Seconds()
 			all = append(all, weighed{f, s})
 			sum += s
 		}
 	}
-	if float64(len(all)) < normalPoints.value() {
-		return normal{}
+	if float64(len(all)) < baselinePoints.value() {
+		return baseline{}
 	}
 	slices.SortFunc(all, func(a, b weighed) int { return cmp.Compare(a.value, b.value) })
 	var below float64
 	for _, w := range all {
 		if below += w.seconds; below >= q*sum {
-			return normal{true, w.value}
+			return baseline{true, w.value}
 		}
 	}
-	return normal{true, all[len(all)-1].value}
+	return baseline{true, all[len(all)-1].value}
 }
 
 // run is an inclusive range of point indexes.
