@@ -77,10 +77,10 @@ func (b *Book) Advise(subjects []Subject, id string, early bool) []Advice {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	known := func(p peak) bool { return p.known >= WholeWeek || early && p.known > 0 }
-	curves := make([]named, 0, len(subjects))
+	curves := make([]instanceCurve, 0, len(subjects))
 	for _, s := range subjects {
-		if e := b.entries[s.ID]; e != nil && !s.Bursty && !e.follower() && known(e.cpu.peak) && e.cpu.p95 >= partnerFrom {
-			curves = append(curves, named{s.ID, s.Cluster, &e.cpu})
+		if e := b.entries[s.ID]; e != nil && !s.Bursty && !e.recentlyReplica() && known(e.cpu.peak) && e.cpu.p95 >= partnerFrom {
+			curves = append(curves, instanceCurve{s.ID, s.Cluster, &e.cpu})
 		}
 	}
 	var out []Advice
@@ -90,12 +90,12 @@ func (b *Book) Advise(subjects []Subject, id string, early bool) []Advice {
 			continue
 		}
 		if known(e.cpu.peak) {
-			out = append(out, adviseCPU(s, e.cpu.peak, !e.follower())...)
+			out = append(out, adviseCPU(s, e.cpu.peak, !e.recentlyReplica())...)
 		}
 		if p, w := e.peak(Memory), e.peak(WorkingSet); known(p) {
-			out = append(out, adviseMemory(s, p, w, !e.follower())...)
+			out = append(out, adviseMemory(s, p, w, !e.recentlyReplica())...)
 		}
-		if i := slices.IndexFunc(curves, func(c named) bool { return c.id == s.ID }); i >= 0 {
+		if i := slices.IndexFunc(curves, func(c instanceCurve) bool { return c.id == s.ID }); i >= 0 {
 			out = append(out, advisePartner(curves, i)...)
 		}
 	}
@@ -114,7 +114,7 @@ func adviseCPU(s Subject, p peak, mayLower bool) []Advice {
 		need = p.max
 		busiest = fmt.Sprintf("the load is bursty: the busiest minute of recent weeks used %s of %s", cores(need), cores(float64(s.CPUMillicores)))
 	}
-	a.Proposed = up(need*(1+cpuMargin), cpuStep)
+	a.Proposed = roundUp(need*(1+cpuMargin), cpuStep)
 	sum := fmt.Sprintf("%s plus a %.0f%% margin is %s", cores(need), 100*cpuMargin, cores(float64(a.Proposed)))
 	switch {
 	case need >= raiseFrom*float64(s.CPUMillicores) && a.Proposed > a.Limit:
@@ -124,13 +124,13 @@ func adviseCPU(s Subject, p peak, mayLower bool) []Advice {
 		a.Kind = Lower
 		a.Evidence = []string{busiest, sum}
 		if p.max > float64(a.Proposed) {
-			a.Proposed = up(p.max, cpuStep)
+			a.Proposed = roundUp(p.max, cpuStep)
 			a.Evidence = append(a.Evidence, fmt.Sprintf("the busiest minute of recent weeks used %s", cores(p.max)))
 		}
 	default:
 		return nil
 	}
-	a.Evidence = append(a.Evidence, days(p.known))
+	a.Evidence = append(a.Evidence, coverageText(p.known))
 	return []Advice{a}
 }
 
@@ -141,13 +141,13 @@ func adviseMemory(s Subject, p, set peak, mayLower bool) []Advice {
 	if s.MemoryBytes <= 0 {
 		return nil
 	}
-	a := Advice{Instance: s.ID, Resource: Memory, Limit: s.MemoryBytes, Proposed: up(p.max*(1+memoryMargin), memoryStep)}
+	a := Advice{Instance: s.ID, Resource: Memory, Limit: s.MemoryBytes, Proposed: roundUp(p.max*(1+memoryMargin), memoryStep)}
 	if p.max >= raiseFrom*float64(s.MemoryBytes) && a.Proposed > a.Limit {
 		a.Kind = Raise
 		a.Evidence = []string{
 			fmt.Sprintf("up to %s of %s could not be reclaimed", sizeText(p.max), sizeText(float64(s.MemoryBytes))),
 			fmt.Sprintf("%s plus a %.0f%% margin is %s", sizeText(p.max), 100*memoryMargin, sizeText(float64(a.Proposed))),
-			days(p.known),
+			coverageText(p.known),
 		}
 		return []Advice{a}
 	}
@@ -155,14 +155,14 @@ func adviseMemory(s Subject, p, set peak, mayLower bool) []Advice {
 		return nil
 	}
 	most := max(p.max, set.max)
-	a.Kind, a.Proposed = Lower, up(most*(1+memoryMargin), memoryStep)
+	a.Kind, a.Proposed = Lower, roundUp(most*(1+memoryMargin), memoryStep)
 	if float64(a.Proposed) > lowerFrom*float64(s.MemoryBytes) {
 		return nil
 	}
 	a.Evidence = []string{
 		fmt.Sprintf("the working set, including file pages, never exceeded %s of %s", sizeText(most), sizeText(float64(s.MemoryBytes))),
 		fmt.Sprintf("%s plus a %.0f%% margin is %s", sizeText(most), 100*memoryMargin, sizeText(float64(a.Proposed))),
-		days(p.known),
+		coverageText(p.known),
 	}
 	return []Advice{a}
 }
@@ -173,8 +173,8 @@ type curve struct {
 	hours [Hours]float32
 }
 
-// named is a curve with the ID and cluster of its instance.
-type named struct {
+// instanceCurve is a curve with the ID and cluster of its instance.
+type instanceCurve struct {
 	id, cluster string
 	*curve
 }
@@ -182,15 +182,15 @@ type named struct {
 func (w *week) curve() curve {
 	c := curve{peak: w.peak(CPU)}
 	for h := range Hours {
-		if s := &w.Sketches[CPU][h]; s.minutes() >= enough {
+		if s := &w.Sketches[CPU][h]; s.minutes() >= minMinutes {
 			c.hours[h] = float32(resources[CPU].one * valueOf(s.quantile(0.95)))
 		}
 	}
 	return c
 }
 
-// together returns the peak of the sum of two curves, and its hour.
-func (c *curve) together(o *curve) (peak float64, hour int) {
+// combinedPeak returns the peak of the sum of two curves, and its hour.
+func (c *curve) combinedPeak(o *curve) (peak float64, hour int) {
 	var most float32
 	for h := range Hours {
 		if sum := c.hours[h] + o.hours[h]; sum > most {
@@ -202,7 +202,7 @@ func (c *curve) together(o *curve) (peak float64, hour int) {
 
 // advisePartner finds the instance whose peaks complement those of curves[i] best:
 // 1 - peak of the sum / sum of the peaks.
-func advisePartner(curves []named, i int) []Advice {
+func advisePartner(curves []instanceCurve, i int) []Advice {
 	c := curves[i]
 	best, at := complement, -1
 	for j := range curves {
@@ -216,7 +216,7 @@ func advisePartner(curves []named, i int) []Advice {
 		if 1-float64(max(c.hours[c.hour]+o.hours[c.hour], c.hours[o.hour]+o.hours[o.hour]))/sum < best {
 			continue
 		}
-		if high, _ := c.together(o.curve); 1-high/sum > best || at < 0 && 1-high/sum >= best {
+		if high, _ := c.combinedPeak(o.curve); 1-high/sum > best || at < 0 && 1-high/sum >= best {
 			best, at = 1-high/sum, j
 		}
 	}
@@ -224,13 +224,13 @@ func advisePartner(curves []named, i int) []Advice {
 		return nil
 	}
 	o := curves[at]
-	high, hour := c.together(o.curve)
+	high, hour := c.combinedPeak(o.curve)
 	return []Advice{{
 		Instance: c.id, Kind: Partner, Resource: CPU, Partner: o.id, Complement: best,
 		Evidence: []string{
 			fmt.Sprintf("its peak is %s (%s); the peak of %s is %s (%s)", HourName(c.hour), cores(c.p95), o.id, HourName(o.hour), cores(o.p95)),
 			fmt.Sprintf("their combined peak is %s, on %s, instead of %s: %.0f%% less", cores(high), HourName(hour), cores(c.p95+o.p95), 100*best),
-			days(min(c.known, o.known)),
+			coverageText(min(c.known, o.known)),
 		},
 	}}
 }
@@ -278,12 +278,12 @@ func HourName(hour int) string {
 	return fmt.Sprintf("%s %02d:00 UTC", time.Weekday((hour/24+1)%7), hour%24)
 }
 
-func days(known int) string {
+func coverageText(known int) string {
 	return fmt.Sprintf("%d of the %d hours of a week have data", known, Hours)
 }
 
-// up rounds to the next multiple of a step.
-func up(v float64, step int64) int64 {
+// roundUp rounds to the next multiple of a step.
+func roundUp(v float64, step int64) int64 {
 	n := int64(v)
 	if float64(n) < v {
 		n++

@@ -163,7 +163,7 @@ func TestARaiseIsToMoreThanThereIs(t *testing.T) {
 
 func TestAnHourOfWhichLittleIsKnownIsNotTheBusiestOfAll(t *testing.T) {
 	e := weekOf(Hours-1, flat(500), gib, gib)
-	for range enough - 1 {
+	for range minMinutes - 1 {
 		e.add(monday.Add(-time.Hour), &[ResourceCount]float64{CPU: 9000, Memory: -1, WorkingSet: -1, IO: -1, Statements: -1})
 	}
 	e.cpu = e.curve()
@@ -187,14 +187,14 @@ func TestTheBusiestMinuteStillFitsAfterwards(t *testing.T) {
 // TestThePartnerIsTheBest compares with the whole table of pairs.
 func TestThePartnerIsTheBest(t *testing.T) {
 	b, subjects := crowded(30)
-	var curves []named
+	var curves []instanceCurve
 	for _, s := range subjects {
-		curves = append(curves, named{s.ID, "", &b.entries[s.ID].cpu})
+		curves = append(curves, instanceCurve{s.ID, "", &b.entries[s.ID].cpu})
 	}
 	for i := range curves {
 		best := 0.0
 		for j := range curves {
-			if high, _ := curves[i].together(curves[j].curve); i != j {
+			if high, _ := curves[i].combinedPeak(curves[j].curve); i != j {
 				best = max(best, 1-high/(curves[i].p95+curves[j].p95))
 			}
 		}

@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	// every is the sampling interval. If the time between two samples is outside the range below, that
+	// sampleInterval is the sampling interval. If the time between two samples is outside the range below, that
 	// interval is not recorded.
-	every    = time.Minute
-	shortest = every * 3 / 4
-	longest  = 3 * every
+	sampleInterval = time.Minute
+	minSampleGap   = sampleInterval * 3 / 4
+	maxSampleGap   = 3 * sampleInterval
 	// maxInstances limits the number of profiles in a Book.
 	maxInstances = 256
 )
@@ -22,8 +22,8 @@ const (
 // ErrUnknown is returned for an instance that has no profile yet.
 var ErrUnknown = errors.New("no profile yet")
 
-// look is a reading of an instance's counters.
-type look struct {
+// counterSample is a reading of an instance's counters.
+type counterSample struct {
 	at      time.Time
 	cgroup  uint64
 	mainPID int
@@ -40,14 +40,14 @@ type entry struct {
 	seen time.Time
 	// followed is the last time that the instance was a replica.
 	followed time.Time
-	last     look
-	// calm is true if the last minute was measured and had low CPU usage. See quiet.go.
-	calm bool
+	last     counterSample
+	// lastMinuteQuiet is true if the last minute was measured and had low CPU usage. See quiet.go.
+	lastMinuteQuiet bool
 }
 
-// follower reports whether the instance was a replica at any time in the last week. A replica must be
+// recentlyReplica reports whether the instance was a replica at any time in the last week. A replica must be
 // able to take over its primary's load, so its own usage does not justify a lower limit or a partner.
-func (e *entry) follower() bool {
+func (e *entry) recentlyReplica() bool {
 	return !e.followed.IsZero() && e.seen.Sub(e.followed) < Hours*time.Hour
 }
 
@@ -79,7 +79,7 @@ func (b *Book) Add(s *state.Snapshot) {
 		in := &s.Instances[i]
 		e := b.entries[in.ID]
 		if e == nil {
-			if !b.room(s.Time) {
+			if !b.freeSlot(s.Time) {
 				continue
 			}
 			e = &entry{seen: s.Time}
@@ -88,15 +88,15 @@ func (b *Book) Add(s *state.Snapshot) {
 		if isReplica(in) {
 			e.followed = s.Time
 		}
-		if since := s.Time.Sub(e.last.at); since >= every || since < 0 {
-			e.look(s, in)
+		if since := s.Time.Sub(e.last.at); since >= sampleInterval || since < 0 {
+			e.sample(s, in)
 		}
 	}
 }
 
-// room frees a slot for a new instance, if needed, by evicting the least recently seen one. It returns
+// freeSlot frees a slot for a new instance, if needed, by evicting the least recently seen one. It returns
 // false if the Book is full and all its instances are still present.
-func (b *Book) room(now time.Time) bool {
+func (b *Book) freeSlot(now time.Time) bool {
 	if len(b.entries) < maxInstances {
 		return true
 	}
@@ -113,13 +113,13 @@ func (b *Book) room(now time.Time) bool {
 	return oldest != ""
 }
 
-// look records the usage since the previous sample. It skips an interval with a restart, a fault or an
+// sample records the usage since the previous sample. It skips an interval with a restart, a fault or an
 // unusual length.
-func (e *entry) look(s *state.Snapshot, in *state.InstanceStatus) {
+func (e *entry) sample(s *state.Snapshot, in *state.InstanceStatus) {
 	old := e.last
-	e.last, e.calm = lookAt(s.Time, in), false
+	e.last, e.lastMinuteQuiet = readCounters(s.Time, in), false
 	since := s.Time.Sub(old.at)
-	if old.at.IsZero() || since < shortest || since > longest || old.cgroup != in.Cgroup.ID || old.mainPID != in.MainPID || broken(s, in.ID) {
+	if old.at.IsZero() || since < minSampleGap || since > maxSampleGap || old.cgroup != in.Cgroup.ID || old.mainPID != in.MainPID || hasActiveFault(s, in.ID) {
 		return
 	}
 	values := [ResourceCount]float64{
@@ -136,12 +136,12 @@ func (e *entry) look(s *state.Snapshot, in *state.InstanceStatus) {
 	}
 	e.add(s.Time, &values)
 	e.cpu = e.curve()
-	e.calm = values[CPU] >= 0 && e.quiet(values[CPU])
+	e.lastMinuteQuiet = values[CPU] >= 0 && e.quiet(values[CPU])
 }
 
-// lookAt reads the counters of an instance.
-func lookAt(at time.Time, in *state.InstanceStatus) look {
-	l := look{at: at, cgroup: in.Cgroup.ID, mainPID: in.MainPID, cpu: -1, io: -1, statements: -1}
+// readCounters reads the counters of an instance.
+func readCounters(at time.Time, in *state.InstanceStatus) counterSample {
+	l := counterSample{at: at, cgroup: in.Cgroup.ID, mainPID: in.MainPID, cpu: -1, io: -1, statements: -1}
 	if in.Err == "" && in.Cgroup.Shared == "" {
 		l.cpu = in.Resources.CPUUsage.Seconds()
 		if in.Usage != nil && in.Usage.Group != nil && len(in.Usage.Group.Disks) > 0 {
@@ -170,8 +170,8 @@ func rate(old, now float64, since time.Duration) float64 {
 	return (now - old) / since.Seconds()
 }
 
-// broken reports whether a fault is active on the instance. Usage during a fault is not representative.
-func broken(s *state.Snapshot, id string) bool {
+// hasActiveFault reports whether a fault is active on the instance. Usage during a fault is not representative.
+func hasActiveFault(s *state.Snapshot, id string) bool {
 	for i := range s.Faults {
 		if f := &s.Faults[i]; f.Instance == id && f.Phase != state.FaultEnded {
 			return true
@@ -203,7 +203,7 @@ func (b *Book) Profile(id string) (*Profile, error) {
 	defer b.mu.Unlock()
 	e := b.entries[id]
 	if e == nil || e.known(CPU) == 0 && e.known(Memory) == 0 && e.known(Statements) == 0 {
-		return nil, fmt.Errorf("%w of %q: an hour of the week needs at least %d minutes of measurements", ErrUnknown, id, enough)
+		return nil, fmt.Errorf("%w of %q: an hour of the week needs at least %d minutes of measurements", ErrUnknown, id, minMinutes)
 	}
 	p := new(Profile)
 	for r := range ResourceCount {

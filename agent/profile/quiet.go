@@ -23,16 +23,16 @@ func (b *Book) QuietFrom(id string, now time.Time) (time.Time, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	e := b.entries[id]
-	if e == nil || e.cpu.known < WholeWeek || e.follower() && e.followed.Before(e.seen) {
+	if e == nil || e.cpu.known < WholeWeek || e.recentlyReplica() && e.followed.Before(e.seen) {
 		return time.Time{}, false
 	}
 	quiet := func(hour int) bool {
 		hour %= Hours
-		return e.Sketches[CPU][hour].minutes() >= enough && e.quiet(float64(e.cpu.hours[hour]))
+		return e.Sketches[CPU][hour].minutes() >= minMinutes && e.quiet(float64(e.cpu.hours[hour]))
 	}
 	first, _ := hourOf(now)
 	for i := range Hours + 1 {
-		if (i > 0 || e.calm) && quiet(first+i) && quiet(first+i+1) {
+		if (i > 0 || e.lastMinuteQuiet) && quiet(first+i) && quiet(first+i+1) {
 			return now.UTC().Truncate(time.Hour).Add(time.Duration(i) * time.Hour), true
 		}
 	}

@@ -24,7 +24,7 @@ func TestAQuietTimeIsTwoHoursOfHalfTheBusiest(t *testing.T) {
 		"less than a week":           {weekOf(100, between(8, 20, 2000, 900), 0, 0), 0, never},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c.week.calm = true
+			c.week.lastMinuteQuiet = true
 			b := &Book{entries: map[string]*entry{"a": c.week}}
 			from, ok := b.QuietFrom("a", monday.Add(c.now))
 			require.Equal(t, c.from != never, ok)

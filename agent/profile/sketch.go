@@ -10,10 +10,10 @@ const (
 	bins = 8
 	// unit is the weight of a new one-minute sample.
 	unit = 64
-	// least is the smallest weight that is kept. A sample decays to it in seven weeks.
-	least = 4
-	// fadeBy/256 is the weekly decay factor, which gives a half-life of two weeks.
-	fadeBy = 181
+	// minWeight is the smallest weight that is kept. A sample decays to it in seven weeks.
+	minWeight = 4
+	// weeklyDecay/256 is the weekly decay factor, which gives a half-life of two weeks.
+	weeklyDecay = 181
 	// steps is the number of bins per power of two.
 	steps = 8
 )
@@ -100,16 +100,16 @@ func (s *sketch) halve() {
 	}
 }
 
-// fade applies the decay for the given number of weeks.
-func (s *sketch) fade(weeks int) {
+// decay applies the decay for the given number of weeks.
+func (s *sketch) decay(weeks int) {
 	kept := sketch{}
 	n := 0
 	for i := range s.used() {
 		w := int(s.Weights[i])
 		for range weeks {
-			w = w * fadeBy >> 8
+			w = w * weeklyDecay >> 8
 		}
-		if w >= least {
+		if w >= minWeight {
 			kept.Bins[n], kept.Weights[n] = s.Bins[i], uint16(w)
 			n++
 		}

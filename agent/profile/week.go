@@ -38,9 +38,9 @@ func (r Resource) String() string {
 	return resources[r].name
 }
 
-// fadeAtMost limits the weeks of decay that one sample applies, so that a clock jump does not erase the
+// maxDecayWeeks limits the weeks of decay that one sample applies, so that a clock jump does not erase the
 // history.
-const fadeAtMost = 4
+const maxDecayWeeks = 4
 
 // hourOf returns the hour of the week, from Monday 00:00 UTC, and the number of the
 // week.
@@ -62,7 +62,7 @@ func (w *week) add(t time.Time, values *[ResourceCount]float64) {
 	hour, now := hourOf(t)
 	if passed := int(now) - int(w.Last[hour]); passed > 0 && w.Last[hour] > 0 {
 		for r := range w.Sketches {
-			w.Sketches[r][hour].fade(min(passed, fadeAtMost))
+			w.Sketches[r][hour].decay(min(passed, maxDecayWeeks))
 		}
 	}
 	w.Last[hour] = now
@@ -73,8 +73,8 @@ func (w *week) add(t time.Time, values *[ResourceCount]float64) {
 	}
 }
 
-// enough is the minimum number of sampled minutes for an hour to be used.
-const enough = 10
+// minMinutes is the minimum number of sampled minutes for an hour to be used.
+const minMinutes = 10
 
 // Hour summarizes one resource in one hour of the week, in the resource's unit. Values are within 4.5%
 // of the measurements.
@@ -86,7 +86,7 @@ type Hour struct {
 }
 
 // Known reports whether the hour has enough samples.
-func (h Hour) Known() bool { return h.Minutes >= enough }
+func (h Hour) Known() bool { return h.Minutes >= minMinutes }
 
 func (w *week) hour(r Resource, hour int) Hour {
 	s, one := &w.Sketches[r][hour], resources[r].one
@@ -97,7 +97,7 @@ func (w *week) hour(r Resource, hour int) Hour {
 func (w *week) known(r Resource) int {
 	n := 0
 	for h := range Hours {
-		if w.Sketches[r][h].minutes() >= enough {
+		if w.Sketches[r][h].minutes() >= minMinutes {
 			n++
 		}
 	}
@@ -117,7 +117,7 @@ func (w *week) peak(r Resource) peak {
 	var high, top uint8
 	for h := range Hours {
 		s := &w.Sketches[r][h]
-		if s.minutes() < enough {
+		if s.minutes() < minMinutes {
 			continue
 		}
 		p.known++
