@@ -48,7 +48,7 @@ func FuzzRecords(f *testing.F) {
 			require.NoError(t, json.Unmarshal(line, &written), "%q", line)
 			require.Equal(t, d.User, written.User)
 			require.Equal(t, d.Database, written.Database)
-			require.Equal(t, short(user), d.User, "the connection's, in each record")
+			require.Equal(t, sanitizeName(user), d.User, "the connection's, in each record")
 		}
 	})
 }

@@ -85,6 +85,6 @@ func (r *Recorder) emitGap(w *watched) {
 	}, true)
 }
 
-// ofAudit reports whether a kind is an audit record. Subscribers of these kinds also receive gap
+// isAuditKind reports whether a kind is an audit record. Subscribers of these kinds also receive gap
 // records.
-func ofAudit(kind string) bool { return kind != KindSlow && kind != KindFailed }
+func isAuditKind(kind string) bool { return kind != KindSlow && kind != KindFailed }

@@ -56,8 +56,8 @@ func (r *Recorder) Resume(id string, kept []Kept, sockets map[netip.AddrPort]uin
 	}
 }
 
-// whose returns the session of a connection, or the zero value if it is unknown. The caller holds mu.
-func (r *Recorder) whose(c connection, client netip.AddrPort) session {
+// sessionOf returns the session of a connection, or the zero value if it is unknown. The caller holds mu.
+func (r *Recorder) sessionOf(c connection, client netip.AddrPort) session {
 	if who, ok := r.sessions[c]; ok && who.client == client {
 		return who
 	}

@@ -41,7 +41,7 @@ func TestOneInstanceCannotFillTheSinkQueue(t *testing.T) {
 	var out bytes.Buffer
 	r := neighbors(&out)
 	for range 2 { // the places are released
-		audit(r, "noisy", "ddl", 3*waiting)
+		audit(r, "noisy", "ddl", 3*maxQueued)
 		audit(r, "quiet", "select", 1000)
 		audit(r, "quiet", "ddl", 1000)
 		drain(t, r)
@@ -50,8 +50,8 @@ func TestOneInstanceCannotFillTheSinkQueue(t *testing.T) {
 	for _, rec := range records(t, &out) {
 		got[rec.Instance]++
 	}
-	require.Equal(t, map[string]int{"noisy": 2 * waiting, "quiet": 4000}, got)
-	require.EqualValues(t, 4*waiting, r.Stats().SinkFull)
+	require.Equal(t, map[string]int{"noisy": 2 * maxQueued, "quiet": 4000}, got)
+	require.EqualValues(t, 4*maxQueued, r.Stats().SinkFull)
 }
 
 func TestOneInstanceCannotFillASubscription(t *testing.T) {
@@ -104,7 +104,7 @@ func TestOneInstanceCannotEvictTheHistoryOfAnother(t *testing.T) {
 	require.EqualValues(t, 20000-all["noisy"], lost)
 
 	r.Watch(nil)
-	require.Len(t, r.past.histories, 1)
+	require.Len(t, r.replay.histories, 1)
 	got, lostAfter := replay("")
 	require.Equal(t, all, got, "the records of departed instances are still replayed")
 	require.Equal(t, lost, lostAfter)

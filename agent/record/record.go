@@ -40,27 +40,27 @@ func Kinds() []string {
 	}
 }
 
-// share is a group of records with a common rate limit.
-type share uint8
+// category is a group of records with a common rate limit.
+type category uint8
 
 // The groups are reads and writes, unclassified statements, DDL, privilege changes, sessions and audit
 // gaps.
 const (
-	plenty share = iota
-	unclear
+	readsAndWrites category = iota
+	unclassified
 	definitions
 	privileges
 	sessions
 	gaps
-	shares
+	categoryCount
 )
 
-// shareOf returns a record's rate limit group. It prefers the class to the kind, because a client can
+// categoryOf returns a record's rate limit group. It prefers the class to the kind, because a client can
 // make any statement fail or run slowly.
-func shareOf(rec *Record) share {
+func categoryOf(rec *Record) category {
 	switch cmp.Or(rec.Class, rec.Kind) {
 	case KindStatement:
-		return unclear
+		return unclassified
 	case KindDDL:
 		return definitions
 	case KindPrivilege:
@@ -70,7 +70,7 @@ func shareOf(rec *Record) share {
 	case KindGap:
 		return gaps
 	}
-	return plenty
+	return readsAndWrites
 }
 
 // Record is one line of the output.

@@ -165,7 +165,7 @@ func TestTheRateIsLimitedAndCounted(t *testing.T) {
 	require.Zero(t, r.Stats().Made[KindSlow], "none is written yet")
 	drain(t, r)
 	stats := r.Stats()
-	require.Equal(t, []uint64{10, burst - waitingPlenty, waitingPlenty}, []uint64{stats.Limited, stats.SinkFull, stats.Made[KindSlow]}, "each counts once")
+	require.Equal(t, []uint64{10, burst - maxQueuedReadWrite, maxQueuedReadWrite}, []uint64{stats.Limited, stats.SinkFull, stats.Made[KindSlow]}, "each counts once")
 }
 
 func TestWhatIsPlentyPushesOutNeitherWhatIsRareNorOtherInstances(t *testing.T) {
@@ -180,11 +180,11 @@ func TestWhatIsPlentyPushesOutNeitherWhatIsRareNorOtherInstances(t *testing.T) {
 	r.Session(&Session{ID: "other", Kind: KindLogin, User: "app"})
 	stats := r.Stats()
 	require.Equal(t, map[string]uint64{"db/pg-0/postgres": 10, "other": 0}, stats.LimitedOf)
-	require.Equal(t, uint64(burst-waitingPlenty), stats.SinkFull, "the sink has room that is not for them")
+	require.Equal(t, uint64(burst-maxQueuedReadWrite), stats.SinkFull, "the sink has room that is not for them")
 	drain(t, r)
 	all := records(t, &out)
-	require.Len(t, all, waitingPlenty+3)
-	require.Equal(t, []string{KindRefused, KindDDL, KindLogin}, []string{all[waitingPlenty].Kind, all[waitingPlenty+1].Kind, all[waitingPlenty+2].Kind})
+	require.Len(t, all, maxQueuedReadWrite+3)
+	require.Equal(t, []string{KindRefused, KindDDL, KindLogin}, []string{all[maxQueuedReadWrite].Kind, all[maxQueuedReadWrite+1].Kind, all[maxQueuedReadWrite+2].Kind})
 	r.Watch(map[string]Origin{"other": {}})
 	require.Equal(t, map[string]uint64{"other": 0}, r.Stats().LimitedOf)
 	require.Equal(t, uint64(10), r.Stats().Limited, "no count falls")
@@ -322,7 +322,7 @@ func TestNamesAreMadeFitForTheWire(t *testing.T) {
 		"x" + strings.Repeat("\u5f20", 50): "x" + strings.Repeat("\u5f20", (maxName-1)/3),
 		strings.Repeat("\xff", 64):         strings.Repeat(`\xff`, maxName/4),
 	} {
-		require.Equal(t, want, short(name), "%q", name)
+		require.Equal(t, want, sanitizeName(name), "%q", name)
 	}
 }
 

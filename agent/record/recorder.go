@@ -19,11 +19,11 @@ const (
 	// perSecond and burst are the rate limit for each instance and record category.
 	perSecond = 2000
 	burst     = 4000
-	// waiting limits the records of one instance in the sink's queue. Reads and writes can use 6/8 of
+	// maxQueued limits the records of one instance in the sink's queue. Reads and writes can use 6/8 of
 	// this limit and unclassified statements 7/8, which reserves the rest for rare records.
-	waiting        = 4096
-	waitingPlenty  = waiting / 8 * 6
-	waitingUnclear = waiting / 8 * 7
+	maxQueued             = 4096
+	maxQueuedReadWrite    = maxQueued / 8 * 6
+	maxQueuedUnclassified = maxQueued / 8 * 7
 	// maxSessions limits the number of connections whose user is tracked.
 	maxSessions = 65536
 	// maxName is the maximum length of a user or database name, in bytes.
@@ -45,7 +45,7 @@ type session struct {
 // watched is the recorder's state for one instance.
 type watched struct {
 	Origin
-	limits  [shares]*rate.Limiter
+	limits  [categoryCount]*rate.Limiter
 	limited uint64 // records dropped by the rate limits
 	// sessions counts the instance's entries in Recorder.sessions.
 	sessions int
@@ -89,7 +89,7 @@ type Recorder struct {
 	// inherited contains the sessions restored from the previous agent, by client address.
 	inherited   map[peer]session
 	subscribers map[*Subscription]bool
-	past        past
+	replay      replayBuffer
 	stats       Stats
 }
 
@@ -102,7 +102,7 @@ func WithClock(now func() time.Time) Option { return func(r *Recorder) { r.now =
 // New returns a recorder for a node. If sink is nil, records go only to subscribers.
 func New(node string, sink io.Writer, opts ...Option) *Recorder {
 	r := &Recorder{
-		node: node, sink: sink, queue: make(chan *Record, backlogCapacity(waiting)), now: time.Now,
+		node: node, sink: sink, queue: make(chan *Record, backlogCapacity(maxQueued)), now: time.Now,
 		watched: map[string]*watched{}, sessions: map[connection]session{}, inherited: map[peer]session{}, subscribers: map[*Subscription]bool{},
 		stats: Stats{Made: map[string]uint64{}},
 	}
@@ -112,7 +112,7 @@ func New(node string, sink io.Writer, opts ...Option) *Recorder {
 	for _, o := range opts {
 		o(r)
 	}
-	r.past.at.Run = uint64(r.now().UnixNano())
+	r.replay.at.Run = uint64(r.now().UnixNano())
 	return r
 }
 
@@ -128,7 +128,7 @@ func (r *Recorder) Watch(origins map[string]Origin) {
 	maps.DeleteFunc(r.watched, func(id string, _ *watched) bool { return !has(origins, id) })
 	maps.DeleteFunc(r.sessions, func(c connection, _ session) bool { return !has(origins, c.id) })
 	maps.DeleteFunc(r.inherited, func(p peer, _ session) bool { return !has(origins, p.id) })
-	r.past.retire(origins)
+	r.replay.retire(origins)
 	for id, o := range origins {
 		w := r.watched[id]
 		if w == nil {
@@ -169,7 +169,7 @@ func (r *Recorder) Statement(s *Statement) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	who := r.whose(connection{s.ID, s.Connection}, s.Client)
+	who := r.sessionOf(connection{s.ID, s.Connection}, s.Client)
 	several := s.Statements
 	if several == 1 {
 		several = 0
@@ -198,7 +198,7 @@ func (r *Recorder) Session(s *Session) {
 		return
 	}
 	c := connection{s.ID, s.Connection}
-	who := session{short(s.User), short(s.Database), s.Client}
+	who := session{sanitizeName(s.User), sanitizeName(s.Database), s.Client}
 	switch s.Kind {
 	case KindLogin:
 		if _, known := r.sessions[c]; !known {
@@ -269,33 +269,33 @@ func (r *Recorder) emit(id string, rec Record, audited bool) {
 	if !ok {
 		return
 	}
-	r.past.next(len(r.subscribers) > 0, r.now())
-	if r.sink == nil && !r.past.wanted {
+	r.replay.next(len(r.subscribers) > 0, r.now())
+	if r.sink == nil && !r.replay.wanted {
 		if audited {
 			r.stats.Untaken++
 		}
 		return
 	}
 	rec.Node, rec.Namespace, rec.Pod, rec.Instance, rec.Engine = r.node, w.Namespace, w.Pod, id, w.Engine
-	of := shareOf(&rec)
+	of := categoryOf(&rec)
 	if !w.limits[of].AllowN(r.now(), 1) {
 		r.stats.Limited++
 		w.limited++
 		for s := range r.subscribers {
 			s.miss(&rec)
 		}
-		r.past.keep(memory{Record: Record{Instance: id, Kind: rec.Kind, Class: rec.Class}, limited: 1})
+		r.replay.keep(replayEntry{Record: Record{Instance: id, Kind: rec.Kind, Class: rec.Class}, limited: 1})
 		return
 	}
 	var wanted, lost uint64
 	for s := range r.subscribers {
 		if s.wants(&rec) {
 			wanted++
-			lost += s.offer(Delivery{Record: rec, Position: r.past.at})
+			lost += s.offer(Delivery{Record: rec, Position: r.replay.at})
 		}
 	}
 	r.stats.SubscriberLost += lost
-	r.past.keep(memory{Record: rec})
+	r.replay.keep(replayEntry{Record: rec})
 	if r.sink == nil {
 		switch {
 		case wanted > lost:
@@ -305,12 +305,12 @@ func (r *Recorder) emit(id string, rec Record, audited bool) {
 		}
 		return
 	}
-	limit := waiting
+	limit := maxQueued
 	switch of {
-	case plenty:
-		limit = waitingPlenty
-	case unclear:
-		limit = waitingUnclear
+	case readsAndWrites:
+		limit = maxQueuedReadWrite
+	case unclassified:
+		limit = maxQueuedUnclassified
 	}
 	if !r.queued.admits(id, limit) {
 		r.stats.SinkFull++
@@ -399,9 +399,9 @@ func clientOf(a netip.AddrPort) string {
 	return a.String()
 }
 
-// short converts a client-supplied name to at most maxName bytes of valid UTF-8, which JSON and gRPC
+// sanitizeName converts a client-supplied name to at most maxName bytes of valid UTF-8, which JSON and gRPC
 // require. It escapes invalid bytes, so that names in other encodings stay distinct.
-func short(name string) string {
+func sanitizeName(name string) string {
 	var b strings.Builder
 	for len(name) > 0 {
 		r, n := utf8.DecodeRuneInString(name)

@@ -43,7 +43,7 @@ func (r *Recorder) SubscribeAfter(instance string, kinds []string, last Position
 	s = &Subscription{instance: instance, kinds: slices.Clone(kinds)}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	missed := r.past.since(last, s)
+	missed := r.replay.since(last, s)
 	s.limit = buffered + len(missed)
 	s.out = make(chan Delivery, backlogCapacity(s.limit))
 	s.C = s.out
@@ -55,14 +55,14 @@ func (r *Recorder) SubscribeAfter(instance string, kinds []string, last Position
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		delete(r.subscribers, s)
-		r.past.until = r.now().Add(awaited)
+		r.replay.until = r.now().Add(reconnectGrace)
 	}
 }
 
 // wants reports whether a record matches the subscription's filters.
 func (s *Subscription) wants(rec *Record) bool {
 	of := len(s.kinds) == 0 || slices.Contains(s.kinds, rec.Kind) || slices.Contains(s.kinds, rec.Class) ||
-		rec.Kind == KindGap && slices.ContainsFunc(s.kinds, ofAudit)
+		rec.Kind == KindGap && slices.ContainsFunc(s.kinds, isAuditKind)
 	return of && (s.instance == "" || s.instance == rec.Instance)
 }
 

@@ -7,12 +7,12 @@ import (
 )
 
 const (
-	// mostKept is the size of the replay buffer in bytes, enough for a few thousand records. plainSize
+	// maxReplayBytes is the size of the replay buffer in bytes, enough for a few thousand records. recordOverhead
 	// is the approximate size of a record without its strings.
-	mostKept  = 2 << 20
-	plainSize = 500
-	// awaited is how long records are still buffered after a subscriber disconnects.
-	awaited = 5 * time.Minute
+	maxReplayBytes = 2 << 20
+	recordOverhead = 500
+	// reconnectGrace is how long records are still buffered after a subscriber disconnects.
+	reconnectGrace = 5 * time.Minute
 )
 
 // Position is a subscriber's position in the record stream.
@@ -23,24 +23,24 @@ type Position struct {
 	Number uint64
 }
 
-// memory is an entry of the replay buffer. It is either one record, or a placeholder for rate-limited
+// replayEntry is an entry of the replay buffer. It is either one record, or a placeholder for rate-limited
 // records. A placeholder has their count in limited, and only the fields that subscriptions filter on.
-type memory struct {
+type replayEntry struct {
 	Record
 	number  uint64 // sequence number of the entry's last record
 	limited uint64
 }
 
-func (m *memory) size() int {
-	return plainSize + len(m.Statement) + len(m.User) + len(m.Database) + len(m.Client) + len(m.Traceparent)
+func (m *replayEntry) size() int {
+	return recordOverhead + len(m.Statement) + len(m.User) + len(m.Database) + len(m.Client) + len(m.Traceparent)
 }
 
 // records is how many records the entry stands for.
-func (m *memory) records() uint64 { return max(1, m.limited) }
+func (m *replayEntry) records() uint64 { return max(1, m.limited) }
 
 // history contains the buffered records of one instance.
 type history struct {
-	kept []memory
+	kept []replayEntry
 	size int
 	// evicted counts the evicted records, and gone is the sequence number of the last one.
 	evicted, gone uint64
@@ -49,8 +49,8 @@ type history struct {
 // departed is the key of the history that all instances share once they are no longer watched.
 const departed = ""
 
-// past stores recent records for subscribers that reconnect. Callers of its methods hold Recorder.mu.
-type past struct {
+// replayBuffer stores recent records for subscribers that reconnect. Callers of its methods hold Recorder.mu.
+type replayBuffer struct {
 	// at is the position of the latest record, even if that record was dropped.
 	at Position
 	// histories holds the kept records by instance. size is their total.
@@ -66,14 +66,14 @@ type past struct {
 }
 
 // next advances the sequence number. It clears the buffer if no subscriber is connected or expected.
-func (p *past) next(followed bool, now time.Time) {
+func (p *replayBuffer) next(followed bool, now time.Time) {
 	p.at.Number++
 	if p.wanted = followed || now.Before(p.until); !p.wanted {
 		p.histories, p.size, p.gone = nil, 0, p.at.Number
 	}
 }
 
-func (p *past) historyOf(id string) *history {
+func (p *replayBuffer) historyOf(id string) *history {
 	if p.histories == nil {
 		p.histories = map[string]*history{}
 	}
@@ -85,7 +85,7 @@ func (p *past) historyOf(id string) *history {
 
 // keep buffers the newest record if a subscriber may need it. A full buffer evicts from the largest
 // history.
-func (p *past) keep(m memory) {
+func (p *replayBuffer) keep(m replayEntry) {
 	if !p.wanted {
 		return
 	}
@@ -97,7 +97,7 @@ func (p *past) keep(m memory) {
 	}
 	h.kept = append(h.kept, m)
 	h.size += m.size()
-	for p.size += m.size(); p.size > mostKept; {
+	for p.size += m.size(); p.size > maxReplayBytes; {
 		for _, other := range p.histories {
 			if other.size > h.size {
 				h = other
@@ -114,12 +114,12 @@ func (h *history) evict() int {
 	h.size -= size
 	h.evicted += oldest.records()
 	h.gone = max(h.gone, oldest.number)
-	*oldest, h.kept = memory{}, h.kept[1:]
+	*oldest, h.kept = replayEntry{}, h.kept[1:]
 	return size
 }
 
 // retire merges the histories of instances that are no longer watched, which bounds the number of histories.
-func (p *past) retire(origins map[string]Origin) {
+func (p *replayBuffer) retire(origins map[string]Origin) {
 	for id, h := range p.histories {
 		if id == departed || has(origins, id) {
 			continue
@@ -127,19 +127,19 @@ func (p *past) retire(origins map[string]Origin) {
 		delete(p.histories, id)
 		all := p.historyOf(departed)
 		all.kept = append(all.kept, h.kept...)
-		slices.SortFunc(all.kept, func(a, b memory) int { return cmp.Compare(a.number, b.number) })
+		slices.SortFunc(all.kept, func(a, b replayEntry) int { return cmp.Compare(a.number, b.number) })
 		all.size, all.evicted, all.gone = all.size+h.size, all.evicted+h.evicted, max(all.gone, h.gone)
 	}
 }
 
 // since returns the buffered records after a position. It counts those that are no longer available as
 // lost for the subscriber.
-func (p *past) since(last Position, s *Subscription) (missed []Delivery) {
+func (p *replayBuffer) since(last Position, s *Subscription) (missed []Delivery) {
 	if last.Run != p.at.Run {
 		return nil
 	}
 	after := max(last.Number, p.gone)
-	var kept []*memory
+	var kept []*replayEntry
 	for _, h := range p.histories {
 		for i := range h.kept {
 			if h.kept[i].number > after {
@@ -147,7 +147,7 @@ func (p *past) since(last Position, s *Subscription) (missed []Delivery) {
 			}
 		}
 	}
-	slices.SortFunc(kept, func(a, b *memory) int { return cmp.Compare(a.number, b.number) })
+	slices.SortFunc(kept, func(a, b *replayEntry) int { return cmp.Compare(a.number, b.number) })
 	s.lost = after - last.Number + p.evictedAfter(after, s.instance, kept)
 	for _, m := range kept {
 		switch {
@@ -164,7 +164,7 @@ func (p *past) since(last Position, s *Subscription) (missed []Delivery) {
 
 // evictedAfter returns an upper bound for the number of evicted records after a sequence number. An
 // empty instance selects all instances. kept contains the entries of all instances after that number.
-func (p *past) evictedAfter(number uint64, instance string, kept []*memory) uint64 {
+func (p *replayBuffer) evictedAfter(number uint64, instance string, kept []*replayEntry) uint64 {
 	var evicted uint64
 	for id, h := range p.histories {
 		if h.gone > number && (instance == "" || id == instance || id == departed && p.histories[instance] == nil) {

@@ -33,7 +33,7 @@ func TestWhoComesBackGetsWhatWasMissed(t *testing.T) {
 	last := leave(r)
 	r.Statement(ddl())
 	r.Statement(slow(2))
-	*clock = clock.Add(awaited - time.Second)
+	*clock = clock.Add(reconnectGrace - time.Second)
 	r.Statement(ddl())
 	require.Equal(t, uint64(2), r.Stats().Untaken, "nobody was there, and nobody need have come back")
 	for _, c := range []struct {
@@ -87,9 +87,9 @@ func TestWhatIsKeptIsBoundedAndTheRestIsCounted(t *testing.T) {
 		*clock = clock.Add(time.Millisecond)
 		r.Statement(slow(1))
 	}
-	require.LessOrEqual(t, r.past.size, mostKept)
-	require.Greater(t, len(r.past.histories["db/pg-0/postgres"].kept), 1000)
-	require.Less(t, len(r.past.histories["db/pg-0/postgres"].kept), 10000)
+	require.LessOrEqual(t, r.replay.size, maxReplayBytes)
+	require.Greater(t, len(r.replay.histories["db/pg-0/postgres"].kept), 1000)
+	require.Less(t, len(r.replay.histories["db/pg-0/postgres"].kept), 10000)
 	s, cancel := r.SubscribeAfter("", nil, last)
 	defer cancel()
 	first := <-s.C
@@ -97,9 +97,9 @@ func TestWhatIsKeptIsBoundedAndTheRestIsCounted(t *testing.T) {
 
 	t.Run("and nothing is kept for who does not come", func(t *testing.T) {
 		cancel()
-		*clock = clock.Add(awaited)
+		*clock = clock.Add(reconnectGrace)
 		r.Statement(slow(1))
-		require.Empty(t, r.past.histories)
+		require.Empty(t, r.replay.histories)
 		s, cancel := r.SubscribeAfter("", nil, last)
 		defer cancel()
 		r.Statement(slow(1))
