@@ -27,10 +27,10 @@ const (
 	diagInfo        = 2 // INET_DIAG_INFO
 	tcpEstablished  = 1
 
-	portAt, cookieAt         = 4, 44 // in struct inet_diag_msg
-	clientPortAt, clientAt   = 6, 24
-	unackedAt, rttAt, resent = 24, 68, 100
-	deliveredAt              = 192
+	portAt, cookieAt                  = 4, 44 // in struct inet_diag_msg
+	clientPortAt, clientAt            = 6, 24
+	unackedAt, rttAt, retransmittedAt = 24, 68, 100
+	deliveredAt                       = 192
 )
 
 // socket contains the identity and TCP statistics of one connection.
@@ -147,8 +147,8 @@ func (port diagRequest) Serialize() []byte {
 	return b
 }
 
-// mostDumps is the maximum number of per-port dumps. With more ports, one unfiltered dump is used.
-const mostDumps = 4
+// maxDumps is the maximum number of per-port dumps. With more ports, one unfiltered dump is used.
+const maxDumps = 4
 
 // dumpPorts lists the connections to the given ports in the calling thread's network namespace.
 func dumpPorts(ports []uint16) ([]socket, error) {
@@ -156,7 +156,7 @@ func dumpPorts(ports []uint16) ([]socket, error) {
 	for _, port := range ports {
 		wanted[port] = true
 	}
-	if len(ports) > mostDumps {
+	if len(ports) > maxDumps {
 		ports = []uint16{0} // all ports
 	}
 	for _, port := range ports {
@@ -200,13 +200,13 @@ func parseSocket(msg []byte) (socket, error) {
 		return socket{}, fmt.Errorf("parse attributes of a socket: %w", err)
 	}
 	for _, a := range attributes {
-		if a.Attr.Type != diagInfo || len(a.Value) < resent+4 {
+		if a.Attr.Type != diagInfo || len(a.Value) < retransmittedAt+4 {
 			continue
 		}
 		rtt := binary.NativeEndian.Uint32(a.Value[rttAt:])
 		s.roundTrip = time.Duration(min(rtt, math.MaxInt32)) * time.Microsecond
 		s.unacked = binary.NativeEndian.Uint32(a.Value[unackedAt:])
-		s.retransmitted = binary.NativeEndian.Uint32(a.Value[resent:])
+		s.retransmitted = binary.NativeEndian.Uint32(a.Value[retransmittedAt:])
 		if len(a.Value) >= deliveredAt+4 {
 			s.delivered = binary.NativeEndian.Uint32(a.Value[deliveredAt:])
 		}

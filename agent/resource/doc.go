@@ -8,7 +8,7 @@
 // cgroup (v1 or v2) and samples some of its threads. Reader.Machine reads the node. Neither blocks,
 // because they read only procfs, sysfs and cgroup files.
 //
-// Threads are sampled round-robin, at most looksPerRead per read for the whole node, so ten thousand
+// Threads are sampled round-robin, at most threadsPerRead per read for the whole node, so ten thousand
 // threads cost no more than a few hundred. The kernel accumulates each thread's run queue delay, so only
 // the delay between the last sample and the thread's exit is lost. Delay from before an instance was
 // discovered is ignored, because weeks of it would appear as one spike.
@@ -22,7 +22,7 @@
 //
 // File system usage does not show the size of one directory, because two databases can share a file
 // system. The Surveyor therefore scans directories, one at a time and at a low rate, and repeats each
-// scan after ten minutes (contents.go). A scan does not follow symbolic links, cross mount points or
+// scan after ten minutes (dirscan.go). A scan does not follow symbolic links, cross mount points or
 // update access times. It pauses while the instance has unusually high I/O pressure. The kernel's dentry
 // and inode caches for a scan are charged to the agent's cgroup, and reclaimed there.
 //

@@ -52,16 +52,16 @@ func (r *Reader) cpus(m *state.Machine) error {
 	m.Running, m.Blocked = int(s.ProcessesRunning), int(s.ProcessesBlocked)
 	m.BootTime = time.Unix(int64(s.BootTime), 0)
 	for cpu, c := range s.CPU {
-		m.CPUs = append(m.CPUs, state.CPUModes{CPU: int(cpu), Modes: r.steady(int(cpu), modes(c))})
+		m.CPUs = append(m.CPUs, state.CPUModes{CPU: int(cpu), Modes: r.monotonic(int(cpu), modes(c))})
 	}
 	slices.SortFunc(m.CPUs, func(a, b state.CPUModes) int { return a.CPU - b.CPU })
 	return nil
 }
 
-// steady keeps a CPU's time counters from decreasing. The kernel's idle and iowait values can decrease
+// monotonic keeps a CPU's time counters from decreasing. The kernel's idle and iowait values can decrease
 // slightly (proc(5)), which would look like a counter reset. A drop in idle of three seconds or more is
 // treated as a real reset.
-func (r *Reader) steady(cpu int, now map[string]time.Duration) map[string]time.Duration {
+func (r *Reader) monotonic(cpu int, now map[string]time.Duration) map[string]time.Duration {
 	if before := r.times[cpu]; before["idle"]-now["idle"] < 3*time.Second {
 		for mode, d := range before {
 			now[mode] = max(now[mode], d)

@@ -40,7 +40,7 @@ func New(procRoot, sysRoot string) (*Reader, error) {
 	}
 	return &Reader{
 		root: procRoot, proc: proc, disks: disks,
-		devices: map[string]string{}, tasks: map[string]*tasks{}, share: looksPerRead, times: map[int]map[string]time.Duration{},
+		devices: map[string]string{}, tasks: map[string]*tasks{}, share: threadsPerRead, times: map[int]map[string]time.Duration{},
 	}, nil
 }
 
@@ -55,7 +55,7 @@ func (r *Reader) Begin(instances []state.Instance) {
 			delete(r.tasks, id)
 		}
 	}
-	r.share = max(1, looksPerRead/max(1, len(instances)))
+	r.share = max(1, threadsPerRead/max(1, len(instances)))
 }
 
 // Instance reads the usage of one instance. On error, it also returns a partial result. Pass empty dirs

@@ -301,7 +301,7 @@ func TestTimesOfACPUFallOnlyWhereItBeginsAnew(t *testing.T) {
 	r, err := New("/proc", "/sys")
 	require.NoError(t, err)
 	iowait := func(idle, iowait time.Duration) time.Duration {
-		return r.steady(0, map[string]time.Duration{"idle": idle, "iowait": iowait})["iowait"]
+		return r.monotonic(0, map[string]time.Duration{"idle": idle, "iowait": iowait})["iowait"]
 	}
 	require.Equal(t, time.Minute, iowait(time.Hour, time.Minute))
 	require.Equal(t, time.Minute, iowait(time.Hour+time.Second, time.Minute-10*time.Millisecond))

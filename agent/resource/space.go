@@ -19,25 +19,25 @@ import (
 // maxDescriptors limits how many file descriptors of one instance a survey examines.
 const maxDescriptors = 20000
 
-// wanted describes a directory to measure. Its candidate paths are absolute or relative to the data
+// directorySpec describes a directory to measure. Its candidate paths are absolute or relative to the data
 // directory. The first one that exists is used.
-type wanted struct {
+type directorySpec struct {
 	name       string
 	candidates []string
 }
 
 // directories returns an engine's default data and log directories. They can be symbolic links.
 // Locations that are set in the server's configuration are not detected.
-func directories(e state.Engine) []wanted {
-	data, log := wanted{"data", []string{"."}}, wanted{"log", e.LogFolders()}
+func directories(e state.Engine) []directorySpec {
+	data, log := directorySpec{"data", []string{"."}}, directorySpec{"log", e.LogFolders()}
 	if len(log.candidates) == 0 {
-		return []wanted{data}
+		return []directorySpec{data}
 	}
 	if e.Wire() != state.WirePostgreSQL && e != state.OceanBase {
 		// Without a log directory, these engines write the log to the data directory by default.
 		log.candidates = append(log.candidates, ".")
 	}
-	return []wanted{data, log}
+	return []directorySpec{data, log}
 }
 
 // readDirectories reads the file system usage of an instance's default directories. It skips those that
@@ -47,35 +47,35 @@ func readDirectories(procRoot string, in *state.Instance) ([]state.Directory, er
 	if in.DataDir == "" || in.Engine == state.TiDB {
 		return nil, nil
 	}
-	wants := slices.DeleteFunc(directories(in.Engine), func(w wanted) bool {
-		return slices.ContainsFunc(declaredOf(in), func(d wanted) bool { return d.name == w.name })
+	wants := slices.DeleteFunc(directories(in.Engine), func(w directorySpec) bool {
+		return slices.ContainsFunc(declaredOf(in), func(d directorySpec) bool { return d.name == w.name })
 	})
-	return readWanted(procRoot, in, wants, nil)
+	return readSpecs(procRoot, in, wants, nil)
 }
 
 // readDeclared reads the file system usage of the directories in the instance's policy. A missing
 // directory is an error.
 func readDeclared(procRoot string, in *state.Instance) ([]state.Directory, error) {
-	return readWanted(procRoot, in, declaredOf(in), func(w wanted) error {
+	return readSpecs(procRoot, in, declaredOf(in), func(w directorySpec) error {
 		return fmt.Errorf("the %s directory %s from the policy does not exist", w.name, w.candidates[0])
 	})
 }
 
-func declaredOf(in *state.Instance) (all []wanted) {
+func declaredOf(in *state.Instance) (all []directorySpec) {
 	if in.Declared == nil {
 		return nil
 	}
 	for _, d := range in.Declared.Directories {
 		if d.Name != "" {
-			all = append(all, wanted{d.Name, []string{d.Path}})
+			all = append(all, directorySpec{d.Name, []string{d.Path}})
 		}
 	}
 	return all
 }
 
-// readWanted reads the file system usage of directories. missing returns the error for a directory that
+// readSpecs reads the file system usage of directories. missing returns the error for a directory that
 // does not exist. If missing is nil, such directories are skipped.
-func readWanted(procRoot string, in *state.Instance, wants []wanted, missing func(wanted) error) ([]state.Directory, error) {
+func readSpecs(procRoot string, in *state.Instance, wants []directorySpec, missing func(directorySpec) error) ([]state.Directory, error) {
 	if in.MainPID == 0 || len(wants) == 0 {
 		return nil, nil
 	}
@@ -103,36 +103,36 @@ func readWanted(procRoot string, in *state.Instance, wants []wanted, missing fun
 	return out, errors.Join(errs...)
 }
 
-// aside reads directories in a separate goroutine, so that a hung file system does not delay the rest of
+// backgroundReader reads directories in a separate goroutine, so that a hung file system does not delay the rest of
 // the survey. An example is a backup volume whose file server is down.
-type aside struct{ pending chan spaces }
+type backgroundReader struct{ pending chan spaceResult }
 
-// spaces is the result of reading the directories of one process.
-type spaces struct {
+// spaceResult is the result of reading the directories of one process.
+type spaceResult struct {
 	pid   int
 	found []state.Directory
 	err   error
 }
 
-// answersWithin is how long a survey waits for a file system.
-const answersWithin = 2 * time.Second
+// statfsTimeout is how long a survey waits for a file system.
+const statfsTimeout = 2 * time.Second
 
 // read runs the function in the background, unless an earlier call is still running. It waits up to
-// answersWithin for the result.
-func (a *aside) read(in *state.Instance, look func(*state.Instance) ([]state.Directory, error)) ([]state.Directory, error) {
-	timeout := time.After(answersWithin)
+// statfsTimeout for the result.
+func (a *backgroundReader) read(in *state.Instance, read func(*state.Instance) ([]state.Directory, error)) ([]state.Directory, error) {
+	timeout := time.After(statfsTimeout)
 	for {
 		if a.pending == nil {
-			a.pending = make(chan spaces, 1)
-			go func(answer chan<- spaces, in state.Instance) {
-				s := spaces{pid: in.MainPID}
+			a.pending = make(chan spaceResult, 1)
+			go func(answer chan<- spaceResult, in state.Instance) {
+				s := spaceResult{pid: in.MainPID}
 				defer func() {
 					if p := recover(); p != nil {
 						s.err = fmt.Errorf("panic: %v", p)
 					}
 					answer <- s
 				}()
-				s.found, s.err = look(&in)
+				s.found, s.err = read(&in)
 			}(a.pending, *in)
 		}
 		select {
@@ -149,7 +149,7 @@ func (a *aside) read(in *state.Instance, look func(*state.Instance) ([]state.Dir
 
 // firstOf returns the file system usage of the first candidate that exists. Symbolic links are resolved
 // inside the instance's root, so they cannot escape the container.
-func firstOf(root int, dataDir string, w wanted) (state.Directory, error) {
+func firstOf(root int, dataDir string, w directorySpec) (state.Directory, error) {
 	for _, c := range w.candidates {
 		where := c
 		if !path.IsAbs(c) {
@@ -190,11 +190,11 @@ func directory(name, where string, st *unix.Statfs_t) state.Directory {
 
 // descriptors summarizes the open files of a set of processes.
 type descriptors struct {
-	open     int
-	most     int // highest count in a single process
-	mostPID  int
-	deleted  int64
-	complete bool
+	open       int
+	maxOpen    int // highest count in a single process
+	maxOpenPID int
+	deleted    int64
+	complete   bool
 }
 
 // readDescriptors counts open descriptors, and sums the size of deleted files that are still open. Each
@@ -210,8 +210,8 @@ func readDescriptors(procRoot string, pids []int) (descriptors, error) {
 		})
 		found.open += n
 		left -= n
-		if n > found.most {
-			found.most, found.mostPID = n, pid
+		if n > found.maxOpen {
+			found.maxOpen, found.maxOpenPID = n, pid
 		}
 		if err != nil && !ended(err) {
 			found.complete = false

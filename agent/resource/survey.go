@@ -15,26 +15,26 @@ import (
 const (
 	// surveyEvery is the minimum interval between two surveys of an instance.
 	surveyEvery = 15 * time.Second
-	// surveysAtOnce limits the number of concurrent surveys. A survey loses its slot after surveyHangs,
+	// maxConcurrentSurveys limits the number of concurrent surveys. A survey loses its slot after surveySlotTimeout,
 	// so that it does not block others.
-	surveysAtOnce = 4
-	surveyHangs   = 10 * time.Second
+	maxConcurrentSurveys = 4
+	surveySlotTimeout    = 10 * time.Second
 )
 
 // Surveyor collects disk space, file descriptor and socket statistics in the background.
 type Surveyor struct {
 	root string // procfs mount point
 	now  func() time.Time
-	// look runs one survey. Tests replace it.
-	look func(*state.Instance, *surveyed) *state.Survey
+	// collect runs one survey. Tests replace it.
+	collect func(*state.Instance, *surveyed) *state.Survey
 
 	// peers is nil unless WithPeerTracker sets it.
 	peers *PeerTracker
 
-	// turn is a semaphore that allows one directory scan at a time.
-	turn chan struct{}
-	// places is a FIFO semaphore that limits concurrent surveys.
-	places chan struct{}
+	// scanSlot is a semaphore that allows one directory scan at a time.
+	scanSlot chan struct{}
+	// surveySlots is a FIFO semaphore that limits concurrent surveys.
+	surveySlots chan struct{}
 
 	mu   sync.Mutex
 	kept map[string]*surveyed // by instance
@@ -52,7 +52,7 @@ type surveyed struct {
 	// first.
 	retransmitted map[uint64]uint32
 	total         int64
-	aside         aside
+	background    backgroundReader
 	// contents contains the scan state of each directory, by path.
 	contents map[string]*contents
 }
@@ -65,8 +65,8 @@ func WithClock(now func() time.Time) Option { return func(s *Surveyor) { s.now =
 
 // NewSurveyor returns a Surveyor for the given procfs mount point.
 func NewSurveyor(procRoot string, opts ...Option) *Surveyor {
-	s := &Surveyor{root: procRoot, now: time.Now, turn: make(chan struct{}, 1), places: make(chan struct{}, surveysAtOnce), kept: map[string]*surveyed{}}
-	s.look = s.survey
+	s := &Surveyor{root: procRoot, now: time.Now, scanSlot: make(chan struct{}, 1), surveySlots: make(chan struct{}, maxConcurrentSurveys), kept: map[string]*surveyed{}}
+	s.collect = s.survey
 	for _, o := range opts {
 		o(s)
 	}
@@ -108,14 +108,14 @@ func (s *Surveyor) Latest(in *state.Instance, dirs Dirs) *state.Survey {
 	k.busy, k.began = true, now
 	target := *in
 	go func() {
-		leave := s.enter()
-		done := s.guarded(&target, k)
+		leave := s.acquireSlot()
+		done := s.collectRecovering(&target, k)
 		leave()
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if k.gone {
 			// Reset the state, because a new instance may now have this ID.
-			*k = surveyed{total: k.total, aside: k.aside}
+			*k = surveyed{total: k.total, background: k.background}
 			return
 		}
 		s.addContents(&target, dirs, k, done)
@@ -124,24 +124,24 @@ func (s *Surveyor) Latest(in *state.Instance, dirs Dirs) *state.Survey {
 	return k.last
 }
 
-// guarded runs a survey and turns a panic into a failed survey, because no caller could recover it.
-func (s *Surveyor) guarded(in *state.Instance, k *surveyed) (done *state.Survey) {
+// collectRecovering runs a survey and turns a panic into a failed survey, because no caller could recover it.
+func (s *Surveyor) collectRecovering(in *state.Instance, k *surveyed) (done *state.Survey) {
 	defer func() {
 		if p := recover(); p != nil {
 			done = &state.Survey{Time: s.now(), Err: fmt.Sprintf("panic: %v", p)}
 		}
 	}()
-	return s.look(in, k)
+	return s.collect(in, k)
 }
 
-// enter acquires a survey slot and returns a function that releases it. The slot is released
-// automatically after surveyHangs.
-func (s *Surveyor) enter() (leave func()) {
-	s.places <- struct{}{}
-	hangs := time.AfterFunc(surveyHangs, func() { <-s.places })
+// acquireSlot acquires a survey slot and returns a function that releases it. The slot is released
+// automatically after surveySlotTimeout.
+func (s *Surveyor) acquireSlot() (leave func()) {
+	s.surveySlots <- struct{}{}
+	hangs := time.AfterFunc(surveySlotTimeout, func() { <-s.surveySlots })
 	return func() {
 		if hangs.Stop() {
-			<-s.places
+			<-s.surveySlots
 		}
 	}
 }
@@ -153,9 +153,9 @@ func (s *Surveyor) survey(in *state.Instance, k *surveyed) *state.Survey {
 	found, err := readDescriptors(s.root, in.PIDs)
 	errs = append(errs, err)
 	out.DeletedOpenBytes, out.Descriptors, out.Complete = found.deleted, found.open, found.complete
-	out.Fullest.Open = found.most
-	if found.mostPID != 0 {
-		out.Fullest.Limit, err = s.descriptorLimit(found.mostPID)
+	out.Fullest.Open = found.maxOpen
+	if found.maxOpenPID != 0 {
+		out.Fullest.Limit, err = s.descriptorLimit(found.maxOpenPID)
 		errs = append(errs, err)
 	}
 	out.Connections, err = s.connections(in, k)
@@ -163,7 +163,7 @@ func (s *Surveyor) survey(in *state.Instance, k *surveyed) *state.Survey {
 	out.Directories, err = readDirectories(s.root, in)
 	errs = append(errs, err)
 	if len(declaredOf(in)) > 0 {
-		more, err := k.aside.read(in, func(in *state.Instance) ([]state.Directory, error) { return readDeclared(s.root, in) })
+		more, err := k.background.read(in, func(in *state.Instance) ([]state.Directory, error) { return readDeclared(s.root, in) })
 		out.Directories, errs = append(out.Directories, more...), append(errs, err)
 	}
 	if err := errors.Join(errs...); err != nil {

@@ -44,7 +44,7 @@ func TestDeletedFilesCountOnceAndSharedMemoryDoesNot(t *testing.T) {
 		want = 0
 	}
 	require.Equal(t, want, after.deleted-before.deleted)
-	require.Equal(t, os.Getpid(), after.mostPID)
+	require.Equal(t, os.Getpid(), after.maxOpenPID)
 	require.Positive(t, after.open)
 }
 
@@ -114,7 +114,7 @@ func TestDirectoriesStayInsideTheInstance(t *testing.T) {
 }
 
 func TestADirectoryThatHangsHoldsUpNobody(t *testing.T) {
-	var a aside
+	var a backgroundReader
 	in, asked, hangs := &state.Instance{MainPID: 7}, make(chan int, 8), make(chan struct{})
 	look := func(in *state.Instance) ([]state.Directory, error) {
 		asked <- in.MainPID
@@ -184,7 +184,7 @@ func TestSurveyThatHangsHoldsUpItselfAlone(t *testing.T) {
 		s := NewSurveyor("testdata/proc")
 		hang := make(chan struct{})
 		surveys := map[string]int{}
-		s.look = func(in *state.Instance, _ *surveyed) *state.Survey {
+		s.collect = func(in *state.Instance, _ *surveyed) *state.Survey {
 			if in.ID == "hung" {
 				<-hang
 			}
@@ -227,7 +227,7 @@ func TestEachOfManyInstancesIsSurveyedAndFewAtOnce(t *testing.T) {
 		s := NewSurveyor("testdata/proc")
 		hang := make(chan struct{})
 		surveys, atOnce, most := map[string]int{}, 0, 0
-		s.look = func(in *state.Instance, _ *surveyed) *state.Survey {
+		s.collect = func(in *state.Instance, _ *surveyed) *state.Survey {
 			if len(in.ID) == 1 {
 				<-hang // ten of them
 				return &state.Survey{}
@@ -255,7 +255,7 @@ func TestEachOfManyInstancesIsSurveyedAndFewAtOnce(t *testing.T) {
 		for id, n := range surveys {
 			require.GreaterOrEqual(t, n, 6, id)
 		}
-		require.Equal(t, surveysAtOnce, most)
+		require.Equal(t, maxConcurrentSurveys, most)
 	})
 }
 
@@ -264,7 +264,7 @@ func TestAnInstanceThatComesBackHasNoSecondSurvey(t *testing.T) {
 		s := NewSurveyor("testdata/proc")
 		hang := make(chan struct{})
 		surveys := 0
-		s.look = func(in *state.Instance, _ *surveyed) *state.Survey {
+		s.collect = func(in *state.Instance, _ *surveyed) *state.Survey {
 			s.mu.Lock()
 			surveys++
 			s.mu.Unlock()

@@ -16,9 +16,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// looksPerRead limits how many threads one read samples across all instances. A sample reads two small
+// threadsPerRead limits how many threads one read samples across all instances. A sample reads two small
 // files and takes about ten microseconds.
-const looksPerRead = 512
+const threadsPerRead = 512
 
 // tasks is the sampling state of an instance's threads.
 type tasks struct {
@@ -62,7 +62,7 @@ func (r *Reader) readTasks(in *state.Instance, list string) (state.TaskUsage, er
 			delete(t.threads, id)
 		}
 	}
-	err = r.lookAt(t, ids)
+	err = r.sampleThreads(t, ids)
 	use.Threads, use.RunDelay = len(ids), t.runDelay
 	for _, th := range t.threads {
 		if th.uninterruptible {
@@ -72,24 +72,24 @@ func (r *Reader) readTasks(in *state.Instance, list string) (state.TaskUsage, er
 	return use, err
 }
 
-// lookAt samples up to r.share threads, starting at t.next.
-func (r *Reader) lookAt(t *tasks, ids []int) error {
+// sampleThreads samples up to r.share threads, starting at t.next.
+func (r *Reader) sampleThreads(t *tasks, ids []int) error {
 	slices.Sort(ids)
 	ids = slices.Compact(ids) // the kernel can list a thread twice if the cgroup changes during the read
 	start, _ := slices.BinarySearch(ids, t.next)
 	for i := range min(r.share, len(ids)) {
 		id := ids[(start+i)%len(ids)]
 		t.next = id + 1
-		if err := r.look(t, id); err != nil {
+		if err := r.sampleThread(t, id); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// look adds a thread's run queue delay since its last sample, or all of it for a new thread. A decrease
+// sampleThread adds a thread's run queue delay since its last sample, or all of it for a new thread. A decrease
 // means that the thread ID was reused.
-func (r *Reader) look(t *tasks, id int) error {
+func (r *Reader) sampleThread(t *tasks, id int) error {
 	// /proc/TID/stat covers the whole process, so the thread's state is read from
 	// /proc/TID/task/TID/stat.
 	at := r.root + "/" + strconv.Itoa(id)

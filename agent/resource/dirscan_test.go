@@ -29,7 +29,7 @@ func server(t *testing.T, files int) (proc, data string) {
 // ofDirectories surveys nothing but an instance's data directory, in which its log is, too.
 func ofDirectories(proc string) *Surveyor {
 	s := NewSurveyor(proc)
-	s.look = func(in *state.Instance, _ *surveyed) *state.Survey {
+	s.collect = func(in *state.Instance, _ *surveyed) *state.Survey {
 		return &state.Survey{Directories: []state.Directory{{Name: "data", Path: in.DataDir}, {Name: "log", Path: in.DataDir}}}
 	}
 	return s
@@ -38,7 +38,7 @@ func ofDirectories(proc string) *Surveyor {
 // begin has instances surveyed until the first one's directory is looked through, and those of
 // the others wait for their turn.
 func begin(s *Surveyor, dirs Dirs, instances ...*state.Instance) {
-	for _, pause := range []time.Duration{aloneFor, 0} {
+	for _, pause := range []time.Duration{firstScanDelay, 0} {
 		for _, in := range instances {
 			s.Latest(in, dirs)
 			synctest.Wait()
@@ -89,16 +89,16 @@ func TestWhatADirectoryTakes(t *testing.T) {
 	process, err := os.Open(filepath.Join(proc, "7"))
 	require.NoError(t, err)
 	defer process.Close()
-	w := &walk{process: process, turns: make(chan struct{}, 1), turn: time.NewTimer(time.Hour), resumed: time.Now()}
-	w.turns <- struct{}{}
-	require.NoError(t, w.through("/data"))
+	w := &walk{process: process, slot: make(chan struct{}, 1), watchdog: time.NewTimer(time.Hour), resumed: time.Now()}
+	w.slot <- struct{}{}
+	require.NoError(t, w.run("/data"))
 	want := allocated(t, data, filepath.Join(data, "base"), filepath.Join(data, "base/1"), table, hole, link) + allocated(t, shared)/2
 	require.Equal(t, want, int64(w.bytes))
 	require.InDelta(t, 6.5, w.inodes, 1e-9, "one has a name elsewhere")
 	var st unix.Stat_t
 	require.NoError(t, unix.Stat(data, &st))
 	require.Equal(t, long.Unix(), st.Atim.Sec, "nobody sees that it was read")
-	require.ErrorIs(t, w.through("/none"), os.ErrNotExist)
+	require.ErrorIs(t, w.run("/none"), os.ErrNotExist)
 }
 
 func TestDirectoriesAreLookedThroughSlowlyAndByTurns(t *testing.T) {
@@ -109,7 +109,7 @@ func TestDirectoriesAreLookedThroughSlowlyAndByTurns(t *testing.T) {
 		large, small := &state.Instance{ID: "a", MainPID: 7, DataDir: "/data"}, &state.Instance{ID: "b", MainPID: 7, DataDir: "/small"}
 		begin(s, nil, large, small)
 		require.Nil(t, taken(s, small, nil))
-		time.Sleep(restLeast)
+		time.Sleep(minPause)
 		require.Equal(t, int64(1), taken(s, small, nil).Inodes, "it does not wait for all of the large one")
 		time.Sleep(time.Second - time.Millisecond)
 		require.Nil(t, taken(s, large, nil), "a thousand names take a second")
@@ -125,7 +125,7 @@ func TestDirectoriesAreLookedThroughSlowlyAndByTurns(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			return taken(s, large, nil)
 		}
-		require.Equal(t, first, again(walkEvery-time.Minute))
+		require.Equal(t, first, again(scanInterval-time.Minute))
 		require.Equal(t, int64(1052), again(time.Minute).Inodes)
 	})
 }
@@ -148,13 +148,13 @@ func TestAWalkEndsWithItsServer(t *testing.T) {
 		s, in := ofDirectories(proc), &state.Instance{ID: "a", MainPID: 7, DataDir: "/data"}
 		s.Latest(in, nil)
 		synctest.Wait()
-		require.Empty(t, s.turn, "a server that starts is left alone")
+		require.Empty(t, s.scanSlot, "a server that starts is left alone")
 		begin(s, nil, in)
-		require.Len(t, s.turn, 1)
+		require.Len(t, s.scanSlot, 1)
 		require.NoError(t, os.Rename(root, elsewhere))
-		time.Sleep(2 * restLeast)
+		time.Sleep(2 * minPause)
 		require.Nil(t, taken(s, in, nil))
-		require.Empty(t, s.turn)
+		require.Empty(t, s.scanSlot)
 
 		require.NoError(t, os.Rename(elsewhere, root))
 		begin(s, nil, in)
@@ -188,17 +188,17 @@ func TestAWalkThatHangsLosesItsTurn(t *testing.T) {
 		s := NewSurveyor("testdata/proc")
 		began := time.Now()
 		var err error
-		go s.inTurn(func(turn *time.Timer) {
-			time.Sleep(2 * walkHangs) // in a system call
-			err = (&walk{turn: turn}).rest()
+		go s.withScanSlot(func(turn *time.Timer) {
+			time.Sleep(2 * scanTimeout) // in a system call
+			err = (&walk{watchdog: turn}).pause()
 		})
 		synctest.Wait()
 		for range 2 {
-			s.inTurn(func(*time.Timer) { require.Equal(t, walkHangs, time.Since(began)) })
+			s.withScanSlot(func(*time.Timer) { require.Equal(t, scanTimeout, time.Since(began)) })
 		}
-		time.Sleep(walkHangs)
+		time.Sleep(scanTimeout)
 		synctest.Wait()
 		require.ErrorContains(t, err, "no answer")
-		require.Empty(t, s.turn)
+		require.Empty(t, s.scanSlot)
 	})
 }

@@ -17,20 +17,20 @@ import (
 )
 
 const (
-	// walkEvery is the minimum pause between two scans of a directory. After a longer scan, the pause is
+	// scanInterval is the minimum pause between two scans of a directory. After a longer scan, the pause is
 	// as long as that scan.
-	walkEvery = 10 * time.Minute
-	// aloneFor delays the first scan, because a starting server is busy reading its own files.
-	aloneFor = time.Minute
-	// A scan pauses after namesAtOnce entries or workAtOnce of work. The pause is at least restLeast,
-	// which allows 1,000 entries per second. It is also at least restFactor times the working time,
+	scanInterval = 10 * time.Minute
+	// firstScanDelay delays the first scan, because a starting server is busy reading its own files.
+	firstScanDelay = time.Minute
+	// A scan pauses after entriesPerBatch entries or maxBatchTime of work. The pause is at least minPause,
+	// which allows 1,000 entries per second. It is also at least pauseFactor times the working time,
 	// including disk waits, which allows 2% of one CPU and disk.
-	namesAtOnce = 100
-	workAtOnce  = 10 * time.Millisecond
-	restLeast   = 100 * time.Millisecond
-	restFactor  = 49
-	// walkHangs is how long a scan of an unresponsive file system can block other scans.
-	walkHangs = time.Minute
+	entriesPerBatch = 100
+	maxBatchTime    = 10 * time.Millisecond
+	minPause        = 100 * time.Millisecond
+	pauseFactor     = 49
+	// scanTimeout is how long a scan of an unresponsive file system can block other scans.
+	scanTimeout = time.Minute
 	// maxDepth limits the directory depth, and so the number of open descriptors of a scan.
 	maxDepth = 100
 )
@@ -57,7 +57,7 @@ func (s *Surveyor) addContents(in *state.Instance, dirs Dirs, k *surveyed, v *st
 		d := &v.Directories[i]
 		c := k.contents[d.Path]
 		if c == nil {
-			c = &contents{next: s.now().Add(aloneFor)}
+			c = &contents{next: s.now().Add(firstScanDelay)}
 			k.contents[d.Path] = c
 		}
 		d.Contents = c.found
@@ -66,50 +66,50 @@ func (s *Surveyor) addContents(in *state.Instance, dirs Dirs, k *surveyed, v *st
 		}
 		if !c.busy && !s.now().Before(c.next) {
 			c.busy = true
-			go s.lookThrough(k, c, in.MainPID, d.Path, pressure)
+			go s.scanDirectory(k, c, in.MainPID, d.Path, pressure)
 		}
 	}
 }
 
-// lookThrough waits for the scan slot and scans one directory.
-func (s *Surveyor) lookThrough(k *surveyed, c *contents, pid int, path, pressure string) {
+// scanDirectory waits for the scan slot and scans one directory.
+func (s *Surveyor) scanDirectory(k *surveyed, c *contents, pid int, path, pressure string) {
 	// Open the process before waiting, because its PID could be reused in the meantime.
 	process, err := os.Open(s.root + "/" + strconv.Itoa(pid))
 	if err != nil {
-		s.walked(k, c, path, &walk{began: s.now()}, err)
+		s.finishScan(k, c, path, &walk{began: s.now()}, err)
 		return
 	}
 	defer process.Close()
-	s.inTurn(func(turn *time.Timer) {
-		w := &walk{process: process, pressure: pressure, turns: s.turn, turn: turn, began: s.now(), resumed: time.Now()}
-		s.walked(k, c, path, w, w.through(path))
-		_ = w.rest() // apply the rate limit between directories too
+	s.withScanSlot(func(watchdog *time.Timer) {
+		w := &walk{process: process, pressure: pressure, slot: s.scanSlot, watchdog: watchdog, began: s.now(), resumed: time.Now()}
+		s.finishScan(k, c, path, w, w.run(path))
+		_ = w.pause() // apply the rate limit between directories too
 	})
 }
 
-// inTurn calls the function while holding the node's only scan slot, which is granted in FIFO order. The
+// withScanSlot calls the function while holding the node's only scan slot, which is granted in FIFO order. The
 // timer releases the slot if the scan hangs. A function that stops the timer must release the slot
 // itself.
-func (s *Surveyor) inTurn(look func(turn *time.Timer)) {
-	s.turn <- struct{}{}
-	turn := time.AfterFunc(walkHangs, func() { <-s.turn })
-	look(turn)
-	if turn.Stop() {
-		<-s.turn
+func (s *Surveyor) withScanSlot(scan func(watchdog *time.Timer)) {
+	s.scanSlot <- struct{}{}
+	watchdog := time.AfterFunc(scanTimeout, func() { <-s.scanSlot })
+	scan(watchdog)
+	if watchdog.Stop() {
+		<-s.scanSlot
 	}
 }
 
-// walked stores the result of a scan and adds it to the latest survey.
-func (s *Surveyor) walked(k *surveyed, c *contents, path string, w *walk, err error) {
+// finishScan stores the result of a scan and adds it to the latest survey.
+func (s *Surveyor) finishScan(k *surveyed, c *contents, path string, w *walk, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.now()
 	c.busy, c.err = false, ""
 	if ended(err) {
-		c.next = now.Add(aloneFor) // give the next server time to start
+		c.next = now.Add(firstScanDelay) // give the next server time to start
 		return
 	}
-	c.next = now.Add(max(walkEvery, now.Sub(w.began)))
+	c.next = now.Add(max(scanInterval, now.Sub(w.began)))
 	if err != nil {
 		// Permission errors are expected, for example for backups on NFS with root_squash.
 		if !errors.Is(err, fs.ErrPermission) {
@@ -139,8 +139,8 @@ type walk struct {
 	process *os.File
 	// pressure is the path of the instance's io.pressure file, or "" if there is none.
 	pressure string
-	turns    chan struct{} // the Surveyor's scan slot
-	turn     *time.Timer   // releases the slot if the scan hangs
+	slot     chan struct{} // the Surveyor's scan slot
+	watchdog *time.Timer   // releases the slot if the scan hangs
 	began    time.Time
 	resumed  time.Time // end of the last pause
 	names    int       // entries read since the last pause
@@ -148,8 +148,8 @@ type walk struct {
 	bytes, inodes float64
 }
 
-// through scans the directory at path, resolved inside the server's root.
-func (w *walk) through(path string) (err error) {
+// run scans the directory at path, resolved inside the server's root.
+func (w *walk) run(path string) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("panic: %v", p)
@@ -159,7 +159,7 @@ func (w *walk) through(path string) (err error) {
 	if err != nil {
 		return err
 	}
-	dir, err := unix.Openat2(root, path, quietly(unix.RESOLVE_IN_ROOT))
+	dir, err := unix.Openat2(root, path, noAtime(unix.RESOLVE_IN_ROOT))
 	unix.Close(root) // an O_PATH descriptor, so errors do not matter
 	if err != nil {
 		return err
@@ -172,9 +172,9 @@ func (w *walk) root() (int, error) {
 	return unix.Openat(int(w.process.Fd()), "root", unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 }
 
-// quietly returns options to open a directory without updating its access time. This requires CAP_FOWNER
+// noAtime returns options to open a directory without updating its access time. This requires CAP_FOWNER
 // for another user's directory.
-func quietly(resolve uint64) *unix.OpenHow {
+func noAtime(resolve uint64) *unix.OpenHow {
 	return &unix.OpenHow{Flags: unix.O_RDONLY | unix.O_DIRECTORY | unix.O_CLOEXEC | unix.O_NOATIME, Resolve: resolve}
 }
 
@@ -191,7 +191,7 @@ func (w *walk) directory(fd, depth int) error {
 	}
 	w.add(&st, 1)
 	for {
-		names, err := dir.Readdirnames(namesAtOnce)
+		names, err := dir.Readdirnames(entriesPerBatch)
 		for _, name := range names {
 			err := w.entry(fd, name, depth)
 			for errors.Is(err, unix.EINTR) { // Go's preemption signal can interrupt a slow file system
@@ -213,8 +213,8 @@ func (w *walk) directory(fd, depth int) error {
 // entry adds the usage of one directory entry. It skips deleted entries and mount points.
 func (w *walk) entry(dir int, name string, depth int) error {
 	w.names++
-	if w.names >= namesAtOnce || time.Since(w.resumed) >= workAtOnce {
-		if err := w.rest(); err != nil {
+	if w.names >= entriesPerBatch || time.Since(w.resumed) >= maxBatchTime {
+		if err := w.pause(); err != nil {
 			return err
 		}
 	}
@@ -230,7 +230,7 @@ func (w *walk) entry(dir int, name string, depth int) error {
 		w.add(&st, max(1, st.Nlink))
 		return nil
 	}
-	below, err := unix.Openat2(dir, name, quietly(unix.RESOLVE_NO_XDEV|unix.RESOLVE_NO_SYMLINKS))
+	below, err := unix.Openat2(dir, name, noAtime(unix.RESOLVE_NO_XDEV|unix.RESOLVE_NO_SYMLINKS))
 	switch {
 	case errors.Is(err, unix.EXDEV), errors.Is(err, unix.ENOENT), errors.Is(err, unix.ENOTDIR), errors.Is(err, unix.ELOOP):
 		return nil
@@ -245,29 +245,29 @@ func (w *walk) add(st *unix.Statx_t, names uint32) {
 	w.inodes += 1 / float64(names)
 }
 
-// rest pauses the scan to limit its disk and CPU usage. It then lets queued scans run first, so that a
+// pause pauses the scan to limit its disk and CPU usage. It then lets queued scans run first, so that a
 // large directory does not block them for hours. The pause continues while the instance is under I/O
 // pressure.
 //
 // If the server exits, it releases the scan slot and returns an error, because open descriptors would
 // prevent the volume from being detached.
-func (w *walk) rest() error {
-	if !w.turn.Stop() {
-		return fmt.Errorf("no answer within %v", walkHangs)
+func (w *walk) pause() error {
+	if !w.watchdog.Stop() {
+		return fmt.Errorf("no answer within %v", scanTimeout)
 	}
-	err := w.wait(min(time.Minute, max(restLeast, restFactor*time.Since(w.resumed))))
-	<-w.turns
+	err := w.wait(min(time.Minute, max(minPause, pauseFactor*time.Since(w.resumed))))
+	<-w.slot
 	for err == nil {
-		if !suffers(w.pressure) {
+		if !underIOPressure(w.pressure) {
 			select {
-			case w.turns <- struct{}{}:
+			case w.slot <- struct{}{}:
 				w.resumed, w.names = time.Now(), 0
-				w.turn.Reset(walkHangs)
+				w.watchdog.Reset(scanTimeout)
 				return nil
 			case <-time.After(time.Second):
 			}
 		}
-		err = w.wait(restLeast)
+		err = w.wait(minPause)
 	}
 	return err
 }
@@ -285,9 +285,9 @@ func (w *walk) wait(pause time.Duration) error {
 	return nil
 }
 
-// suffers reports whether the instance's I/O pressure over the last ten seconds is at least 10%, and
+// underIOPressure reports whether the instance's I/O pressure over the last ten seconds is at least 10%, and
 // more than twice its five-minute average.
-func suffers(pressure string) bool {
+func underIOPressure(pressure string) bool {
 	data, err := os.ReadFile(pressure)
 	var now, minute, usual float64
 	if err == nil {
