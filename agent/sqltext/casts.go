@@ -11,10 +11,10 @@ func (l *lexer) typed() bool {
 // last skipped value, or i.
 func (l *lexer) skipValues(i int) int {
 	l.listDepth = 0
-	if l.watch != nil {
+	if l.classifier != nil {
 		return i
 	}
-	p, end := l.scout(), i
+	p, end := l.lookahead(), i
 	for j := l.listAt; ; j++ {
 		var ok bool
 		if j, ok = p.value(j); !ok || p.blind || p.malformed || p.code != l.code || p.doubt != l.doubt {

@@ -5,7 +5,7 @@
 //
 // The lexer emits one token sequence, which feeds both the hash (Key) and the text (AppendNormalized),
 // so the two always agree. The hashed encoding of the sequence is unambiguous and contains no bytes of
-// any literal. A fast path handles common tokens (plain.go), and a general path handles the rest
+// any literal. A fast path handles common tokens (fastpath.go), and a general path handles the rest
 // (lex.go). Tests check that both produce the same sequence.
 //
 // # Normalization

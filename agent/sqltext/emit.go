@@ -17,14 +17,14 @@ const (
 	sign         // operator or punctuation
 )
 
-// held is a deferred separator. The next token determines whether it is emitted.
-type held uint8
+// deferredSeparator is a deferred separator. The next token determines whether it is emitted.
+type deferredSeparator uint8
 
 const (
-	nothing   held = iota
-	afterLit       // comma after a literal; dropped if another literal follows
-	afterRow       // comma after a row; dropped if another row follows
-	semicolon      // dropped at the end of the text
+	nothing   deferredSeparator = iota
+	afterLit                    // comma after a literal; dropped if another literal follows
+	afterRow                    // comma after a row; dropped if another row follows
+	semicolon                   // dropped at the end of the text
 )
 
 // Tags that mark non-word tokens in the hash input. No word starts with one of these bytes, so the
@@ -68,8 +68,8 @@ func (l *lexer) flush() bool {
 		l.giveUp()
 	case p == semicolon:
 		l.sign(';', false)
-		if l.watch != nil {
-			l.watch.n = 0
+		if l.classifier != nil {
+			l.classifier.n = 0
 		}
 	case p != nothing:
 		l.sign(',', false)

@@ -26,7 +26,7 @@ type lexer struct {
 	listAt, listDepth int
 	prev              kind
 	expect            expectation
-	pend              held
+	pend              deferredSeparator
 	d                 Dialect
 	single, double    escapes
 	names             bool // ".." is an identifier
@@ -38,9 +38,9 @@ type lexer struct {
 	// blind is set once the text is ambiguous. The lexer then emits only placeholders, commas and
 	// parentheses.
 	blind, stop, gaveUp bool
-	// parted is true if trying each reading may resolve the ambiguity. doubt is true if an identifier
+	// ambiguous is true if trying each reading may resolve the ambiguity. doubt is true if an identifier
 	// was read as UTF-8, but its closing backtick could be part of a double-byte character.
-	parted, doubt bool
+	ambiguous, doubt bool
 	// trial is true while the lexer tries one specific reading. malformed means that this reading has a
 	// syntax error, and unclosed means that it ends inside quotes.
 	trial, malformed, unclosed bool
@@ -55,7 +55,7 @@ type lexer struct {
 	wordAt              int
 	dst                 []byte
 	base, border, limit int
-	watch               *watch
+	classifier          *classifier
 }
 
 func (l *lexer) begin(d Dialect, text []byte) {
@@ -77,8 +77,8 @@ func (l *lexer) begin(d Dialect, text []byte) {
 	}
 }
 
-// scout returns a lexer with the same settings that reads ahead without producing output.
-func (l *lexer) scout() lexer {
+// lookahead returns a lexer with the same settings that reads ahead without producing output.
+func (l *lexer) lookahead() lexer {
 	return lexer{
 		text: l.text, d: l.d, single: l.single, double: l.double, names: l.names, safe: l.safe, pg: l.pg,
 		code: l.code, blind: l.blind, doubt: l.doubt, trial: l.trial, guarded: l.guarded,
@@ -233,14 +233,14 @@ func (l *lexer) hashWord(i, e int, w uint64) {
 	}
 	l.prev, l.lastAt, l.lastEnd = name, i, e
 	if l.slow {
-		l.note(l.text[i:e], before)
+		l.publishWord(l.text[i:e], before)
 	}
 }
 
-// note passes a word to the classifier and to the text output, if they are enabled.
-func (l *lexer) note(w []byte, before kind) {
-	if l.watch != nil {
-		l.watch.word(w, before)
+// publishWord passes a word to the classifier and to the text output, if they are enabled.
+func (l *lexer) publishWord(w []byte, before kind) {
+	if l.classifier != nil {
+		l.classifier.word(w, before)
 	}
 	if l.keep {
 		l.writeName(w, true)

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// mongoOn are the commands whose first value names a collection.
-var mongoOn = set(`aggregate cloneCollectionAsCapped collMod collStats compact convertToCapped count create createIndexes
+// mongoCollectionCommands are the commands whose first value names a collection.
+var mongoCollectionCommands = set(`aggregate cloneCollectionAsCapped collMod collStats compact convertToCapped count create createIndexes
 	createSearchIndexes delete deleteIndexes distinct drop dropIndexes dropSearchIndex find findAndModify findandmodify insert
 	killCursors listIndexes mapReduce mapreduce reIndex update validate`)
 
@@ -133,7 +133,7 @@ func bsonSize(kind byte, b []byte) int {
 func (l *lexer) mongo() {
 	s := bsonOf(l.text)
 	cmd, ok := s.next()
-	known := ok && (mongoOn[string(cmd.name)] || mongoOther[string(cmd.name)])
+	known := ok && (mongoCollectionCommands[string(cmd.name)] || mongoOther[string(cmd.name)])
 	if !known {
 		l.literal()
 		return
@@ -142,7 +142,7 @@ func (l *lexer) mongo() {
 	if mongoSecrets[string(cmd.name)] {
 		return
 	}
-	if mongoOn[string(cmd.name)] {
+	if mongoCollectionCommands[string(cmd.name)] {
 		l.mongoCollection(cmd)
 	}
 	if string(cmd.name) == "explain" && cmd.kind == bsonDocument {
@@ -219,7 +219,7 @@ func (l *lexer) mongoStatements(s bson, sequence bool) {
 		if !ok || n > 0 && bsonSize(e.kind, e.data) > len(e.data) {
 			break
 		}
-		p := l.scout()
+		p := l.lookahead()
 		if shape := p.mongoElement(bsonArray, e, false, 1, 0); !slices.Contains(shapes, shape) {
 			shapes = append(shapes, shape)
 			l.mongoElement(bsonArray, e, false, 1, 0)

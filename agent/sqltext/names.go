@@ -136,7 +136,7 @@ func generated(name []byte) bool {
 
 // gapEnd returns the position after the whitespace and comments at i.
 func (l *lexer) gapEnd(i int) int {
-	p := l.scout()
+	p := l.lookahead()
 	for i < len(l.text) {
 		e := i + 1
 		if classes[l.text[i]] != cSpace {

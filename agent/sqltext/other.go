@@ -49,7 +49,7 @@ func (l *lexer) other(i int) int {
 // allowed.
 func (l *lexer) strayBackslash(i int) {
 	if l.pg || i+1 < len(l.text) && l.text[i+1] != 'N' {
-		l.refute()
+		l.rejectReading()
 	}
 }
 
@@ -150,7 +150,7 @@ func (l *lexer) number(i int) int {
 				continue
 			}
 			if !plain {
-				l.confuse()
+				l.enterBlindMode()
 			}
 		}
 		break
@@ -175,17 +175,17 @@ func (l *lexer) comment(i int) int {
 		if l.pg || i+2 >= len(text) || classes[text[i+2]] == cSpace {
 			return l.line(i)
 		}
-		l.confuse() // two signs in MySQL, a comment in Oracle modes
+		l.enterBlindMode() // two signs in MySQL, a comment in Oracle modes
 	case c == '/' && next == '*':
 		return l.block(i)
 	case c == '*' && next == '/' && l.code:
 		l.code = false
-		if l.watch != nil {
-			l.watch.again = l.watch.code
+		if l.classifier != nil {
+			l.classifier.again = l.classifier.code
 		}
 		if l.hint {
 			l.hint = false
-			l.mark3("*/")
+			l.hintDelimiter("*/")
 		}
 		return i + 2
 	}
@@ -195,7 +195,7 @@ func (l *lexer) comment(i int) int {
 // line is the end of the line comment at i.
 func (l *lexer) line(i int) int {
 	if l.code {
-		l.confuse()
+		l.enterBlindMode()
 	}
 	stop := byte('\n')
 	if l.pg {
@@ -211,14 +211,14 @@ func (l *lexer) line(i int) int {
 func (l *lexer) block(i int) int {
 	rest := l.text[i+2:]
 	if l.code {
-		l.confuse()
+		l.enterBlindMode()
 	} else if n, hint := codeOpening(rest, l.pg); n > 0 {
 		l.code, l.hint = true, hint
-		if l.watch != nil {
-			l.watch.code = !hint && (l.watch.n == 0 || l.pend == semicolon)
+		if l.classifier != nil {
+			l.classifier.code = !hint && (l.classifier.n == 0 || l.pend == semicolon)
 		}
 		if hint {
-			l.mark3("/*+")
+			l.hintDelimiter("/*+")
 		}
 		return i + 2 + n
 	}
@@ -267,8 +267,8 @@ func codeOpening(rest []byte, pg bool) (n int, hint bool) {
 	return n, false
 }
 
-// mark3 emits the opening or closing delimiter of a hint.
-func (l *lexer) mark3(s string) {
+// hintDelimiter emits the opening or closing delimiter of a hint.
+func (l *lexer) hintDelimiter(s string) {
 	if l.pend != nothing && !l.flush() {
 		return
 	}

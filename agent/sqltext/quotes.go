@@ -8,28 +8,28 @@ import (
 // longestName bounds a quoted identifier; engines allow 63 to 128 bytes.
 const longestName = 256
 
-// confuse enters blind mode, in which only placeholders, commas and parentheses are emitted.
-func (l *lexer) confuse() { l.blind, l.special = true, true }
+// enterBlindMode enters blind mode, in which only placeholders, commas and parentheses are emitted.
+func (l *lexer) enterBlindMode() { l.blind, l.special = true, true }
 
-// part enters blind mode for an ambiguity that trying each reading may resolve.
-func (l *lexer) part() {
-	l.parted = true
-	l.confuse()
+// markAmbiguous enters blind mode for an ambiguity that trying each reading may resolve.
+func (l *lexer) markAmbiguous() {
+	l.ambiguous = true
+	l.enterBlindMode()
 }
 
 // hidesBacktick checks a string or comment that follows an ambiguous identifier. In a double-byte
 // character set, that identifier would still be open, and a backtick here would close it.
 func (l *lexer) hidesBacktick(i, e int) {
 	if l.doubt && bytes.IndexByte(l.text[i:e], '`') >= 0 {
-		l.part()
+		l.markAmbiguous()
 	}
 }
 
-// straddles enters blind mode if quoted text inside an executable comment contains "*/". A server that
+// checkCommentEnd enters blind mode if quoted text inside an executable comment contains "*/". A server that
 // does not execute the comment would end it there.
-func (l *lexer) straddles(i, e int) {
+func (l *lexer) checkCommentEnd(i, e int) {
 	if l.code && bytes.Contains(l.text[i:e], []byte("*/")) {
-		l.confuse()
+		l.enterBlindMode()
 	}
 	if l.text[i] != '`' {
 		l.hidesBacktick(i, e)
@@ -38,7 +38,7 @@ func (l *lexer) straddles(i, e int) {
 
 // quote reads the string that begins with the ' at i.
 func (l *lexer) quote(i int) int {
-	e := l.single1(i)
+	e := l.singleQuotedEnd(i)
 	l.literal()
 	return e
 }
@@ -58,7 +58,7 @@ func (l *lexer) doubleQuote(i int) int {
 func (l *lexer) backtick(i int) int {
 	if l.pg {
 		if e, _ := l.nameEnd(i, '`'); e-i > 2 && wordEnd(l.text, i+1) < e-1 {
-			l.confuse()
+			l.enterBlindMode()
 		}
 	}
 	return l.name(i, '`')
@@ -81,25 +81,25 @@ func (l *lexer) name(i int, q byte) int {
 // nameEnd returns the end of the quoted identifier at i, and whether the identifier is valid.
 func (l *lexer) nameEnd(i int, q byte) (int, bool) {
 	if q == '`' && l.trailBacktick(i) {
-		l.confuse()
+		l.enterBlindMode()
 	}
 	for j := i + 1; ; j += 2 {
 		k := bytes.IndexByte(l.text[j:], q)
 		if k < 0 {
-			l.straddles(i, len(l.text))
-			l.runsOut()
+			l.checkCommentEnd(i, len(l.text))
+			l.markUnterminated()
 			return len(l.text), false
 		}
 		j += k
 		if j+1 == len(l.text) || l.text[j+1] != q {
-			l.straddles(i, j+1)
+			l.checkCommentEnd(i, j+1)
 			if q == '`' {
 				l.checkBackticks(i, j)
 			}
 			return j + 1, j+1-i <= longestName
 		}
 		if q == '`' && l.trailBacktick(j) {
-			l.confuse()
+			l.enterBlindMode()
 		}
 	}
 }
@@ -111,14 +111,14 @@ func (l *lexer) nameEnd(i int, q byte) (int, bool) {
 func (l *lexer) checkBackticks(i, j int) {
 	name := l.text[i+1 : j]
 	if l.doubt && !inert(name) {
-		l.part()
+		l.markAmbiguous()
 	}
 	switch {
 	case !l.trailBacktick(j):
 	case utf8.Valid(name):
 		l.doubt, l.special = true, true
 	default:
-		l.confuse()
+		l.enterBlindMode()
 	}
 }
 
@@ -133,9 +133,9 @@ func (l *lexer) trailBacktick(j int) bool {
 	return l.trail(j) || l.guarded && j > 0 && l.text[j-1] >= 0x80
 }
 
-// single1 returns the end of the single-quoted string at i. The string's prefix determines the escape
+// singleQuotedEnd returns the end of the single-quoted string at i. The string's prefix determines the escape
 // rules.
-func (l *lexer) single1(i int) int {
+func (l *lexer) singleQuotedEnd(i int) int {
 	mode := l.single
 	continued := l.pg && l.eEnd >= 0 && l.continues(i)
 	if continued {
@@ -148,7 +148,7 @@ func (l *lexer) single1(i int) int {
 				mode, continued = l.prefixE(i-1), true
 			}
 		case 'q': // q'[..]' of the Oracle modes
-			l.confuse()
+			l.enterBlindMode()
 		}
 	}
 	e := l.str(i, '\'', mode)
@@ -191,8 +191,8 @@ func (l *lexer) str(i int, q byte, mode escapes) int {
 		j = until(text, j, q, '\\')
 		switch {
 		case j >= len(text):
-			l.straddles(i, len(text))
-			l.runsOut()
+			l.checkCommentEnd(i, len(text))
+			l.markUnterminated()
 			return len(text)
 		case text[j] == '\\':
 			j = l.backslash(j, q, mode)
@@ -200,7 +200,7 @@ func (l *lexer) str(i int, q byte, mode escapes) int {
 			j += 2
 		default:
 			if l.code || l.doubt {
-				l.straddles(i, j+1)
+				l.checkCommentEnd(i, j+1)
 			}
 			if l.trial {
 				l.checkAfterString(j + 1)
@@ -220,7 +220,7 @@ func (l *lexer) backslash(j int, q byte, mode escapes) int {
 	}
 	switch next := l.text[j+1]; {
 	case next == q && (mode == unsure || l.trail(j)):
-		l.part()
+		l.markAmbiguous()
 		if l.pg && mode == unsure {
 			return j + 1
 		}
@@ -229,7 +229,7 @@ func (l *lexer) backslash(j int, q byte, mode escapes) int {
 		if e == len(l.text) || l.text[e] != q {
 			return e
 		}
-		l.part()
+		l.markAmbiguous()
 	}
 	return j + 2
 }
@@ -242,7 +242,7 @@ func (l *lexer) dollar(i int) int {
 		if bytes.IndexByte(l.text[i+1:e], '$') < 0 {
 			return l.word(i)
 		}
-		l.confuse() // a dollar quote in MySQL 9, but an identifier in older versions
+		l.enterBlindMode() // a dollar quote in MySQL 9, but an identifier in older versions
 		l.literal()
 		return e
 	}
@@ -258,7 +258,7 @@ func (l *lexer) dollar(i int) int {
 func (l *lexer) dollarEnd(i int) int {
 	text := l.text
 	if i > 0 && text[i-1] >= 0x40 && !isWord(text[i-1]) && l.trail(i-1) {
-		l.confuse()
+		l.enterBlindMode()
 	}
 	j := i + 1
 	if j < len(text) && classes[text[j]] == cDigit {
@@ -266,7 +266,7 @@ func (l *lexer) dollarEnd(i int) int {
 			j++
 		}
 		if j < len(text) && isWord(text[j]) {
-			l.confuse()
+			l.enterBlindMode()
 		}
 		return j
 	}
@@ -278,7 +278,7 @@ func (l *lexer) dollarEnd(i int) int {
 		return j
 	case text[j] != '$':
 		if text[j] >= 0x40 && l.trail(j) {
-			l.confuse()
+			l.enterBlindMode()
 		}
 		return 0
 	}
@@ -287,6 +287,6 @@ func (l *lexer) dollarEnd(i int) int {
 	if k := bytes.Index(text[j+1:], tag); k >= 0 {
 		e = j + 1 + k + len(tag)
 	}
-	l.straddles(i, e)
+	l.checkCommentEnd(i, e)
 	return e
 }

@@ -82,9 +82,9 @@ func (l *lexer) assume(d Dialect, r reading) {
 	l.trial, l.special, l.guarded = true, true, r.guarded
 }
 
-// settle chooses a reading for an ambiguous text and returns its key. Readings that mask backticks are
+// chooseReading chooses a reading for an ambiguous text and returns its key. Readings that mask backticks are
 // hard to reject, so they are tried only if checkBackticks is not sufficient.
-func settle(d Dialect, text []byte) (chosen reading, key uint64, ok bool) {
+func chooseReading(d Dialect, text []byte) (chosen reading, key uint64, ok bool) {
 	chosen, key, ok = agree(d, readings(d, text, true))
 	if !ok && bytes.IndexByte(text, '`') >= 0 {
 		return agree(d, readings(d, text, false))
@@ -105,7 +105,7 @@ func agree(d Dialect, all []reading) (chosen reading, key uint64, ok bool) {
 		}
 		// In binary data, the server may find different character boundaries than mask does.
 		binary := l.highEscape && !r.masked && all[len(all)-1].masked && !utf8.Valid(r.text)
-		if survivors++; l.parted || binary || survivors > 1 && finish(l.h) != key {
+		if survivors++; l.ambiguous || binary || survivors > 1 && finish(l.h) != key {
 			return chosen, 0, false
 		}
 		key = finish(l.h)
@@ -116,20 +116,20 @@ func agree(d Dialect, all []reading) (chosen reading, key uint64, ok bool) {
 	return chosen, key, ok
 }
 
-// refute records a syntax error in the reading that is being tried. Classification continues, because a
+// rejectReading records a syntax error in the reading that is being tried. Classification continues, because a
 // server executes the statements before the error.
-func (l *lexer) refute() {
+func (l *lexer) rejectReading() {
 	if l.trial && !l.blind {
 		l.malformed = true
-		l.stop = l.stop || l.watch == nil
+		l.stop = l.stop || l.classifier == nil
 	}
 }
 
-// runsOut records that the text ends inside quotes. This is an error only if the text is not truncated.
-func (l *lexer) runsOut() {
+// markUnterminated records that the text ends inside quotes. This is an error only if the text is not truncated.
+func (l *lexer) markUnterminated() {
 	l.unclosed = true
 	if l.d&Complete == Complete {
-		l.refute()
+		l.rejectReading()
 	}
 }
 
@@ -145,7 +145,7 @@ func (l *lexer) checkAfterString(e int) {
 	}
 	var buf [16]byte
 	if w := lower(buf[:0], l.text[e:min(end, e+len(buf))]); !keywords[string(w)] && !afterString[string(w)] {
-		l.refute()
+		l.rejectReading()
 	}
 }
 

@@ -1,14 +1,14 @@
 package sqltext
 
-// watch classifies a text word by word, for Sensitive, Privileges and Does.
-type watch struct {
+// classifier classifies a text word by word, for Sensitive, Privileges and Does.
+type classifier struct {
 	first string
 	n     int
 	found bool
-	// named is true once the object type of a DDL statement has been read. rights is true if the text
+	// named is true once the object type of a DDL statement has been read. privileges is true if the text
 	// changes privileges.
-	named, rights bool
-	does          Deeds
+	named, privileges bool
+	does              Deeds
 	// last is the previous word. pg is true for the PostgreSQL dialect.
 	last string
 	pg   bool
@@ -28,7 +28,7 @@ var accountWords = set(`user role login group password identified encrypted pass
 	master_password source_password connection wallet profile`)
 
 // word processes the next word of the text. before is the kind of the previous token.
-func (w *watch) word(b []byte, before kind) {
+func (w *classifier) word(b []byte, before kind) {
 	var buf [32]byte
 	if len(b) > len(buf) {
 		b = b[:len(buf)]
@@ -37,8 +37,8 @@ func (w *watch) word(b []byte, before kind) {
 	if w.n++; w.n == 1 || w.inner() {
 		w.n, w.first = 1, s
 	}
-	w.right(s)
-	w.deed(s, before)
+	w.recordPrivilege(s)
+	w.recordEffect(s, before)
 	switch {
 	case w.n > 1 && !plainStarts[w.first] && accountWords[s]:
 		w.found = true
@@ -49,41 +49,41 @@ func (w *watch) word(b []byte, before kind) {
 	}
 }
 
-// follow classifies a MySQL or PostgreSQL text. gaveUp is true if the lexer stopped before the end. For
+// classifyText classifies a MySQL or PostgreSQL text. gaveUp is true if the lexer stopped before the end. For
 // an ambiguous text, the result combines all readings.
-func follow(d Dialect, text []byte) (w watch, gaveUp bool) {
+func classifyText(d Dialect, text []byte) (w classifier, gaveUp bool) {
 	var l lexer
 	l.begin(d, text)
-	w = l.watched()
+	w = l.runClassifier()
 	blind, gaveUp := l.blind, l.gaveUp
-	if !l.parted && !l.doubt {
+	if !l.ambiguous && !l.doubt {
 		w.blind = blind
 		return w, gaveUp
 	}
-	if l.parted {
-		if r, _, ok := settle(d, text); ok {
+	if l.ambiguous {
+		if r, _, ok := chooseReading(d, text); ok {
 			l.assume(d, r)
-			w = l.watched()
+			w = l.runClassifier()
 			gaveUp = l.gaveUp
 		}
 	}
 	for _, r := range readings(d, text, false) {
 		l.assume(d, r)
-		other := l.watched()
+		other := l.runClassifier()
 		w.does |= other.does &^ Unclear
 		if !l.malformed {
 			w.does |= other.does
-			w.found, w.rights = w.found || other.found, w.rights || other.rights
+			w.found, w.privileges = w.found || other.found, w.privileges || other.privileges
 		}
 	}
 	w.blind = blind
 	return w, gaveUp
 }
 
-// watched lexes the text and returns its classification.
-func (l *lexer) watched() watch {
-	w := watch{pg: l.pg}
-	l.slow, l.special, l.watch = true, true, &w
+// runClassifier lexes the text and returns its classification.
+func (l *lexer) runClassifier() classifier {
+	w := classifier{pg: l.pg}
+	l.slow, l.special, l.classifier = true, true, &w
 	l.run()
 	return w
 }
@@ -94,7 +94,7 @@ func (l *lexer) watched() watch {
 func Sensitive(d Dialect, text []byte) bool {
 	switch d & engines {
 	case MySQL, PostgreSQL:
-		w, gaveUp := follow(d, text)
+		w, gaveUp := classifyText(d, text)
 		return w.found || gaveUp && w.n > 0 && !plainStarts[w.first]
 	case Redis:
 		cmd, sub, _ := redisCommand(text)

@@ -40,17 +40,17 @@ const (
 type clause struct {
 	text []byte
 	// vital is true if the clause names tables or filters rows.
-	vital bool
-	room  int
+	vital  bool
+	budget int
 }
 
 // appendTo appends as many tokens of the clause as fit its byte budget.
 func (c clause) appendTo(dst []byte) []byte {
-	if len(c.text) <= c.room {
+	if len(c.text) <= c.budget {
 		return append(dst, c.text...)
 	}
 	end := 0
-	for next := 0; next <= c.room-len(omission); next = tokenEnd(c.text, next) {
+	for next := 0; next <= c.budget-len(omission); next = tokenEnd(c.text, next) {
 		end = next
 	}
 	if end == 0 {
@@ -63,12 +63,12 @@ func (c clause) appendTo(dst []byte) []byte {
 // served next, and the others share the rest.
 func allot(clauses []clause, limit int) {
 	for i := range clauses {
-		clauses[i].room = min(len(clauses[i].text), minClause)
-		limit -= clauses[i].room
+		clauses[i].budget = min(len(clauses[i].text), minClause)
+		limit -= clauses[i].budget
 	}
 	first := &clauses[0]
-	more := min(len(first.text)-first.room, limit/4)
-	first.room += more
+	more := min(len(first.text)-first.budget, limit/4)
+	first.budget += more
 	share(clauses, false, share(clauses, true, limit-more))
 }
 
@@ -81,10 +81,10 @@ func share(clauses []clause, vital bool, room int) int {
 			group = append(group, &clauses[i])
 		}
 	}
-	slices.SortStableFunc(group, func(a, b *clause) int { return len(a.text) - a.room - (len(b.text) - b.room) })
+	slices.SortStableFunc(group, func(a, b *clause) int { return len(a.text) - a.budget - (len(b.text) - b.budget) })
 	for i, c := range group {
-		more := min(len(c.text)-c.room, room/(len(group)-i))
-		c.room += more
+		more := min(len(c.text)-c.budget, room/(len(group)-i))
+		c.budget += more
 		room -= more
 	}
 	return room

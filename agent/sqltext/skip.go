@@ -58,7 +58,7 @@ func nextRow(text []byte, i int) int {
 func (l *lexer) skipOne(j int) int {
 	switch c := l.text[j]; c {
 	case '\'':
-		return l.single1(j)
+		return l.singleQuotedEnd(j)
 	case '"':
 		if !l.names {
 			return l.str(j, '"', l.double)
@@ -67,14 +67,14 @@ func (l *lexer) skipOne(j int) int {
 	case '`':
 		e, ok := l.nameEnd(j, c)
 		if !ok || l.pg && c == '`' {
-			l.confuse()
+			l.enterBlindMode()
 		}
 		return e
 	case '$':
 		inWord := j > 0 && isWord(l.text[j-1])
 		if !l.pg {
 			if !inWord {
-				l.confuse()
+				l.enterBlindMode()
 			}
 			return j + 1
 		}
@@ -83,7 +83,7 @@ func (l *lexer) skipOne(j int) int {
 			return j + 1
 		}
 		if inWord {
-			l.confuse()
+			l.enterBlindMode()
 		}
 		return e
 	case '/', '*':
@@ -91,7 +91,7 @@ func (l *lexer) skipOne(j int) int {
 		if e := l.comment(j); e > j {
 			// An executable comment that starts or ends inside a row makes the text ambiguous.
 			if code != l.code {
-				l.confuse()
+				l.enterBlindMode()
 			}
 			return e
 		}

@@ -48,8 +48,8 @@ func Key(d Dialect, text []byte) uint64 {
 	var l lexer
 	l.begin(d, text)
 	l.run()
-	if l.parted {
-		if _, key, ok := settle(d, text); ok {
+	if l.ambiguous {
+		if _, key, ok := chooseReading(d, text); ok {
 			return key
 		}
 	}
@@ -73,10 +73,10 @@ func (l *lexer) print(dst []byte, limit int) {
 	l.keep, l.slow, l.special = true, true, true
 	l.dst, l.base, l.border, l.limit = dst, len(dst), len(dst), limit
 	l.run()
-	if !l.parted || l.trial {
+	if !l.ambiguous || l.trial {
 		return
 	}
-	if r, _, ok := settle(l.d, l.text); ok {
+	if r, _, ok := chooseReading(l.d, l.text); ok {
 		l.assume(l.d, r)
 		l.print(dst, limit)
 	}

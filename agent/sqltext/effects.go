@@ -31,11 +31,11 @@ var changesRows = set("insert update delete merge")
 // explains contains the synonyms of EXPLAIN. With ANALYZE, they also execute the statement.
 var explains = set("explain describe desc")
 
-// files contains the keywords with which MySQL's SELECT ... INTO writes a file. everybodys contains the
+// files contains the keywords with which MySQL's SELECT ... INTO writes a file. globalScopes contains the
 // SET scopes that affect other sessions.
 var (
-	files      = set("outfile dumpfile")
-	everybodys = set("global persist persist_only")
+	files        = set("outfile dumpfile")
+	globalScopes = set("global persist persist_only")
 )
 
 // byteOrderMark is the UTF-8 BOM, which some editors add to the start of a file.
@@ -63,22 +63,22 @@ func Does(d Dialect, text []byte) Deeds {
 		return 0
 	}
 	text = bytes.TrimPrefix(text, byteOrderMark)
-	w, gaveUp := follow(d, text)
+	w, gaveUp := classifyText(d, text)
 	if gaveUp || w.blind {
-		w.does |= behindSemicolons(text)
+		w.does |= effectsAfterSemicolons(text)
 	}
 	if w.first == "" {
 		w.does |= Unclear
 	}
-	if w.rights {
+	if w.privileges {
 		w.does |= Defines
 	}
 	return w.does
 }
 
-// behindSemicolons is the fallback for ambiguous texts. It assumes that every semicolon, even inside
+// effectsAfterSemicolons is the fallback for ambiguous texts. It assumes that every semicolon, even inside
 // quotes, can start a statement.
-func behindSemicolons(text []byte) Deeds {
+func effectsAfterSemicolons(text []byte) Deeds {
 	var does Deeds
 	for {
 		_, rest, found := bytes.Cut(text, []byte{';'})
@@ -97,13 +97,13 @@ func behindSemicolons(text []byte) Deeds {
 
 // inner reports whether the next word starts a nested statement, as in MariaDB's SET STATEMENT a = 1 FOR
 // ... and BEGIN NOT ATOMIC ...
-func (w *watch) inner() bool {
+func (w *classifier) inner() bool {
 	return w.first == "set statement" && w.last == "for" || w.first == "begin" && w.n == 4 && w.last == "atomic"
 }
 
-// deed records the effect that the next word of a statement implies. before is the kind of the previous
+// recordEffect records the effect that the next word of a statement implies. before is the kind of the previous
 // token.
-func (w *watch) deed(s string, before kind) {
+func (w *classifier) recordEffect(s string, before kind) {
 	does, known := starts[s]
 	switch {
 	case w.n == 1:
@@ -132,7 +132,7 @@ func (w *watch) deed(s string, before kind) {
 		w.first = "set statement"
 	case w.first == "declare" && s == "handler" && !w.pg:
 		w.does |= Unclear // an error handler can run any statement
-	case w.first == "set" && everybodys[s]:
+	case w.first == "set" && globalScopes[s]:
 		w.does |= Defines
 	case w.first == "prepare" && w.n <= 3 && s == "from", w.first == "execute" && w.n == 2 && s == "immediate":
 		w.does |= Unclear // the statement is a string, or even a variable
