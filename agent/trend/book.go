@@ -23,10 +23,10 @@ const (
 	// MaxGap is the maximum time between the two samples of a step. A longer interval becomes a gap in
 	// the history, because its endpoints do not show what happened in between.
 	MaxGap = 3 * Step
-	// maxInstances and keepGone limit the number and age of histories, so that deleted pods do not leak
+	// maxInstances and absentRetention limit the number and age of histories, so that deleted pods do not leak
 	// memory.
-	maxInstances = 256
-	keepGone     = time.Hour
+	maxInstances    = 256
+	absentRetention = time.Hour
 )
 
 // ErrUnknown is returned for an instance that has no history yet.
@@ -136,7 +136,7 @@ func (b *Book) Add(s *state.Snapshot) {
 		if !r.seen.Equal(s.Time) {
 			r.roles.gone(s.Time)
 		}
-		if s.Time.Sub(r.seen) > keepGone {
+		if s.Time.Sub(r.seen) > absentRetention {
 			delete(b.rings, id)
 		}
 	}
@@ -149,12 +149,12 @@ func (b *Book) add(s *state.Snapshot, in *state.InstanceStatus) {
 	r := b.rings[in.ID]
 	if r == nil {
 		r = &ring{last: SampleOf(s, in), seen: s.Time, owner: ownerOf(s, in)}
-		r.roles.hear(in, s.Time)
+		r.roles.observe(in, s.Time)
 		b.rings[in.ID] = r
 		return
 	}
 	r.seen, r.owner = s.Time, ownerOf(s, in)
-	r.roles.hear(in, s.Time)
+	r.roles.observe(in, s.Time)
 	r.operations, r.statements = in.Operations, in.Statements
 	r.high = r.high.highest(gaugesOf(in))
 	r.peers = r.peers.Plus(in.PeerTraffic)

@@ -32,7 +32,7 @@ func (h Histogram) minus(old Histogram) Histogram {
 	out := Histogram{Schema: h.Schema}
 	for i, n := range h.Buckets {
 		if h.Schema == old.Schema {
-			n = grown(n, old.Buckets[i])
+			n = increase(n, old.Buckets[i])
 		}
 		if n > 0 {
 			out.add(map[int]uint64{i: n})
@@ -80,9 +80,9 @@ func seconds(s float64) time.Duration {
 	return time.Duration(ns)
 }
 
-// grown returns the increase of a counter. A decrease means that the counter was reset, so the increase
+// increase returns the increase of a counter. A decrease means that the counter was reset, so the increase
 // is its current value.
-func grown[T uint64 | int64 | time.Duration](now, old T) T {
+func increase[T uint64 | int64 | time.Duration](now, old T) T {
 	if now < old {
 		return max(now, 0)
 	}

@@ -25,21 +25,21 @@ type RoleStep struct {
 // roles tracks the probe results of one instance.
 type roles struct {
 	steps []RoleStep
-	// heard is the time of the latest observation, and before is the time of the previous one.
-	heard, before time.Time
-	pid           int
+	// lastSeen is the time of the latest observation, and before is the time of the previous one.
+	lastSeen, before time.Time
+	pid              int
 }
 
-// hear records the instance's probe result from a snapshot.
-func (r *roles) hear(in *state.InstanceStatus, now time.Time) {
+// observe records the instance's probe result from a snapshot.
+func (r *roles) observe(in *state.InstanceStatus, now time.Time) {
 	if in.MainPID != r.pid && r.pid != 0 {
 		r.gone(now) // the server restarted, so existing probe results are stale
 	}
 	r.pid = in.MainPID
 	next := RoleStep{Since: now}
 	if a := in.Active; a != nil && a.Up != nil {
-		next = RoleStep{Since: answered(a), Known: true, Up: *a.Up, Role: a.Role}
-		if next.Since.Before(r.heard) {
+		next = RoleStep{Since: lastProbeTime(a), Known: true, Up: *a.Up, Role: a.Role}
+		if next.Since.Before(r.lastSeen) {
 			return
 		}
 	}
@@ -62,20 +62,20 @@ func (r *roles) push(next RoleStep) {
 		return // a server that was down stays down when probing stops
 	}
 	if next.Known != last.Known || next.Up != last.Up || next.Role != last.Role {
-		next.After = r.heard
-		if next.Since.Equal(r.heard) {
+		next.After = r.lastSeen
+		if next.Since.Equal(r.lastSeen) {
 			next.After = r.before // a probe's result can appear in a later snapshot than its end time
 		}
 		r.steps = append(r.steps, next)
 		r.steps = slices.Delete(r.steps, 0, max(0, len(r.steps)-maxRoles))
 	}
-	if next.Since.After(r.heard) {
-		r.heard, r.before = next.Since, r.heard
+	if next.Since.After(r.lastSeen) {
+		r.lastSeen, r.before = next.Since, r.lastSeen
 	}
 }
 
-// answered returns when the latest probe ended, successfully or not. It ignores write probes.
-func answered(a *state.Active) (at time.Time) {
+// lastProbeTime returns when the latest probe ended, successfully or not. It ignores write probes.
+func lastProbeTime(a *state.Active) (at time.Time) {
 	for _, p := range a.Probes {
 		if p.Kind != state.ProbeWrite && p.Ended.After(at) {
 			at = p.Ended

@@ -72,8 +72,8 @@ func (c Counts) minus(old Counts) Counts {
 		return c
 	}
 	return Counts{
-		Calls: c.Calls - old.Calls, Errors: grown(c.Errors, old.Errors), Rows: grown(c.Rows, old.Rows), Busy: grown(c.Busy, old.Busy),
-		Batched: grown(c.Batched, old.Batched), Abandoned: grown(c.Abandoned, old.Abandoned), Time: c.Time.Since(old.Time),
+		Calls: c.Calls - old.Calls, Errors: increase(c.Errors, old.Errors), Rows: increase(c.Rows, old.Rows), Busy: increase(c.Busy, old.Busy),
+		Batched: increase(c.Batched, old.Batched), Abandoned: increase(c.Abandoned, old.Abandoned), Time: c.Time.Since(old.Time),
 	}
 }
 
@@ -267,7 +267,7 @@ func (l Losses) minus(old Losses) Losses {
 	if !l.Known || !old.Known {
 		return Losses{}
 	}
-	return Losses{true, grown(l.Uncounted, old.Uncounted), grown(l.Partial, old.Partial)}
+	return Losses{true, increase(l.Uncounted, old.Uncounted), increase(l.Partial, old.Partial)}
 }
 
 func (l Losses) plus(o Losses) Losses {

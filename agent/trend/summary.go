@@ -100,8 +100,8 @@ func (s *Summary) Load(d time.Duration) float64 {
 	return d.Seconds() / s.Length.Seconds()
 }
 
-// codes is the maximum number of error codes in a summary.
-const codes = 4
+// maxCodes is the maximum number of error codes in a summary.
+const maxCodes = 4
 
 // Between summarizes the interval between two samples, and keeps the given number of digests. Length is
 // 0 if the clock did not advance. A metric that is missing from either sample is omitted, because its
@@ -110,7 +110,7 @@ func Between(old, now *Sample, digests int) Summary {
 	out := Summary{
 		Start: old.Time, Length: max(0, now.Time.Sub(old.Time)), Statements: old.Statements && now.Statements,
 		Gauges: now.Gauges, Limits: now.Limits, Replication: now.Replication, Lost: now.Lost.minus(old.Lost),
-		Fsync: quick(old.Fsync, now.Fsync), Block: quick(old.Block, now.Block),
+		Fsync: latencyBetween(old.Fsync, now.Fsync), Block: latencyBetween(old.Block, now.Block),
 	}
 	if out.Statements {
 		out.statements(old, now, digests)
@@ -129,7 +129,7 @@ func Between(old, now *Sample, digests int) Summary {
 	}
 	out.CPU = meter(before.CPU, now.CPU)
 	if old.Limits.Known && now.Limits.Known {
-		out.OOMKills = max(out.OOMKills, grown(now.OOMKills, before.OOMKills))
+		out.OOMKills = max(out.OOMKills, increase(now.OOMKills, before.OOMKills))
 	}
 	for w := range out.Waits {
 		out.Waits[w] = meter(before.Waits[w], now.Waits[w])
@@ -137,7 +137,7 @@ func Between(old, now *Sample, digests int) Summary {
 	// Rescale the sampled waits, unless they are read less often than once per step. In that case, the
 	// whole increase belongs to the step that saw it.
 	if !old.UsageTime.IsZero() && now.Lately != nil && now.Lately.Length > 0 && now.Lately.Length <= out.Length {
-		out.spread(now.UsageTime.Sub(old.UsageTime))
+		out.rescale(now.UsageTime.Sub(old.UsageTime))
 	}
 	out.Waits[Fsync] = Meter{out.Fsync.Known, out.Fsync.Sum}
 	return out
@@ -149,12 +149,12 @@ func podKills(old, now *Sample) int64 {
 	if old.PodOOMKills == nil || now.PodOOMKills == nil {
 		return 0
 	}
-	return grown(*now.PodOOMKills, *old.PodOOMKills)
+	return increase(*now.PodOOMKills, *old.PodOOMKills)
 }
 
-// spread rescales the sampled waits from their measurement period to the summary's length, preserving
+// rescale rescales the sampled waits from their measurement period to the summary's length, preserving
 // their rates.
-func (s *Summary) spread(over time.Duration) {
+func (s *Summary) rescale(over time.Duration) {
 	if over <= 0 {
 		return
 	}
@@ -176,13 +176,13 @@ func (s *Summary) statements(old, now *Sample, digests int) {
 	s.Total, s.Unread = now.Total.minus(old.Total), now.Unread.Since(old.Unread)
 	took := now.Histogram.minus(old.Histogram)
 	s.P50, s.P99 = took.Quantile(0.5), took.Quantile(0.99)
-	s.SeenBytes, s.SocketBytes = grown(now.SeenBytes, old.SeenBytes), grown(now.SocketBytes, old.SocketBytes)
+	s.SeenBytes, s.SocketBytes = increase(now.SeenBytes, old.SeenBytes), increase(now.SocketBytes, old.SocketBytes)
 	for code, n := range now.Codes {
-		if n = grown(n, old.Codes[code]); n > 0 {
+		if n = increase(n, old.Codes[code]); n > 0 {
 			s.Codes = append(s.Codes, Code{code, n})
 		}
 	}
-	s.Codes, s.Running = commonest(s.Codes), slices.Clone(now.Running)
+	s.Codes, s.Running = topCodes(s.Codes), slices.Clone(now.Running)
 	for i := range s.Running {
 		s.Running[i].Text = ""
 	}
@@ -194,10 +194,10 @@ func meter(old, now Meter) Meter {
 	if !now.Known || !old.Known {
 		return Meter{}
 	}
-	return Meter{true, grown(now.Total, old.Total)}
+	return Meter{true, increase(now.Total, old.Total)}
 }
 
-func quick(old, now Latency) Quick {
+func latencyBetween(old, now Latency) Quick {
 	if !now.Known || !old.Known {
 		return Quick{}
 	}
@@ -246,10 +246,10 @@ func heaviest(d []DigestSummary, keep int) []DigestSummary {
 	return slices.Clip(slices.Clone(d[:min(len(d), max(keep, 0))]))
 }
 
-func commonest(c []Code) []Code {
+func topCodes(c []Code) []Code {
 	slices.SortFunc(c, func(a, b Code) int { return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Code, b.Code)) })
-	if len(c) > codes {
-		c = slices.Clone(c[:codes])
+	if len(c) > maxCodes {
+		c = slices.Clone(c[:maxCodes])
 	}
 	return slices.Clip(c)
 }
@@ -266,7 +266,7 @@ func Merge(all []Summary, digests int) Summary {
 		out.join(&all[i+1])
 	}
 	out.Digests = heaviest(out.Digests, digests)
-	out.Codes = commonest(out.Codes)
+	out.Codes = topCodes(out.Codes)
 	return out
 }
 

@@ -305,7 +305,7 @@ func TestAHistoryIsFineThenCoarseWithoutOverlap(t *testing.T) {
 	require.Len(t, last.Digests, Digests)
 	require.Equal(t, uint64(10), last.Digests[0].Calls)
 	require.Equal(t, uint64(300), h.Points[0].Digests[0].Calls)
-	require.Len(t, h.Points[0].Codes, codes)
+	require.Len(t, h.Points[0].Codes, maxCodes)
 	require.Len(t, h.Texts, 20)
 	_, err = b.History("nobody")
 	require.ErrorIs(t, err, ErrUnknown)
@@ -346,9 +346,9 @@ func TestInstancesThatAreGoneAreForgotten(t *testing.T) {
 	for at := range 3 {
 		b.Add(snapshot(time.Duration(at)*Step, 5, 1))
 	}
-	b.Add(snapshot(keepGone+3*Step, 1, 1))
+	b.Add(snapshot(absentRetention+3*Step, 1, 1))
 	require.Len(t, b.rings, 1)
-	b.Add(snapshot(keepGone+4*Step, 2*maxInstances, 1))
+	b.Add(snapshot(absentRetention+4*Step, 2*maxInstances, 1))
 	require.Len(t, b.rings, maxInstances)
 }
 
