@@ -56,7 +56,7 @@ func BenchmarkPlaceFleet(b *testing.B) {
 	place := func() {
 		for _, l := range ledgers {
 			l.placed = l.placed[:0]
-			l.count()
+			l.recompute()
 		}
 		next := 0
 		for i := range requests {

@@ -66,7 +66,7 @@ func (r *reader) nodesOf(dir string) CPUSet {
 	nodes := CPUSet{}
 	if id, err := readInt(filepath.Join(dir, "numa_node")); err == nil {
 		nodes = NewCPUSet(int(id))
-	} else if parts := madeOf(dir); len(parts) > 0 {
+	} else if parts := underlyingDevices(dir); len(parts) > 0 {
 		for _, part := range parts {
 			nodes = nodes.Union(r.nodesOf(part))
 		}
@@ -77,8 +77,8 @@ func (r *reader) nodesOf(dir string) CPUSet {
 	return nodes
 }
 
-// madeOf returns the sysfs directories of a block device's underlying devices.
-func madeOf(dir string) []string {
+// underlyingDevices returns the sysfs directories of a block device's underlying devices.
+func underlyingDevices(dir string) []string {
 	in, prefix := filepath.Join(dir, "slaves"), ""
 	if strings.HasPrefix(filepath.Base(dir), "nvme-subsys") {
 		in, prefix = dir, "nvme" // controllers are symbolic links; disks have the same prefix but are directories

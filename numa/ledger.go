@@ -15,8 +15,8 @@ type Ledger struct {
 
 // account is the capacity of one node.
 type account struct {
-	node  *Node
-	alone CPUSet // the node's number, as a set
+	node    *Node
+	nodeSet CPUSet // the node's number, as a set
 	// cpu (millicores) and memory (bytes) are the unreserved capacity. They are negative if the node is
 	// overcommitted.
 	cpu, memory int64
@@ -42,12 +42,12 @@ func NewLedger(t *Topology, placed ...Workload) *Ledger {
 				others = subtract(others, w.usedOn(n.ID))
 			}
 		}
-		l.accounts[i] = account{node: n, alone: NewCPUSet(n.ID), cpus: int64(n.CPUs.Len()) * 1000, others: max(0, others)}
+		l.accounts[i] = account{node: n, nodeSet: NewCPUSet(n.ID), cpus: int64(n.CPUs.Len()) * 1000, others: max(0, others)}
 		for size, pages := range n.HugePages {
 			l.accounts[i].freeHuge += size * pages.Free
 		}
 	}
-	l.count()
+	l.recompute()
 	return l
 }
 
@@ -68,12 +68,12 @@ func (l *Ledger) Add(w Workload) {
 // Remove releases the reservation of the workload with the given ID, if it has one.
 func (l *Ledger) Remove(id string) {
 	l.placed = slices.DeleteFunc(l.placed, func(w Workload) bool { return w.ID == id })
-	l.count()
+	l.recompute()
 }
 
-// count recomputes all accounts. Charges saturate for very large sizes, so they cannot be undone
+// recompute recomputes all accounts. Charges saturate for very large sizes, so they cannot be undone
 // individually.
-func (l *Ledger) count() {
+func (l *Ledger) recompute() {
 	for i := range l.accounts {
 		a := &l.accounts[i]
 		a.cpu, a.memory, a.open, a.huge = a.cpus, a.node.MemTotalBytes, a.cpus/1000, a.freeHuge
@@ -98,13 +98,13 @@ func (l *Ledger) charge(w *Workload) {
 			a.cpu = subtract(a.cpu, part(w.CPUMillicores, parts))
 		}
 		a.memory = subtract(a.memory, part(w.MemoryBytes, parts))
-		a.huge = subtract(a.huge, w.hugeToCome(a.node.ID, parts))
+		a.huge = subtract(a.huge, w.hugeToMigrate(a.node.ID, parts))
 	}
 }
 
-// hugeToCome returns how many bytes of w's huge pages must still migrate to a node, when w spans the
+// hugeToMigrate returns how many bytes of w's huge pages must still migrate to a node, when w spans the
 // given number of nodes.
-func (w *Workload) hugeToCome(node int, parts int64) int64 {
+func (w *Workload) hugeToMigrate(node int, parts int64) int64 {
 	if len(w.HugePages) == 0 {
 		return 0
 	}
@@ -139,16 +139,16 @@ func (a *account) memoryFor(w *Workload, parts int64) int64 {
 	if w.Nodes.Contains(a.node.ID) {
 		return a.memory
 	}
-	return subtract(a.memory-a.others, a.hugeToMake(w, parts))
+	return subtract(a.memory-a.others, a.hugeToAllocate(w, parts))
 }
 
-// hugeToMake returns how many bytes of new huge pages the kernel must allocate on the node for w's part
+// hugeToAllocate returns how many bytes of new huge pages the kernel must allocate on the node for w's part
 // and for pending migrations.
-func (a *account) hugeToMake(w *Workload, parts int64) int64 {
+func (a *account) hugeToAllocate(w *Workload, parts int64) int64 {
 	if w.Nodes.Contains(a.node.ID) {
 		return 0
 	}
-	return max(0, w.hugeToCome(a.node.ID, parts)-a.huge)
+	return max(0, w.hugeToMigrate(a.node.ID, parts)-a.huge)
 }
 
 func sum(byNode map[int]int64) (all int64) {
@@ -182,12 +182,12 @@ func (l *Ledger) lacks(i int, w *Workload, parts int64) lack {
 	} else {
 		short.own, short.cpu = l.lacksCores(i, w, parts)
 	}
-	short.apart = l.mustPart(i, w)
+	short.apart = l.violatesAntiAffinity(i, w)
 	return short
 }
 
-// mustPart reports whether anti-affinity with another workload keeps w off node i.
-func (l *Ledger) mustPart(i int, w *Workload) bool {
+// violatesAntiAffinity reports whether anti-affinity with another workload keeps w off node i.
+func (l *Ledger) violatesAntiAffinity(i int, w *Workload) bool {
 	id := l.accounts[i].node.ID
 	if w.Cluster == "" || w.Nodes.Contains(id) {
 		return false
@@ -214,16 +214,16 @@ func (l *Ledger) freeAfter(i int, w *Workload) int64 {
 
 // toMove returns how much of w's memory, in quarters, must migrate if w is pinned to node i.
 func (l *Ledger) toMove(i int, w *Workload) int64 {
-	return w.quartersBeside(w.has(l.accounts[i].node.ID))
+	return w.quartersToMigrate(w.memoryOn(l.accounts[i].node.ID))
 }
 
-// has returns w's current memory on a node, including huge pages.
-func (w *Workload) has(node int) int64 { return w.InUse[node] + w.HugePages[node] }
+// memoryOn returns w's current memory on a node, including huge pages.
+func (w *Workload) memoryOn(node int) int64 { return w.InUse[node] + w.HugePages[node] }
 
-// quartersBeside returns w's used memory minus bytes, in rounded quarters of its reservation. The
+// quartersToMigrate returns w's used memory minus bytes, in rounded quarters of its reservation. The
 // rounding makes small differences irrelevant. A newly started server therefore gets the best fit, and
 // two nodes with about half of the memory each rank equally.
-func (w *Workload) quartersBeside(bytes int64) int64 {
+func (w *Workload) quartersToMigrate(bytes int64) int64 {
 	huge, inUse := sum(w.HugePages), sum(w.InUse)
 	whole := huge + max(w.MemoryBytes, inUse)
 	if whole <= 0 {
@@ -241,9 +241,9 @@ func (l *Ledger) aboveBlue(i int, w *Workload, parts int64) int64 {
 	return 0
 }
 
-// far returns the NUMA distance from node i to w's nearest device. It returns 0 if the device is local
+// deviceDistance returns the NUMA distance from node i to w's nearest device. It returns 0 if the device is local
 // or its location is unknown.
-func (l *Ledger) far(i int, w *Workload) int64 {
+func (l *Ledger) deviceDistance(i int, w *Workload) int64 {
 	from := l.accounts[i].node
 	if w.Near.Len() == 0 || w.Near.Contains(from.ID) {
 		return 0
@@ -297,7 +297,7 @@ func (l *Ledger) Choose(r *Request) (CPUSet, bool) {
 		}
 	}
 	if best >= 0 {
-		return l.accounts[best].alone, true
+		return l.accounts[best].nodeSet, true
 	}
 	if p.several {
 		return l.nearest(w)

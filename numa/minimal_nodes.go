@@ -12,18 +12,18 @@ var minimalNodes = Policy{
 	rank:    singleNode.rank,
 }
 
-// together limits the candidate nodes, to bound the search. 16 nodes have at most 12,870 subsets of one
+// maxCandidateNodes limits the candidate nodes, to bound the search. 16 nodes have at most 12,870 subsets of one
 // size.
-const together = 16
+const maxCandidateNodes = 16
 
 // nearest returns the smallest set of two or more nodes that can each fit an equal part of w. rankSet
 // chooses among sets of the same size. Only the first 16 nodes with enough capacity are considered.
 func (l *Ledger) nearest(w *Workload) (CPUSet, bool) {
-	for parts := 2; parts <= min(len(l.accounts), together); parts++ {
-		var able [together]int
+	for parts := 2; parts <= min(len(l.accounts), maxCandidateNodes); parts++ {
+		var able [maxCandidateNodes]int
 		n := 0
 		for i := range l.accounts {
-			if n < together && l.lacks(i, w, int64(parts)) == (lack{}) {
+			if n < maxCandidateNodes && l.lacks(i, w, int64(parts)) == (lack{}) {
 				able[n] = i
 				n++
 			}
@@ -69,9 +69,9 @@ func (l *Ledger) rankSet(able []int, set uint, w *Workload) rank {
 		if !w.Nodes.Contains(l.accounts[from].node.ID) {
 			r[0]++
 		}
-		there += w.has(l.accounts[from].node.ID)
+		there += w.memoryOn(l.accounts[from].node.ID)
 		r[4] += l.aboveBlue(from, w, int64(bits.OnesCount(set)))
-		r[5] += l.far(from, w)
+		r[5] += l.deviceDistance(from, w)
 		for j, to := range able {
 			// Firmware can report asymmetric distances, so count both directions.
 			if distances := l.accounts[from].node.Distances; set&(1<<j) != 0 && to != from && to < len(distances) {
@@ -80,6 +80,6 @@ func (l *Ledger) rankSet(able []int, set uint, w *Workload) rank {
 			}
 		}
 	}
-	r[1] = w.quartersBeside(there)
+	r[1] = w.quartersToMigrate(there)
 	return r
 }

@@ -7,6 +7,6 @@ var pack = Policy{
 	Help: "the fullest node among those that preserve the most capacity for instances of typical sizes",
 	why:  "because it preserves the most capacity for instances of typical sizes",
 	rank: func(l *Ledger, node int, w *Workload) rank {
-		return rank{l.toMove(node, w), l.aboveBlue(node, w, 1), l.far(node, w), l.lost(node, w), l.freeAfter(node, w)}
+		return rank{l.toMove(node, w), l.aboveBlue(node, w, 1), l.deviceDistance(node, w), l.lost(node, w), l.freeAfter(node, w)}
 	},
 }

@@ -34,8 +34,8 @@ func Cautious() Budget {
 // replica is the role of an instance that is moved before others.
 const replica = "replica"
 
-// resting reports whether w is still in its cooldown period.
-func (b *Budget) resting(w *Workload) bool {
+// inCooldown reports whether w is still in its cooldown period.
+func (b *Budget) inCooldown(w *Workload) bool {
 	ago, moved := b.Moved[w.ID]
 	if w.Role == replica {
 		return moved && ago < b.ReplicaRest
@@ -76,12 +76,12 @@ func (l *Ledger) plan(b Budget) []Move {
 	var moves []Move
 	done := map[string]bool{}
 	for len(moves) < b.Moves && b.Since >= b.Gap {
-		s, ok := l.bestStep(func(w *Workload) bool { return !done[w.ID] && !b.resting(w) })
+		s, ok := l.bestStep(func(w *Workload) bool { return !done[w.ID] && !b.inCooldown(w) })
 		if !ok {
 			break
 		}
 		done[s.w.ID] = true
-		moves = append(moves, l.carryOut(s))
+		moves = append(moves, l.apply(s))
 	}
 	return moves
 }
@@ -91,7 +91,7 @@ type step struct {
 	w             Workload
 	to            int // index of the node
 	bytes, far    int64
-	before, after strain
+	before, after machineScore
 }
 
 // bestStep returns the best next move. It prefers, in order: replicas, the largest improvement, the
@@ -99,17 +99,17 @@ type step struct {
 func (l *Ledger) bestStep(may func(*Workload) bool) (step, bool) {
 	var best step
 	found := false
-	before := l.strain()
+	before := l.score()
 	for i := range l.placed {
 		w := l.placed[i]
 		if w.Nodes.Len() == 0 || !may(&w) {
 			continue
 		}
 		rest := before
-		rest.together -= beside(&w, l.placed) - beside(&w, l.placed[i:i+1])
+		rest.violations -= affinityViolations(&w, l.placed) - affinityViolations(&w, l.placed[i:i+1])
 		rest.spread -= spreadOf(&w)
 		l.placed[i] = Workload{} // an empty workload reserves nothing
-		l.count()
+		l.recompute()
 		for to := range l.accounts {
 			if s := (step{w: w, to: to, before: before}); l.try(&s, rest) && (!found || s.compare(&best) < 0) {
 				best, found = s, true
@@ -117,35 +117,35 @@ func (l *Ledger) bestStep(may func(*Workload) bool) (step, bool) {
 		}
 		l.placed[i] = w
 	}
-	l.count()
+	l.recompute()
 	return best, found
 }
 
 // try computes the effect of a move and reports whether it is worthwhile. The instance must not be in
 // the ledger. rest contains the anti-affinity and remote memory scores without the instance.
-func (l *Ledger) try(s *step, rest strain) bool {
+func (l *Ledger) try(s *step, rest machineScore) bool {
 	home := l.accounts[s.to].node.ID
 	if s.w.Nodes.Len() == 1 && s.w.Nodes.Contains(home) || l.lacks(s.to, &s.w, 1) != (lack{}) || l.aboveBlue(s.to, &s.w, 1) > 0 {
 		return false
 	}
-	s.bytes, s.far = s.w.MemoryBytes, l.far(s.to, &s.w)
+	s.bytes, s.far = s.w.MemoryBytes, l.deviceDistance(s.to, &s.w)
 	if s.w.Nodes.Contains(home) {
 		s.bytes -= part(s.w.MemoryBytes, int64(s.w.Nodes.Len()))
 	}
 	there := s.arrived(l)
 	saved := append(l.spare[:0], l.accounts...)
 	l.charge(&there)
-	s.after = l.nodeStrain()
+	s.after = l.nodeScore()
 	copy(l.accounts, saved)
 	l.spare = saved
-	s.after.together, s.after.spread = rest.together+beside(&there, l.placed), rest.spread
+	s.after.violations, s.after.spread = rest.violations+affinityViolations(&there, l.placed), rest.spread
 	return s.after.worth(s.before, s.bytes)
 }
 
 // arrived returns the workload as it would be after the move. The workload must not be in the ledger.
 func (s *step) arrived(l *Ledger) Workload {
 	there := s.w
-	there.Nodes, there.CPUs = l.accounts[s.to].alone, CPUSet{}
+	there.Nodes, there.CPUs = l.accounts[s.to].nodeSet, CPUSet{}
 	if s.w.Cores != SharedCores {
 		there.CPUs = l.cpusFor(s.to, &s.w, 1)
 	}
@@ -162,51 +162,51 @@ func (s *step) compare(o *step) int {
 	return cmp.Or(cmp.Compare(isReplica(s), isReplica(o)), s.after.compare(o.after), cmp.Compare(s.far, o.far), cmp.Compare(s.bytes, o.bytes), cmp.Compare(s.w.ID, o.w.ID))
 }
 
-// carryOut applies a move to the ledger and returns its description.
-func (l *Ledger) carryOut(s step) Move {
+// apply applies a move to the ledger and returns its description.
+func (l *Ledger) apply(s step) Move {
 	sizes := l.counts()
 	l.Remove(s.w.ID)
 	m := Move{ID: s.w.ID, From: s.w.Nodes, To: l.accounts[s.to].node.ID, CPUs: l.cpusFor(s.to, &s.w, 1), Bytes: s.bytes}
 	l.Add(s.arrived(l))
 	m.Gain = gainText(s.before, s.after, sizes, l.counts())
 	m.Cost = fmt.Sprintf("copies up to %s of memory from node %s to node %d",
-		sizeText(s.bytes, math.Ceil), m.From.Minus(l.accounts[s.to].alone), m.To)
+		sizeText(s.bytes, math.Ceil), m.From.Minus(l.accounts[s.to].nodeSet), m.To)
 	return m
 }
 
-// strain scores the placement on a machine. Its fields, most important first, are: overcommitted memory
+// machineScore rates the placement on a machine. Its fields, most important first, are: overcommitted memory
 // (bytes), overcommitted CPU (millicores), anti-affinity violations, remote memory of multi-node
 // instances (bytes), and capacity for typical instance sizes. Lower is better, except for the last.
-type strain struct {
-	memory, cpu, together, spread, usable int64
+type machineScore struct {
+	memory, cpu, violations, spread, usable int64
 }
 
-// most caps each term of a sum, to prevent overflow.
-const most = int64(1) << 52
+// maxScoreTerm caps each term of a sum, to prevent overflow.
+const maxScoreTerm = int64(1) << 52
 
-func (l *Ledger) strain() strain {
-	s := l.nodeStrain()
+func (l *Ledger) score() machineScore {
+	s := l.nodeScore()
 	for i := range l.placed {
 		s.spread += spreadOf(&l.placed[i])
-		s.together += beside(&l.placed[i], l.placed[:i])
+		s.violations += affinityViolations(&l.placed[i], l.placed[:i])
 	}
 	return s
 }
 
-// nodeStrain computes the overcommitment and usable capacity of all nodes.
-func (l *Ledger) nodeStrain() strain {
-	var s strain
+// nodeScore computes the overcommitment and usable capacity of all nodes.
+func (l *Ledger) nodeScore() machineScore {
+	var s machineScore
 	for i := range l.accounts {
 		a := &l.accounts[i]
-		s.memory += min(most, max(0, -a.memory))
-		s.cpu += min(most, max(0, -a.cpu))
+		s.memory += min(maxScoreTerm, max(0, -a.memory))
+		s.cpu += min(maxScoreTerm, max(0, -a.cpu))
 		s.usable += usable(a.cpu, a.memory-a.others)
 	}
 	return s
 }
 
-// beside counts the workloads that share a node with w in violation of anti-affinity.
-func beside(w *Workload, others []Workload) int64 {
+// affinityViolations counts the workloads that share a node with w in violation of anti-affinity.
+func affinityViolations(w *Workload, others []Workload) int64 {
 	var n int64
 	for i := range others {
 		if o := &others[i]; keptApart(w, o) && w.Nodes.Intersect(o.Nodes).Len() > 0 {
@@ -218,33 +218,33 @@ func beside(w *Workload, others []Workload) int64 {
 
 func spreadOf(w *Workload) int64 {
 	if parts := int64(w.Nodes.Len()); parts > 1 {
-		return min(most, w.MemoryBytes-part(w.MemoryBytes, parts))
+		return min(maxScoreTerm, w.MemoryBytes-part(w.MemoryBytes, parts))
 	}
 	return 0
 }
 
-func (s strain) compare(o strain) int {
-	return cmp.Or(cmp.Compare(s.memory, o.memory), cmp.Compare(s.cpu, o.cpu), cmp.Compare(s.together, o.together),
+func (s machineScore) compare(o machineScore) int {
+	return cmp.Or(cmp.Compare(s.memory, o.memory), cmp.Compare(s.cpu, o.cpu), cmp.Compare(s.violations, o.violations),
 		cmp.Compare(s.spread, o.spread), cmp.Compare(o.usable, s.usable))
 }
 
-// A move whose only benefit is defragmentation must make at least leastGain bytes usable, averaged over
+// A move whose only benefit is defragmentation must make at least minGain bytes usable, averaged over
 // the typical sizes. It may migrate at most costForGain times its gain. In simulations, a lower
 // threshold caused many more moves for little extra capacity.
 const (
-	leastGain   = 16 << 30
+	minGain     = 16 << 30
 	costForGain = 2
 )
 
 // worth reports whether the improvement from before to s justifies migrating the given bytes.
-func (s strain) worth(before strain, bytes int64) bool {
+func (s machineScore) worth(before machineScore, bytes int64) bool {
 	if s.compare(before) >= 0 {
 		return false
 	}
 	relieved := s
 	relieved.usable = before.usable
 	gain := (s.usable - before.usable) * (usualMemory / usualSizes)
-	return relieved.compare(before) < 0 || gain >= leastGain && bytes <= gain*costForGain
+	return relieved.compare(before) < 0 || gain >= minGain && bytes <= gain*costForGain
 }
 
 // counts returns how many more instances of each typical size fit on the machine.
@@ -253,13 +253,13 @@ func (l *Ledger) counts() [usualSizes]int64 {
 	for i := range l.accounts {
 		a := &l.accounts[i]
 		for size := range n {
-			n[size] += holds(a.cpu, a.memory-a.others) >> size
+			n[size] += smallestFitCount(a.cpu, a.memory-a.others) >> size
 		}
 	}
 	return n
 }
 
-func gainText(before, after strain, had, has [usualSizes]int64) string {
+func gainText(before, after machineScore, had, has [usualSizes]int64) string {
 	var gains []string
 	if n := before.memory - after.memory; n > 0 {
 		gains = append(gains, sizeText(n, math.Ceil)+" of memory is no longer overcommitted")
@@ -267,7 +267,7 @@ func gainText(before, after strain, had, has [usualSizes]int64) string {
 	if n := before.cpu - after.cpu; n > 0 {
 		gains = append(gains, fmt.Sprintf("%dm CPU is no longer overcommitted", n))
 	}
-	if before.together > after.together {
+	if before.violations > after.violations {
 		gains = append(gains, "it is separated from other instances of its cluster")
 	}
 	if n := before.spread - after.spread; n > 0 {

@@ -49,9 +49,9 @@ func TestEachMoveOfAPlanIsAnImprovementAndNobodyMovesTwice(t *testing.T) {
 				rest := map[bool]time.Duration{true: 4 * time.Hour, false: 24 * time.Hour}[placed[0].Role == "replica"]
 				require.GreaterOrEqual(t, b.Moved[m.ID], rest)
 			}
-			before := NewLedger(topology, placed...).strain()
+			before := NewLedger(topology, placed...).score()
 			topology, placed = after(topology, placed, m)
-			require.Negative(t, NewLedger(topology, placed...).strain().compare(before), "no better after %+v", m)
+			require.Negative(t, NewLedger(topology, placed...).score().compare(before), "no better after %+v", m)
 			require.NotEmpty(t, m.Gain)
 			require.NotEmpty(t, m.Cost)
 		}

@@ -372,7 +372,7 @@ func TestTheNearestToItsDevicesIsTakenAndNobodyRefusedForThem(t *testing.T) {
 				one.Node = &topology.Nodes[i].ID
 				if _, none := Place(topology, placed, one); none == nil {
 					require.NoError(t, err)
-					require.LessOrEqual(t, l.far(chosen, &r.Workload), l.far(i, &r.Workload))
+					require.LessOrEqual(t, l.deviceDistance(chosen, &r.Workload), l.deviceDistance(i, &r.Workload))
 				}
 			}
 			r.Near = CPUSet{}

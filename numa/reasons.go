@@ -99,14 +99,14 @@ func (l *Ledger) reject(i int, w *Workload, parts int64) Rejection {
 			}
 		}
 		slices.Sort(r.Leave)
-		rest.count()
+		rest.recompute()
 		short = rest.lacks(i, w, parts)
 	}
 	r.NoCPUs, r.NoMemory = short.noCPUs, short.noMemory
 	r.CPUMillicores, r.MemoryBytes, r.OwnCPUs = short.cpu, short.memory, short.own
 	r.Unlimited = l.unlimited(i, r.OwnCPUs)
 	if r.MemoryBytes > 0 {
-		r.HugeBytes = l.accounts[i].hugeToMake(w, parts)
+		r.HugeBytes = l.accounts[i].hugeToAllocate(w, parts)
 	}
 	return r
 }
@@ -135,7 +135,7 @@ func (l *Ledger) Place(r *Request) (Placement, error) {
 	case nodes.Equal(w.Nodes):
 		why = "because the instance is already there"
 	case len(l.accounts) > 1:
-		why += counting(w)
+		why += preferencesText(w)
 	}
 	p := Placement{Policy: policy.Name, Node: nodes.First(), Mems: nodes.List(), Own: w.Cores != SharedCores}
 	parts := int64(nodes.Len())
@@ -150,10 +150,10 @@ func (l *Ledger) Place(r *Request) (Placement, error) {
 	return p, nil
 }
 
-// counting describes the preferences of w that have priority over the best fit.
-func counting(w *Workload) string {
+// preferencesText describes the preferences of w that have priority over the best fit.
+func preferencesText(w *Workload) string {
 	var all []string
-	if w.quartersBeside(0) > 0 {
+	if w.quartersToMigrate(0) > 0 {
 		all = append(all, "the location of its memory")
 	}
 	if len(w.Blue) > 0 {

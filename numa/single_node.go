@@ -8,7 +8,7 @@ var singleNode = Policy{
 	why:  "as the best fit",
 	rank: func(l *Ledger, node int, w *Workload) rank {
 		fit := l.freeAfter(node, w) + skewWeight*l.skew(node, w)
-		return rank{l.toMove(node, w), l.aboveBlue(node, w, 1), l.far(node, w), l.lost(node, w), fit}
+		return rank{l.toMove(node, w), l.aboveBlue(node, w, 1), l.deviceDistance(node, w), l.lost(node, w), fit}
 	},
 }
 

@@ -1,8 +1,8 @@
 package numa
 
-// much is the difference in free capacity (25%, CPU and memory combined) that outweighs device locality.
+// localityTolerance is the difference in free capacity (25%, CPU and memory combined) that outweighs device locality.
 // Without it, all instances would gather near the same device.
-const much = 250_000
+const localityTolerance = 250_000
 
 // spread is the soft anti-affinity policy. It avoids nodes with instances of the same cluster and role,
 // and then nodes with any instance of the cluster.
@@ -11,15 +11,15 @@ var spread = Policy{
 	Help: "a single node, preferably the emptiest one with no instance of the same cluster and role",
 	why:  "as the emptiest node with the fewest instances of the same cluster",
 	rank: func(l *Ledger, node int, w *Workload) rank {
-		alike, others := l.relatives(node, w)
+		alike, others := l.clusterMembers(node, w)
 		free := l.freeAfter(node, w)
-		return rank{alike, others, l.toMove(node, w), l.aboveBlue(node, w, 1), -(free / much), l.far(node, w), -free}
+		return rank{alike, others, l.toMove(node, w), l.aboveBlue(node, w, 1), -(free / localityTolerance), l.deviceDistance(node, w), -free}
 	},
 }
 
-// relatives counts the other members of w's cluster on a node, separately for the same role and for
+// clusterMembers counts the other members of w's cluster on a node, separately for the same role and for
 // other roles.
-func (l *Ledger) relatives(node int, w *Workload) (alike, others int64) {
+func (l *Ledger) clusterMembers(node int, w *Workload) (alike, others int64) {
 	if w.Cluster == "" {
 		return 0, 0
 	}

@@ -8,15 +8,15 @@ const (
 	usualSizes  = 4
 )
 
-// holds returns how many instances of the smallest typical size fit in the given free capacity. The
+// smallestFitCount returns how many instances of the smallest typical size fit in the given free capacity. The
 // count halves for each larger size.
-func holds(cpu, memory int64) int64 { return max(0, min(cpu/usualCPU, memory/usualMemory)) }
+func smallestFitCount(cpu, memory int64) int64 { return max(0, min(cpu/usualCPU, memory/usualMemory)) }
 
 // usable scores a node's free capacity. For each typical size, it computes how much capacity instances
 // of that size could use, and returns the sum in units of the smallest size. Less free capacity never
 // scores higher.
 func usable(cpu, memory int64) int64 {
-	n, sum := holds(cpu, memory), int64(0)
+	n, sum := smallestFitCount(cpu, memory), int64(0)
 	for size := range usualSizes {
 		sum += n >> size << size
 	}

@@ -50,7 +50,7 @@ type fleet struct {
 	totals    []total // by machine
 	residents map[string]*resident
 	hour      int
-	asked     int
+	arrivals  int
 	result    Result
 }
 
@@ -64,7 +64,7 @@ func Run(ctx context.Context, c Config, trace []Event, way Way) (Result, error) 
 			return Result{}, err
 		}
 		for ; next < len(trace) && trace[next].Hour <= f.hour; next++ {
-			if err := f.happen(&trace[next]); err != nil {
+			if err := f.apply(&trace[next]); err != nil {
 				return Result{}, fmt.Errorf("event %d: %w", next+1, err)
 			}
 		}
@@ -130,7 +130,7 @@ func Topology(c Config) *numa.Topology {
 	return t
 }
 
-func (f *fleet) happen(e *Event) error {
+func (f *fleet) apply(e *Event) error {
 	r, there := f.residents[e.ID]
 	if there == (e.Kind == Arrive) {
 		return fmt.Errorf("%s of %q: %s", e.Kind, e.ID, map[bool]string{true: "the instance already exists", false: "no such instance"}[there])
@@ -160,7 +160,7 @@ func (f *fleet) happen(e *Event) error {
 
 // arrive tries to place an instance, starting with the least allocated machine.
 func (f *fleet) arrive(r *resident) {
-	f.asked++
+	f.arrivals++
 	for {
 		m := f.emptiest(&r.w)
 		if m == nil {
@@ -168,11 +168,11 @@ func (f *fleet) arrive(r *resident) {
 			return
 		}
 		if node := f.way.choose(m, &r.w, -1); node >= 0 {
-			f.settle(r, m, node)
+			f.assign(r, m, node)
 			f.result.Placed++
 			return
 		}
-		m.total.tried = f.asked
+		m.total.tried = f.arrivals
 		f.result.TurnedAway++
 	}
 }
@@ -183,7 +183,7 @@ func (f *fleet) emptiest(w *numa.Workload) *machine {
 	forCPU, forMemory := 1/float64(f.CPUs*1000), 1/float64(f.MemoryBytes)
 	for i := range f.totals {
 		t := &f.totals[i]
-		if t.tried == f.asked || t.cpu < w.CPUMillicores || t.memory < w.MemoryBytes {
+		if t.tried == f.arrivals || t.cpu < w.CPUMillicores || t.memory < w.MemoryBytes {
 			continue
 		}
 		if free := float64(t.cpu)*forCPU + float64(t.memory)*forMemory; best < 0 || free > most {
@@ -196,8 +196,8 @@ func (f *fleet) emptiest(w *numa.Workload) *machine {
 	return &f.machines[best]
 }
 
-// settle assigns an instance to a node. Memory that does not fit there comes from the following nodes.
-func (f *fleet) settle(r *resident, m *machine, node int) {
+// assign assigns an instance to a node. Memory that does not fit there comes from the following nodes.
+func (f *fleet) assign(r *resident, m *machine, node int) {
 	r.machine, r.node, r.w.Nodes = m, node, m.sets[node]
 	m.cpu[node] -= r.w.CPUMillicores
 	m.total.cpu -= r.w.CPUMillicores
@@ -235,7 +235,7 @@ func (f *fleet) resize(r *resident, e *Event) {
 	r.w.CPUMillicores, r.w.MemoryBytes = e.CPUMillicores, e.MemoryBytes
 	if m != nil && m.total.cpu >= r.w.CPUMillicores && m.total.memory >= r.w.MemoryBytes {
 		if node := f.way.choose(m, &r.w, home); node >= 0 {
-			f.settle(r, m, node)
+			f.assign(r, m, node)
 			if node != home {
 				f.moved(r)
 			}
@@ -271,7 +271,7 @@ func (f *fleet) plan() {
 		for _, move := range m.ledger.Plan(b) {
 			r := f.residents[move.ID]
 			f.release(r)
-			f.settle(r, m, move.To)
+			f.assign(r, m, move.To)
 			f.moved(r)
 		}
 	}

@@ -84,7 +84,7 @@ func TestWhatIsTakenIsGivenBack(t *testing.T) {
 		f := newFleet(small, way)
 		for i := range trace {
 			f.hour = trace[i].Hour
-			require.NoError(t, f.happen(&trace[i]))
+			require.NoError(t, f.apply(&trace[i]))
 			if way.planned && i%1000 == 0 {
 				f.plan()
 			}
@@ -96,7 +96,7 @@ func TestWhatIsTakenIsGivenBack(t *testing.T) {
 			}
 		}
 		for id := range f.residents {
-			require.NoError(t, f.happen(&Event{Kind: Leave, ID: id}))
+			require.NoError(t, f.apply(&Event{Kind: Leave, ID: id}))
 		}
 		empty := newFleet(small, way)
 		for i := range f.machines {

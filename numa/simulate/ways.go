@@ -20,17 +20,17 @@ type Way struct {
 // Ways returns all strategies in display order.
 func Ways() []Way {
 	return []Way{
-		{"mooring", "the single-node policy, plus the best move from `mooringctl plan` on each machine once a day (a manual step)", by(numa.SingleNode), true},
-		{"single-node", "only the single-node policy, which is the agent's default", by(numa.SingleNode), false},
-		{"pack", "only the pack policy", by("pack"), false},
+		{"mooring", "the single-node policy, plus the best move from `mooringctl plan` on each machine once a day (a manual step)", byPolicy(numa.SingleNode), true},
+		{"single-node", "only the single-node policy, which is the agent's default", byPolicy(numa.SingleNode), false},
+		{"pack", "only the pack policy", byPolicy("pack"), false},
 		{"best fit by CPU", "the node with the fewest free CPUs that are sufficient; memory from any node", bestFitByCPU, false},
 		{"kubelet", "Topology Manager with single-numa-node and static CPU and memory managers: the first node with capacity", kubelet, false},
 		{"random", "any node with enough CPUs; memory from any node", anyNode, false},
 	}
 }
 
-// by returns a choose function that uses a policy of package numa.
-func by(policy string) func(m *machine, w *numa.Workload, home int) int {
+// byPolicy returns a choose function that uses a policy of package numa.
+func byPolicy(policy string) func(m *machine, w *numa.Workload, home int) int {
 	return func(m *machine, w *numa.Workload, home int) int {
 		r := &m.request
 		r.Workload, r.Policy, r.Nodes = *w, policy, numa.CPUSet{}
