@@ -7,18 +7,16 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// minHeadroom is the least that a memory limit leaves above what is in use: a
-// few new connections' worth.
+// minHeadroom is the minimum gap between memory usage and the limit. It allows a few new connections.
 const minHeadroom = 64 << 20
 
-// MemoryFloor returns the smallest memory limit in bytes that is safe to set
-// now: what is in use plus headroom, which is 5 % of it (rounded down) or
-// 64 MiB, whichever is more. 400 MiB in use give 464 MiB; 8 GiB give 8.4 GiB.
+// MemoryFloor returns the lowest safe memory limit in bytes: the unreclaimable usage plus 5% or 64 MiB,
+// whichever is more. For example, 400 MiB in use gives 464 MiB, and 8 GiB gives 8.4 GiB.
 func MemoryFloor(s Stat) int64 {
 	return inUse(s) + headroom(s)
 }
 
-// inUse counts what is swapped out: the database will want it back.
+// inUse includes swapped memory, because the database will need it again.
 func inUse(s Stat) int64 { return s.MemoryInUseBytes + s.SwappedBytes }
 
 func headroom(s Stat) int64 {
@@ -33,16 +31,15 @@ func inUseText(s Stat) string {
 	return text
 }
 
-// FloorText says how MemoryFloor comes about, in whole MiB.
+// FloorText explains the calculation of MemoryFloor, in whole MiB.
 func FloorText(s Stat) string {
 	used, spare := roundUpMiB(inUse(s)), roundUpMiB(headroom(s))
 	return fmt.Sprintf("%s in use + %s headroom = %s, the current minimum memory limit", inUseText(s), sizeText(spare), sizeText(used+spare))
 }
 
-// CheckMemory refuses a memory limit below MemoryFloor, because the kernel
-// answers such a limit by killing the database (version 2) or by refusing it
-// after having thrown out its page cache (version 1). 0 is no limit. Raising
-// the limit is never refused, and force refuses nothing.
+// CheckMemory rejects a memory limit below MemoryFloor. With such a limit, the kernel may kill the
+// database (cgroup v2), or evict its page cache and then fail the write (v1). Raising the limit or
+// removing it (0) is always allowed. force skips the check.
 func CheckMemory(s Stat, newLimit int64, force bool) error {
 	raises := newLimit == 0 || s.MemoryLimitBytes > 0 && newLimit >= s.MemoryLimitBytes
 	if force || raises || newLimit >= MemoryFloor(s) {

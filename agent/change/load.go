@@ -13,7 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// Resource is what a LoadRule uses up.
+// Resource is the resource that a LoadRule consumes or blocks.
 type Resource string
 
 // The resources.
@@ -21,61 +21,55 @@ const (
 	Processor Resource = "processor"
 	Memory    Resource = "memory"
 	Space     Resource = "space"
-	// Reads are those of files on the instance's volume, and the opening of such: the
-	// process takes the answers for which the kernel has them wait.
+	// Reads blocks file opens and reads on the instance's volume.
 	Reads Resource = "reads"
-	// Connections are those that the instance's server takes.
+	// Connections opens idle connections to the server.
 	Connections Resource = "connections"
-	// Port is that of the instance's server, once this has ended.
+	// Port binds the server's port after the server exits.
 	Port Resource = "port"
-	// Lock is one on a table, in a session of the instance's server.
+	// Lock locks a table from a database session.
 	Lock Resource = "lock"
-	// Statements are what the instance's server is asked.
+	// Statements sends statements to the server.
 	Statements Resource = "statements"
 )
 
-// LoadRule has a process of Mooring's own use up a resource of one instance. The
-// process ends by itself, and what it used is free again with it.
+// LoadRule describes a helper process that consumes a resource of one instance. The process exits by
+// itself, which releases the resource.
 type LoadRule struct {
 	Resource Resource `json:"resource"`
-	// PID is the instance's main process, and Life the one with whose end the load
-	// ends: the same one, or the first of its pod.
+	// PID is the instance's main process. The load ends when process Life exits, which is either PID or
+	// the pod's first process.
 	PID  int `json:"pid"`
 	Life int `json:"life"`
-	// Groups are the cgroups in which the use is charged: for Processor those of
-	// the instance, which the process joins; for Memory that of its pod, below
-	// which one is made for the process.
+	// Groups are the cgroups that are charged for the load. For Processor, the process joins the
+	// instance's cgroups. For Memory, it gets a new cgroup inside the pod's.
 	Groups []Group `json:"groups,omitempty"`
-	// Millicores is the processor time to use, in thousandths of a CPU.
+	// Millicores is the amount of CPU to consume.
 	Millicores int64 `json:"millicores,omitempty"`
-	// PPM is the share of the memory limit up to which memory is taken, in parts
-	// per million.
+	// PPM is the target memory usage, in parts per million of the memory limit.
 	PPM uint32 `json:"ppm,omitempty"`
-	// FreeBytes is what is left free of Memory or Space.
+	// FreeBytes is the amount of memory or disk space to leave free.
 	FreeBytes int64 `json:"freeBytes,omitempty"`
-	// Count is how many Connections are held, and Address to where; for Statements it is
-	// how many sessions ask.
+	// Count is the number of connections or, for Statements, sessions. Address is the server's address.
 	Count   int64          `json:"count,omitempty"`
 	Address netip.AddrPort `json:"address,omitzero"`
-	// NodeBytes is the node's memory that Connections may take, through the server.
+	// NodeBytes is the memory that the server may need for the connections. The node must have it
+	// available.
 	NodeBytes int64 `json:"nodeBytes,omitempty"`
-	// Schema and Table name what the Lock is on, exactly as the server has them.
-	// Exclusive keeps others from reading it, too.
+	// Schema and Table are the exact names of the table to lock. Exclusive also blocks readers.
 	Schema    string `json:"schema,omitempty"`
 	Table     string `json:"table,omitempty"`
 	Exclusive bool   `json:"exclusive,omitempty"`
-	// Rate is how many Statements a second there are in Count sessions; Heavy ones
-	// take processor time.
+	// Rate is the total number of statements per second. Heavy selects CPU-intensive statements.
 	Rate  int64 `json:"rate,omitempty"`
 	Heavy bool  `json:"heavy,omitempty"`
-	// Major and Minor name the device of the file system whose Space is used, or whose
-	// Reads are held up.
+	// Major and Minor identify the file system's device, for Space and Reads.
 	Major uint32 `json:"major,omitempty"`
 	Minor uint32 `json:"minor,omitempty"`
-	// Directory is the data directory on it, as the instance sees it, where that is not
-	// the one in which its main process works.
+	// Directory is the data directory's path inside the instance. If it is empty, the main process's
+	// working directory is used.
 	Directory string `json:"directory,omitempty"`
-	// Before is what was free of Memory or Space; Prepare fills it.
+	// Before is the free memory or disk space before the load. Prepare sets it.
 	Before int64 `json:"before,omitempty"`
 	// Deadline is CLOCK_BOOTTIME at which the process ends.
 	Deadline time.Duration `json:"deadline"`
@@ -85,7 +79,7 @@ type LoadRule struct {
 type Group struct {
 	// Path is absolute.
 	Path string `json:"path"`
-	// ID is its inode number, by which another one of the same name is told.
+	// ID is the directory's inode number, which detects a cgroup that was recreated under the same name.
 	ID uint64 `json:"id"`
 }
 
@@ -122,7 +116,7 @@ func (r *LoadRule) describe() string {
 	return what
 }
 
-// target names what is used up.
+// target names the consumed resource.
 func (r *LoadRule) target() string {
 	switch r.Resource {
 	case Space:
@@ -174,7 +168,7 @@ func paths(groups []Group) string {
 	return strings.Join(all, ", ")
 }
 
-// thousandths writes n/1000 exactly.
+// thousandths formats n/1000 without rounding.
 func thousandths(n int64) string {
 	s := fmt.Sprintf("%d.%03d", n/1000, n%1000)
 	return strings.TrimSuffix(strings.TrimRight(s, "0"), ".")
