@@ -12,16 +12,16 @@ import (
 	"github.com/mooring-dev/mooring/agent/agentpb"
 )
 
-// forControllers says which methods whoever holds the controller's certificate may call. All
-// others are for root of the node, on its socket. A method that is not here is refused.
+// forControllers lists the methods that a client with the controller's certificate may call. All other
+// methods, including unlisted ones, are available only to root on the node's Unix socket.
 var forControllers = map[string]bool{
-	agentpb.Agent_Apply_FullMethodName:        true, // with the epoch of the newest controller
-	agentpb.Agent_Status_FullMethodName:       true, // in brief; `mooringctl fault stop --agents` asks for it
-	agentpb.Agent_Watch_FullMethodName:        true, // in brief
+	agentpb.Agent_Apply_FullMethodName:        true, // requires the epoch of the current leader
+	agentpb.Agent_Status_FullMethodName:       true, // brief form only; used by `mooringctl fault stop --agents`
+	agentpb.Agent_Watch_FullMethodName:        true, // brief form only
 	agentpb.Agent_Capabilities_FullMethodName: true,
-	agentpb.Agent_History_FullMethodName:      true, // names statements by their digest alone
+	agentpb.Agent_History_FullMethodName:      true, // returns digest IDs, but no statement text
 	agentpb.Agent_Reach_FullMethodName:        true,
-	// These have the texts of statements, and Records who sent them.
+	// These return statement text. Records also identifies the client.
 	agentpb.Agent_Counters_FullMethodName: false,
 	agentpb.Agent_Explain_FullMethodName:  false,
 	agentpb.Agent_Records_FullMethodName:  false,
@@ -32,7 +32,7 @@ var forControllers = map[string]bool{
 	agentpb.Agent_Where_FullMethodName:   false,
 }
 
-// answerWithin is how long a request of a controller may take that gives no time itself.
+// answerWithin is the timeout for a controller request that has no deadline.
 const answerWithin = time.Minute
 
 func mayCall(method string) error {
@@ -42,7 +42,7 @@ func mayCall(method string) error {
 	return status.Errorf(codes.PermissionDenied, "%s is available only on the node's local socket: run mooringctl on the node", path.Base(method))
 }
 
-// admit refuses what is not for controllers and bounds the rest.
+// admit rejects methods that controllers may not call, and applies the default timeout.
 func admit(ctx context.Context, r any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 	if err := mayCall(info.FullMethod); err != nil {
 		return nil, err
@@ -55,7 +55,7 @@ func admit(ctx context.Context, r any, info *grpc.UnaryServerInfo, next grpc.Una
 	return next(ctx, r)
 }
 
-// admitStream is admit for streams, which last as long as their connection.
+// admitStream is like admit for streams, which have no timeout.
 func admitStream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {
 	if err := mayCall(info.FullMethod); err != nil {
 		return err

@@ -94,8 +94,8 @@ type environment struct {
 	history func(trends *trend.Book) resize.History
 }
 
-// New opens what the agent needs and undoes what an earlier agent on this node
-// left unfinished. It does not probe and starts nothing; Run does.
+// New opens the agent's resources and rolls back the operations that the previous agent left unfinished.
+// It does not probe the node or start background work; Run does that.
 func New(cfg Config, log *slog.Logger) (*Agent, error) {
 	return newWith(cfg, log, environment{
 		clock: bpf.BootTime, sources: openSources,
@@ -144,7 +144,8 @@ func newWith(cfg Config, log *slog.Logger, env environment) (*Agent, error) {
 		log.Error("recovery is incomplete", "component", "agent", "err", a.recoverErr)
 	}
 
-	// Steps that can fail come after recovery, because no other process might end what the previous agent left.
+	// Steps that can fail come after recovery. Otherwise a failed start could leave the previous agent's
+	// faults active.
 	sink, err := record.Open(cfg.Records, os.Stdout)
 	if err != nil {
 		return nil, errors.Join(err, j.Close())
@@ -229,8 +230,7 @@ func (a *Agent) wire(systemd resize.Systemd, history resize.History) {
 func (a *Agent) Run(ctx context.Context) error {
 	defer a.Close()
 	a.probeNode(ctx)
-	// Loading BPF has read all of the kernel's type information; that memory
-	// would otherwise stay resident for good.
+	// Loading BPF programs caches all of the kernel's type information (BTF). Release that memory.
 	bpf.ForgetKernelTypes()
 	debug.FreeOSMemory()
 	if err := a.statements.TakeOver(); err != nil {
@@ -268,7 +268,8 @@ func (a *Agent) Run(ctx context.Context) error {
 
 	a.snapshots.Run(ctx, a.cfg.Tick, a.tick)
 
-	// Faults end before anything is waited for: a memory migration can outlast the termination grace period.
+	// Stop faults before waiting for goroutines: a memory migration can outlast the termination grace
+	// period.
 	a.faults.Close()
 	a.placement.Interrupt()
 	if err := errors.Join(a.statements.HandOver(), a.gap.Save(a.Snapshot().Time)); err != nil {
@@ -315,9 +316,8 @@ func (a *Agent) followRuntime(ctx context.Context) {
 	wg.Wait()
 }
 
-// Close ends active faults, waits for what is being applied, refuses what comes
-// after and releases what New and Run opened. Run calls it; it is for a caller
-// that never got to Run.
+// Close stops active faults, waits for changes in progress, rejects new ones and releases all resources.
+// Run calls Close, so call it directly only if Run was never called.
 func (a *Agent) Close() {
 	a.faults.Close()
 	a.writer.Close()
@@ -344,20 +344,20 @@ func (a *Agent) Snapshot() *state.Snapshot { return a.snapshots.Latest() }
 // Look takes a fresh snapshot and waits up to one second for it, so that the next status shows a change.
 func (a *Agent) Look(ctx context.Context) { a.snapshots.Refresh(ctx) }
 
-// Protocol is the version of the protocol spoken with callers.
+// Protocol returns the version of the agent's gRPC protocol.
 func (a *Agent) Protocol() int { return agentpb.Version }
 
-// ClassicBounds are the upper bounds of state.Operation.Classic.
+// ClassicBounds returns the upper bounds of the histogram buckets in state.Operation.Classic.
 func (a *Agent) ClassicBounds() []time.Duration { return bpf.ClassicBounds() }
 
-// Service is something that runs until its context ends.
+// Service is a named background task that runs until its context ends.
 type Service struct {
 	Name string
 	Run  func(context.Context) error
 }
 
-// Group runs services until the first one ends or ctx does, then ends all and
-// returns the first error.
+// Group runs services until one returns or ctx ends. It then stops the others and returns the first
+// error.
 func Group(ctx context.Context, services ...Service) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -98,8 +98,9 @@ func (a *Agent) Fit(ctx context.Context, ref string, want Fit, o FitOptions) (*F
 	return a.resizes.Fit(ctx, ref, want, o)
 }
 
-// KeepCache saves the cache size, in bytes, that a resize ended with, and returns the instance's ID. A restarted
-// server gets that size until its configuration has another one that fits its limit.
+// KeepCache saves the final cache size of a resize, in bytes, and returns the instance's ID. The agent
+// reapplies that size after each server restart, until the server's configuration specifies a new size
+// that fits its memory limit.
 func (a *Agent) KeepCache(ref string, from, to int64, o FitOptions) (string, error) {
 	return a.resizes.KeepCache(ref, from, to, o)
 }

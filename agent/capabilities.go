@@ -23,11 +23,11 @@ import (
 	"github.com/mooring-dev/mooring/bpf"
 )
 
-// probeTimeout bounds each probe; one that does not answer counts as missing.
+// probeTimeout limits each capability probe. If a probe times out, the capability counts as missing.
 const probeTimeout = 30 * time.Second
 
-// Check fires the same probes as Run and returns what this node can do. It
-// opens no journal and leaves nothing attached.
+// Check runs the same probes as Run and returns the node's capabilities. It opens no journal and leaves
+// no BPF program attached.
 func Check(ctx context.Context, cfg Config) ([]state.Capability, error) {
 	fs, err := cgroup.New(cfg.CgroupRoot)
 	if err != nil {
@@ -43,9 +43,8 @@ func Check(ctx context.Context, cfg Config) ([]state.Capability, error) {
 	return a.nodeCapabilities(), errors.Join(a.probe.Close(), a.usage.Close())
 }
 
-// probeNode fires every probe once and keeps the statement probe it settled on.
-// The kernel takes longest to verify that one's programs, so the others are fired
-// meanwhile.
+// probeNode runs every capability probe once and leaves the statement probe open. The kernel takes
+// longest to verify the statement probe, so the other probes run concurrently.
 func (a *Agent) probeNode(ctx context.Context) {
 	var statements []state.Capability
 	var opening sync.WaitGroup
@@ -96,7 +95,7 @@ func (a *Agent) probeOthers(ctx context.Context) []state.Capability {
 	return append(out, fault.ProbeNodeFaults(a.host, a.cfg.NodeFaults, out)...)
 }
 
-// probePin tries what a pin takes: the cpuset, and the memory that follows.
+// probePin checks the two requirements of a pin: writing cpusets and migrating memory.
 func (a *Agent) probePin() (string, error) {
 	written, err := a.host.Cgroups().ProbeCpuset()
 	if err != nil {

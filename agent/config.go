@@ -17,17 +17,16 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// Config is what an Agent needs to know. Default fills all of it.
+// Config configures an Agent. Start from Default.
 type Config struct {
-	// NodeName is the name this node goes by in metrics and in Kubernetes.
+	// NodeName is the node's name in metrics and in Kubernetes.
 	NodeName string
-	// StateDir holds the journal and the keepers' markers. It must survive a
-	// restart of the agent.
+	// StateDir holds the journal, the state files and the marker files of watchdog processes. It must
+	// survive an agent restart.
 	StateDir string
 	// Socket is the path of the unix socket on which gRPC is served.
 	Socket string
-	// Listen is the TCP address on which controllers are served over mutual
-	// TLS; none when empty.
+	// Listen is the TCP address that serves controllers over mutual TLS. Empty disables it.
 	Listen string
 	// TLSDir holds tls.crt, tls.key and ca.crt for Listen.
 	TLSDir string
@@ -35,50 +34,49 @@ type Config struct {
 	ControllerName string
 	// MetricsAddress is the TCP address of /metrics.
 	MetricsAddress string
-	// Kubernetes also looks for instances among this node's pods.
+	// Kubernetes enables instance discovery in this node's pods.
 	Kubernetes bool
-	// Kubeconfig is the file to reach the API server with; in-cluster
-	// configuration when empty.
+	// Kubeconfig is the path of a kubeconfig file. If empty, the agent uses the in-cluster
+	// configuration.
 	Kubeconfig string
-	// KubeletCgroupRoot is the cgroup below which a kubelet with a cgroupRoot has its pods. They are
-	// looked for where others have them, too.
+	// KubeletCgroupRoot is the kubelet's cgroupRoot setting. The agent searches for pod cgroups there,
+	// in addition to the default locations.
 	KubeletCgroupRoot string
 	// Probe is "auto", "fentry", "tracepoint" or "off".
 	Probe string
-	// ProbeLogins is the file of the logins for active probes of instances outside
-	// Kubernetes; none are probed when empty. See active.File.
+	// ProbeLogins is the credentials file for active probes of instances outside Kubernetes. If empty,
+	// those instances are not probed. See active.File.
 	ProbeLogins string
-	// Commands is the file of the commands that faults may run; none may when empty.
+	// Commands is the file that lists the commands that faults may run. If empty, no command is allowed.
 	// See package command.
 	Commands string
-	// Runtime is how the container runtime is told where containers are, one of cri.Modes.
+	// Runtime selects how the agent sends cpusets and limits to the container runtime. It is one of
+	// cri.Modes.
 	Runtime string
-	// RuntimeSocket is where the container runtime serves the kubelet, a path on the host; it is
-	// looked for when empty.
+	// RuntimeSocket is the host path of the container runtime's CRI socket. If empty, the agent detects
+	// it.
 	RuntimeSocket string
-	// NodeFaults names the faults that may hit this node as a whole, see NodeFaults; none may
-	// when empty.
+	// NodeFaults lists the allowed node-wide faults. If empty, none is allowed. See the function
+	// NodeFaults.
 	NodeFaults []string
-	// ProcRoot, SysRoot and CgroupRoot are where the kernel's file systems are.
+	// ProcRoot, SysRoot and CgroupRoot are the mount points of procfs, sysfs and the cgroup hierarchy.
 	ProcRoot, SysRoot, CgroupRoot string
-	// Tick is how often counters are read, Discover how often instances are
-	// looked for.
+	// Tick is the interval for reading counters. Discover is the interval for discovering instances.
 	Tick, Discover time.Duration
-	// Records is where records go: "stdout", the absolute path of a file, or
-	// empty for those who subscribe alone.
+	// Records is the destination of statement records: "stdout" or an absolute file path. If empty, only
+	// subscribers receive them.
 	Records string
-	// Statements is how statements are watched where no policy says it.
+	// Statements holds the statement monitoring settings for instances whose policy has none.
 	Statements state.StatementsPolicy
 	// Audit names classes to add to Statements.Audit, see state.AuditClasses.
 	Audit []string
-	// Pool has the lines against which instances' limits are measured; none without a
-	// density class.
+	// Pool holds the node's capacity thresholds. They apply only if a density class is set.
 	Pool pool.Rules
-	// Version is the agent's own.
+	// Version is the agent's version.
 	Version string
 }
 
-// Default returns the configuration of an agent on a plain host.
+// Default returns the configuration of an agent outside Kubernetes.
 func Default() Config {
 	host, err := os.Hostname()
 	if err != nil {
@@ -97,7 +95,7 @@ func Default() Config {
 		SysRoot:        "/sys",
 		CgroupRoot:     "/sys/fs/cgroup",
 
-		KubeletCgroupRoot: "/kubelet", // that of kind
+		KubeletCgroupRoot: "/kubelet", // used by kind clusters
 
 		Tick:       time.Second,
 		Discover:   5 * time.Second,
@@ -107,7 +105,7 @@ func Default() Config {
 	}
 }
 
-// Validate returns everything that is wrong with c, joined.
+// Validate checks c and returns all errors, joined.
 func (c Config) Validate() error {
 	var errs []error
 	if c.NodeName == "" {

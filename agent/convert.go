@@ -136,8 +136,8 @@ func faultToPB(f state.Fault) *agentpb.Fault {
 	}
 }
 
-// declaredOf reads the declarations of a policy; unread says of each that it does
-// not return what is wrong with it. SetPolicy checks the rest.
+// declaredOf converts the declarations of a policy. It skips those that cannot be converted, and returns
+// an error message for each. SetPolicy validates the rest.
 func declaredOf(p *agentpb.Policy, version string) (declared []state.Declared, unread []string) {
 	for _, in := range p.GetInstances() {
 		d, err := declarationOf(in, version)
@@ -150,9 +150,8 @@ func declaredOf(p *agentpb.Policy, version string) (declared []state.Declared, u
 	return declared, unread
 }
 
-// declarationOf reads a declaration strictly: one with a word that this version
-// does not know is not followed in part, for its instance would then be treated
-// as another one.
+// declarationOf converts one declaration. It rejects values that this version does not know, because
+// applying only part of a declaration would misconfigure the instance.
 func declarationOf(in *agentpb.Declared, version string) (state.Declared, error) {
 	d := state.Declared{
 		Namespace: in.GetNamespace(), Pod: in.GetPod(), PodUID: in.GetPodUid(), Container: in.GetContainer(),
@@ -190,8 +189,8 @@ func declarationOf(in *agentpb.Declared, version string) (state.Declared, error)
 	return d, errors.Join(errs...)
 }
 
-// checkTimes refuses durations and times that no conversion can hold; absent
-// ones are for StartFault to judge.
+// checkTimes rejects malformed or out-of-range durations and timestamps. StartFault checks for missing
+// ones.
 func checkTimes(d *agentpb.FaultSpec) error {
 	var errs []error
 	if d.Duration != nil && d.Duration.CheckValid() != nil {
@@ -206,7 +205,7 @@ func checkTimes(d *agentpb.FaultSpec) error {
 	return errors.Join(errs...)
 }
 
-// outcomeToPB returns nil for nil, beside an error.
+// outcomeToPB returns nil if o is nil, as it is after a failed request.
 func outcomeToPB(o *Outcome) *agentpb.ApplyReply {
 	if o == nil {
 		return nil
@@ -223,7 +222,7 @@ func fittingToPB(f *Fitting) *agentpb.ApplyReply {
 	}}
 }
 
-// timeToPB leaves a time that was not set absent.
+// timeToPB returns nil for the zero time.
 func timeToPB(t time.Time) *timestamppb.Timestamp {
 	if t.IsZero() {
 		return nil
@@ -238,7 +237,6 @@ func timeOf(t *timestamppb.Timestamp) time.Time {
 	return t.AsTime()
 }
 
-// activeToPB returns nil for nil.
 func activeToPB(s *state.Active) *agentpb.Active {
 	if s == nil {
 		return nil
@@ -259,8 +257,8 @@ func activeToPB(s *state.Active) *agentpb.Active {
 	return r
 }
 
-// probeSpecOf reads how an instance may be asked; what this version does not
-// know is refused.
+// probeSpecOf converts the settings of an active probe. It rejects values that this version does not
+// know.
 func probeSpecOf(p *agentpb.ActiveProbeSpec) (state.ProbeSpec, error) {
 	if p == nil {
 		return state.ProbeSpec{}, nil
@@ -291,7 +289,7 @@ func timesToPB(t state.StatementTimes) *agentpb.StatementTimes {
 	return &agentpb.StatementTimes{P50: durationpb.New(t.P50), P99: durationpb.New(t.P99)}
 }
 
-// linesOf reads the lines of a policy, nil where it has none.
+// linesOf converts the capacity thresholds of a policy. It returns nil if the policy has none.
 func linesOf(l *agentpb.Lines) *pool.Rules {
 	if l == nil {
 		return nil
@@ -299,7 +297,7 @@ func linesOf(l *agentpb.Lines) *pool.Rules {
 	return &pool.Rules{Class: l.GetClass(), Overcommit: l.GetCpuOvercommit(), CPU: l.GetCpu(), Memory: l.GetMemory(), From: l.GetNodePool(), Rebalance: l.GetRebalance()}
 }
 
-// poolToPB returns nil where the node has no lines.
+// poolToPB returns nil if the node has no capacity thresholds.
 func poolToPB(p *state.Pool) *agentpb.Pool {
 	if p == nil {
 		return nil

@@ -18,11 +18,9 @@ import (
 )
 
 const (
-	// textBytes is how much of a digest's text is sent unless it is asked for
-	// otherwise.
+	// textBytes is the default length limit for the text of a digest.
 	textBytes = 256
-	// The bounds of ExplainRequest.since: three steps of the history, and its
-	// length.
+	// ExplainRequest.since must cover at least three history steps, and at most the whole history.
 	minSince = 3 * trend.Step
 	maxSince = 6 * time.Hour
 )
@@ -71,7 +69,8 @@ func (s *Server) Explain(_ context.Context, r *agentpb.ExplainRequest) (*agentpb
 	return pageToPB(explain.Explain(h, explain.Options{Now: time.Now(), Since: since})), nil
 }
 
-// countersToPB leaves out all instances but one where an ID is given.
+// countersToPB converts the counters of the instance whose ID is only, or of all instances if that is
+// empty.
 func countersToPB(snap *state.Snapshot, only string, text int) *agentpb.CountersReply {
 	whole := snapshotToPB(&state.Snapshot{Time: snap.Time, NodeName: snap.NodeName, Version: snap.Version, Probe: snap.Probe})
 	r := &agentpb.CountersReply{Time: whole.Time, NodeName: whole.NodeName, Version: whole.Version, Probe: whole.Probe}
@@ -159,7 +158,7 @@ func pageToPB(p explain.Page) *agentpb.ExplainReply {
 	return r
 }
 
-// onlyUTF8 makes strings fit for the wire, which takes nothing but UTF-8.
+// onlyUTF8 applies utf8Only to each string.
 func onlyUTF8(in []string) []string {
 	if len(in) == 0 {
 		return nil
@@ -171,6 +170,6 @@ func onlyUTF8(in []string) []string {
 	return out
 }
 
-// utf8Only is onlyUTF8 for one string: one that is not UTF-8 would cost the whole
-// reply. Paths, names of cgroups and whatever clients choose may be any bytes.
+// utf8Only replaces invalid UTF-8, which would make protobuf reject the whole reply. Paths, cgroup names
+// and client-supplied values can contain any bytes.
 func utf8Only(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }

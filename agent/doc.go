@@ -1,6 +1,7 @@
-// Package agent runs on every node. It discovers database instances, places and resizes them, injects faults and
-// publishes one immutable snapshot per tick. This package holds the public API, the gRPC server and the wiring.
-// The components are in agent/internal, and each owns its state, its lock and its state files:
+// Package agent runs on every node. It discovers database instances, places and resizes them, injects
+// faults and publishes one immutable snapshot per tick. This package holds the public API, the gRPC
+// server and the wiring. The components are in agent/internal, and each owns its state and its state
+// files:
 //
 //   - placement confines instances to NUMA nodes and dedicated cores.
 //   - resize changes CPU and memory limits.
@@ -43,6 +44,9 @@
 //
 // # Concurrency
 //
-// Any goroutine can call Snapshot. The lock order is instance, node (both in package writer) and then faults. No lock
-// is held while memory migrates. The goroutines that renew the kernel leases of faults take none of these locks.
+// Any goroutine can call Snapshot. The packages placement, resize and capacity share one node lock,
+// which serializes their decisions and guards part of their state. Package fault has its own lock.
+//
+// The lock order is instance, node (both in package writer) and then faults. No lock is held while
+// memory migrates. The goroutines that renew the kernel leases of faults take none of these locks.
 package agent

@@ -15,45 +15,41 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/reject"
 )
 
-// listenFor is how long an agent that lost its record of epochs listens before
-// it believes the highest it heard. The controller at work repeats its requests
-// every few seconds, and one that was replaced gives up its Lease within
-// fifteen.
+// listenFor is how long an agent with a corrupted epoch file collects epochs before it accepts the
+// highest one. The leader repeats its requests every few seconds, and a replaced controller gives up its
+// Lease within 15 seconds.
 const listenFor = 30 * time.Second
 
-// fence keeps out controllers that were replaced and do not know it. It holds
-// the highest epoch any controller came with, on disk before the first request
-// with that epoch is carried out, and lets no request of a higher epoch begin
-// while one of a lower is under way.
+// fence rejects requests from a controller that has lost leadership but is still running. It saves the
+// highest epoch to disk before the first request with that epoch runs. A request with a higher epoch
+// waits until all requests with lower epochs have finished.
 //
-// The record is one line in Config.StateDir. No file means that no controller
-// was ever here. A file that cannot be read is another matter: to forget the
-// epoch could let a replaced controller act, and to refuse everybody would end
-// in a person deleting the file. So such an agent changes nothing for
-// controllers at first; from the first request on it listens for listenFor and
-// then believes the highest epoch it heard. Ending a fault and dry runs are let
-// through meanwhile: both are safe whoever asks. The unix socket is not fenced.
+// The epoch file is in Config.StateDir. A missing file means that no controller has sent a request yet.
+// An unreadable file needs more care: ignoring it could admit a replaced controller, and rejecting all
+// requests would require manual repair. The agent therefore rejects changes for listenFor after the
+// first request, and then accepts the highest epoch that it has received. Dry runs and requests to stop
+// a fault are allowed meanwhile, because they are safe from any controller. The Unix socket is not
+// fenced.
 //
 // The methods are safe for concurrent use.
 type fence struct {
 	path string
-	// now is a clock that nobody can set.
+	// now reads a monotonic clock.
 	now func() time.Duration
 
-	// turn is held shared while a request is carried out, and alone to raise
-	// the epoch.
+	// turn is read-locked while a request runs, and write-locked to raise the epoch.
 	turn sync.RWMutex
 
 	mu sync.Mutex
-	// highest was seen, saved is on disk, working has had its turn.
+	// These are the highest epoch received, the epoch on disk, and the epoch whose requests may run.
 	highest, saved, working uint64
-	// damage says why the record could not be read, until an epoch is believed.
+	// damage describes why the epoch file is unreadable. It is cleared when an epoch is accepted.
 	damage string
-	// listening is when the first request came to an agent without its record.
+	// listening is when the first request arrived after the epoch file was found corrupted.
 	listening time.Duration
 }
 
-// openFence reads the record in dir.
+// openFence reads the epoch file in dir.
 func openFence(dir string, now func() time.Duration) *fence {
 	f := &fence{path: filepath.Join(dir, "epoch"), now: now}
 	data, err := os.ReadFile(f.path)
@@ -74,24 +70,23 @@ func openFence(dir string, now func() time.Duration) *fence {
 	return f
 }
 
-// Highest returns the highest epoch seen, 0 before the first.
+// Highest returns the highest epoch received, or 0 if there is none.
 func (f *fence) Highest() uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.highest
 }
 
-// Damage returns "" or why the record could not be read.
+// Damage describes why the epoch file is unreadable, or returns "".
 func (f *fence) Damage() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.damage
 }
 
-// enter admits a request with an epoch, or says why not. safe is one that ends
-// something or changes nothing. It blocks while requests of lower epochs are
-// under way, unless safe. The caller calls leave when the request was carried
-// out.
+// enter admits or rejects a request by its epoch. A safe request only stops a fault or changes nothing.
+// Other requests block while requests with lower epochs are in progress. The caller must call leave when
+// the request has finished.
 func (f *fence) enter(ctx context.Context, epoch uint64, safe bool) (leave func(), err error) {
 	if epoch == 0 {
 		return nil, reject.Invalid(errors.New("the request has no epoch: a controller must send the epoch of its leader term"))
@@ -117,15 +112,15 @@ func (f *fence) enter(ctx context.Context, epoch uint64, safe bool) (leave func(
 	}
 }
 
-// works says whether the epoch is the newest and has had its turn.
+// works reports whether epoch is the highest one and its requests may run.
 func (f *fence) works(epoch uint64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return epoch == f.highest && epoch == f.working
 }
 
-// admit notes the epoch, on disk first. Where that cannot be, the request is
-// refused unless it is safe.
+// admit rejects an outdated epoch and saves a new one. If it cannot be saved, only safe requests are
+// admitted.
 func (f *fence) admit(epoch uint64, safe bool) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -146,7 +141,8 @@ func (f *fence) admit(epoch uint64, safe bool) error {
 	return nil
 }
 
-// note writes the highest epoch, once it can be believed. The caller holds mu.
+// note saves the highest epoch. If the file was corrupted, it fails until listenFor has passed. The
+// caller holds mu.
 func (f *fence) note(safe bool) error {
 	if f.damage != "" {
 		if f.listening == 0 && !safe {

@@ -19,28 +19,27 @@ import (
 	"github.com/mooring-dev/mooring/agent/crowd"
 )
 
-// What a controller, or anybody who can reach the port, may use of this agent.
+// Limits and intervals of the TLS listener. They apply to any client that can reach the port.
 const (
-	// retryListen is how often the certificate, or the port, is tried again.
+	// retryListen is the retry interval for loading the certificate and binding the port.
 	retryListen = 3 * time.Second
-	// maxConnections bounds those of controllers, of which one is at work, and as many of
-	// peers that have not shown a certificate.
+	// maxConnections limits authenticated and unauthenticated connections separately. Only one
+	// controller is active at a time.
 	maxConnections = 64
 	maxStreams     = 32
-	// maxMessage holds a Policy of more pods than a node may have.
+	// maxMessage is large enough for a Policy with more pods than a node can run.
 	maxMessage = 4 << 20
-	// maxAge is how long a connection lives. The controller connects again and
-	// its certificate is checked again: one that was withdrawn or has expired
-	// is of no use for longer.
+	// maxAge is the maximum lifetime of a connection. Reconnecting verifies the controller's certificate
+	// again, which limits the use of an expired or untrusted certificate.
 	maxAge = time.Hour
-	// logEvery is how often at most a refused peer is logged.
+	// logEvery is the minimum interval between log messages about rejected peers.
 	logEvery = 10 * time.Second
 )
 
-// ServeTLS serves controllers over mutual TLS 1.3 on Config.Listen until ctx
-// ends; with no such address it only waits for that. There is no way to serve
-// them without TLS. Certificates that are missing and a port that is taken are
-// logged and waited for: databases and the unix socket do not depend on them.
+// ServeTLS serves controllers over mutual TLS 1.3 on Config.Listen until ctx ends. If Config.Listen is
+// empty, it only waits for ctx. There is no plaintext mode. If the certificates are missing or the port
+// is in use, it logs that and retries, because databases and the Unix socket do not depend on this
+// listener.
 func (s *Server) ServeTLS(ctx context.Context) error {
 	cfg := s.agent.cfg
 	if cfg.Listen == "" {
@@ -60,7 +59,7 @@ func (s *Server) ServeTLS(ctx context.Context) error {
 	return s.serveTLS(ctx, l, certs)
 }
 
-// listen tries until the port is free. The error is that of ctx.
+// listen retries until the port is free. It fails only when ctx ends.
 func (s *Server) listen(ctx context.Context, address string) (net.Listener, error) {
 	t := time.NewTicker(retryListen)
 	defer t.Stop()
@@ -95,11 +94,10 @@ func (s *Server) serveTLS(ctx context.Context, l net.Listener, certs *certificat
 		grpc.ChainUnaryInterceptor(s.guard, admit), grpc.ChainStreamInterceptor(s.guardStream, admitStream), grpc.WaitForHandlers(true),
 		grpc.ConnectionTimeout(10*time.Second),
 		grpc.MaxConcurrentStreams(maxStreams), grpc.MaxRecvMsgSize(maxMessage), grpc.MaxHeaderListSize(16<<10),
-		// Each request has another grpc-timeout, and the controller would remember the last eighty of
-		// them for each agent, in case one comes again: 9 MiB with a thousand.
+		// Disable the HPACK dynamic table. Each request has a different grpc-timeout header, and the
+		// controller would cache the last 80 per agent: 9 MiB for 1,000 agents.
 		grpc.HeaderTableSize(0),
-		// A Watch stream may be silent for an hour: pings tell whether its
-		// reader lives, in both directions.
+		// A Watch stream can be idle for an hour, so both sides use pings to detect a dead peer.
 		grpc.KeepaliveParams(keepalive.ServerParameters{
 			Time: 30 * time.Second, Timeout: 10 * time.Second, MaxConnectionAge: maxAge, MaxConnectionAgeGrace: time.Minute,
 		}),
@@ -114,8 +112,8 @@ func (s *Server) serveTLS(ctx context.Context, l net.Listener, certs *certificat
 	return nil
 }
 
-// fenced is the edge towards controllers: whatever changes something must come
-// with the epoch of the newest of them, and no status has texts of statements.
+// fenced is the gRPC service for controllers. It requires the current leader's epoch for every change,
+// and removes statement text from status replies.
 type fenced struct{ *Server }
 
 // Status implements agentpb.AgentServer.
@@ -143,14 +141,14 @@ func (s fenced) Apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.Ap
 	return s.Server.Apply(ctx, r)
 }
 
-// doorkeeper says who was not let in. It is credentials.TransportCredentials.
+// doorkeeper wraps credentials.TransportCredentials to log failed handshakes.
 type doorkeeper struct {
 	credentials.TransportCredentials
 	log *slog.Logger
 
 	mu sync.Mutex
-	// next is when the next line may be written, for peers with a certificate
-	// and without: those who scan ports must not hide a controller at the door.
+	// next is the earliest time of the next log message. Peers with and without a certificate are
+	// rate-limited separately, so that port scans cannot hide a rejected controller.
 	next [2]time.Time
 	held [2]int
 }
@@ -166,7 +164,7 @@ func (d *doorkeeper) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthIn
 	return conn, info, err
 }
 
-// refused logs one handshake that failed, unless the last line is fresh.
+// refused logs a failed handshake, subject to the rate limit.
 func (d *doorkeeper) refused(from net.Addr, err error) {
 	who := peerOf(err)
 	i := 0
@@ -185,7 +183,7 @@ func (d *doorkeeper) refused(from net.Addr, err error) {
 	d.held[i] = 0
 }
 
-// peerOf describes the certificate that err is about, "" where there is none.
+// peerOf describes the peer certificate that caused err, or returns "" if there is none.
 func peerOf(err error) string {
 	var leaf *x509.Certificate
 	var wrong *wrongPeer

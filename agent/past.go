@@ -26,7 +26,7 @@ func (s *Server) History(_ context.Context, r *agentpb.HistoryRequest) (*agentpb
 	}
 	id := r.GetInstance()
 	var probe *state.Active
-	// One that is gone, as after its pod was killed, is still known by its ID.
+	// An instance that no longer exists, for example after a pod kill, still has a history under its ID.
 	if snap := s.agent.Snapshot(); snap != nil {
 		if in, err := snap.Find(id); err == nil {
 			id, probe = in.ID, in.Active
@@ -45,7 +45,7 @@ func (s *Server) History(_ context.Context, r *agentpb.HistoryRequest) (*agentpb
 	return reply, nil
 }
 
-// pastToPB leaves out what lies outside the time between since and until.
+// pastToPB converts the part of a history between since and until.
 func pastToPB(h trend.History, since, until time.Time) *agentpb.HistoryReply {
 	r := &agentpb.HistoryReply{Instance: utf8Only(h.ID), Engine: h.Engine, Remembered: timeToPB(h.Points[0].Start)}
 	h.Points = slices.DeleteFunc(h.Points, func(p trend.Summary) bool { return !p.Start.Before(until) })
@@ -56,10 +56,10 @@ func pastToPB(h trend.History, since, until time.Time) *agentpb.HistoryReply {
 			r.Roles = append(r.Roles, roleToPB(x))
 		}
 	}
-	// Whoever may look into the experiment's namespace reads what becomes of this, and texts
-	// of statements are for fewer: findings name a digest by its ID.
+	// The result is visible to all users who can read the experiment's namespace. Statement text is more
+	// restricted, so findings identify a digest only by its ID.
 	h.Texts = nil
-	h.Current = trend.Summary{} // it may lie after until
+	h.Current = trend.Summary{} // it can be later than until
 	if len(r.Steps) > 0 {
 		r.Findings = pageToPB(explain.Explain(h, explain.Options{Now: until, Since: until.Sub(since)})).Findings
 	}
@@ -83,7 +83,7 @@ func stepToPB(p *trend.Summary) *agentpb.HistoryStep {
 	}
 	s.PeerTraffic, s.OldestRunning = peerTrafficToPB(p.PeerTraffic), durationpb.New(p.OldestAtWork)
 	if p.Statements {
-		// An empty split tells a step in which nothing finished from one of an older agent.
+		// Send an empty split if no statement finished. A missing split indicates an older agent.
 		s.TimeSplit, s.Abandoned = cmp.Or(timeSplitToPB(p.Total.Time), &agentpb.TimeSplit{}), p.Total.Abandoned
 	}
 	for _, c := range p.Codes {
@@ -109,7 +109,7 @@ func roleToPB(x trend.RoleStep) *agentpb.RoleStep {
 	return s
 }
 
-// statusToPB is a snapshot with what each instance does at present, and how far its resize is.
+// statusToPB converts a snapshot and adds each instance's current load and resize progress.
 func (a *Agent) statusToPB(snap *state.Snapshot) *agentpb.StatusReply {
 	r := snapshotToPB(snap)
 	for i := range snap.Instances {

@@ -12,7 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/reject"
 )
 
-// reachWithin is how long somebody may take to answer a connection.
+// reachWithin is the connection timeout of Reach.
 const reachWithin = 2 * time.Second
 
 // Reach implements agentpb.AgentServer.
@@ -21,7 +21,7 @@ func (s *Server) Reach(ctx context.Context, r *agentpb.ReachRequest) (*agentpb.R
 	if err != nil {
 		return nil, statusOf(reject.Invalid(fmt.Errorf("address %q must include a port, such as 10.1.2.3:5432", r.GetAddress())))
 	}
-	// A pod's address is none of these, and what answers there is the node's own.
+	// These are never pod addresses, and would reach the node's own services.
 	if ip := to.Addr().Unmap(); ip.IsLoopback() || ip.IsLinkLocalUnicast() || ip.IsMulticast() || ip.IsUnspecified() || to.Port() == 0 {
 		return nil, statusOf(reject.Invalid(fmt.Errorf("address %v is not a pod address", to)))
 	}
@@ -33,6 +33,6 @@ func (s *Server) Reach(ctx context.Context, r *agentpb.ReachRequest) (*agentpb.R
 		}
 		return &agentpb.ReachReply{Error: err.Error()}, nil
 	}
-	_ = c.Close() // somebody answered, whatever became of it
+	_ = c.Close() // only the successful connect matters
 	return &agentpb.ReachReply{Reached: true}, nil
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/record"
 )
 
-// Records implements agentpb.AgentServer: it streams records from now on, or from where the caller
-// was when it went away.
+// Records implements agentpb.AgentServer. It streams new records, or resumes from the position at which
+// the caller disconnected.
 func (s *Server) Records(r *agentpb.RecordsRequest, stream grpc.ServerStreamingServer[agentpb.Record]) error {
 	id, err := s.recorded(r)
 	if err != nil {
@@ -21,7 +21,7 @@ func (s *Server) Records(r *agentpb.RecordsRequest, stream grpc.ServerStreamingS
 	}
 	sub, cancel := s.agent.records.Recorder().SubscribeAfter(id, r.GetKinds(), record.Position{Run: r.GetRun(), Number: r.GetAfter()})
 	defer cancel()
-	if err := stream.SendHeader(nil); err != nil { // it is told that it is served before there is a record
+	if err := stream.SendHeader(nil); err != nil { // confirms the subscription before the first record
 		return err
 	}
 	for {
@@ -36,8 +36,8 @@ func (s *Server) Records(r *agentpb.RecordsRequest, stream grpc.ServerStreamingS
 	}
 }
 
-// recorded returns the ID of the instance that a request is about, "" for all. It
-// refuses what would be waited for in vain.
+// recorded returns the ID of the requested instance, or "" for all instances. It rejects a request that
+// could never receive a record.
 func (s *Server) recorded(r *agentpb.RecordsRequest) (id string, err error) {
 	snap, err := s.snapshot()
 	if err != nil {
@@ -57,7 +57,7 @@ func (s *Server) recorded(r *agentpb.RecordsRequest) (id string, err error) {
 	return id, nil
 }
 
-// probeAudit says where an audit is kept.
+// probeAudit reports where audit records are stored.
 func (a *Agent) probeAudit() (string, error) {
 	if a.cfg.Records == "" {
 		return "", errors.New("statement records are not stored: start the agent with --records, or view them live with mooringctl records on the node")

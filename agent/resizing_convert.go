@@ -16,7 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// applyResize begins a resize that the agent carries on by itself, or has it taken back.
+// applyResize starts or aborts a resize that the agent runs without a controller.
 func (s *Server) applyResize(ctx context.Context, r *agentpb.ApplyRequest, d *agentpb.Resize) (*agentpb.ApplyReply, error) {
 	var out *Outcome
 	var z *resize.Operation
@@ -76,7 +76,6 @@ func wantedOf(d *agentpb.Resize) (resize.Spec, error) {
 	return want, nil
 }
 
-// resizingToPB returns nil for nil.
 func resizingToPB(r *resize.Operation) *agentpb.Resizing {
 	if r == nil {
 		return nil

@@ -24,19 +24,18 @@ import (
 	"github.com/mooring-dev/mooring/chaos"
 )
 
-// Server is the gRPC edge of an Agent.
+// Server implements the gRPC API of an Agent.
 type Server struct {
 	agentpb.UnimplementedAgentServer
 	agent *Agent
 	log   *slog.Logger
 }
 
-// NewServer returns the edge of a.
+// NewServer returns a Server for the given Agent.
 func NewServer(a *Agent, log *slog.Logger) *Server { return &Server{agent: a, log: log} }
 
-// ServeUnix serves gRPC on the agent's unix socket until ctx ends. Only root
-// may connect: the socket's mode is 0600. A socket left by a killed agent is
-// replaced; one on which somebody answers is an error.
+// ServeUnix serves gRPC on the agent's Unix socket until ctx ends. The socket's mode is 0600, so only
+// root can connect. ServeUnix replaces a stale socket, and fails if another process is listening on it.
 func (s *Server) ServeUnix(ctx context.Context) error {
 	path := s.agent.cfg.Socket
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -66,20 +65,19 @@ func (s *Server) ServeUnix(ctx context.Context) error {
 	return nil
 }
 
-// guard turns a panic in a handler into an error, so that one bad request does
-// not take the agent with it.
+// guard converts a handler's panic to an error, so that one bad request cannot crash the agent.
 func (s *Server) guard(ctx context.Context, req any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (reply any, err error) {
 	defer s.caught(info.FullMethod, &err)
 	return next(ctx, req)
 }
 
-// guardStream is guard for Watch and Records.
+// guardStream is like guard for streaming methods.
 func (s *Server) guardStream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) (err error) {
 	defer s.caught(info.FullMethod, &err)
 	return next(srv, stream)
 }
 
-// caught is deferred by a guard.
+// caught recovers from a panic, logs it and sets *err. It must be called with defer.
 func (s *Server) caught(method string, err *error) {
 	if r := recover(); r != nil {
 		s.log.Error("request panicked", "component", "server", "kind", method, "err", fmt.Sprint(r), "stack", string(debug.Stack()))
@@ -133,7 +131,7 @@ func (s *Server) apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.A
 		want := cgroup.Size{CPUMillicores: d.Size.CpuMillicores, MemoryBytes: d.Size.MemoryBytes}
 		began := time.Now()
 		out, err := s.agent.Resize(ctx, r.GetInstance(), want, ResizeOptions{Force: r.GetForce(), Raw: r.GetRaw(), AboveRed: r.GetAboveRed(), GivesBack: r.GetGivesBack(), DryRun: r.GetDryRun(), PodUID: r.GetPodUid()})
-		if r.GetEpoch() == 0 && !r.GetDryRun() { // a controller counts what it carries on itself
+		if r.GetEpoch() == 0 && !r.GetDryRun() { // the controller counts its own resizes
 			s.agent.resizes.CountRequest(began, err)
 		}
 		return outcomeToPB(out), err
@@ -235,7 +233,7 @@ func statusOf(err error) error {
 	case errors.Is(err, ErrRefused):
 		code = codes.FailedPrecondition
 	case errors.Is(err, ErrLater):
-		code = codes.Aborted // a controller asks again
+		code = codes.Aborted // the controller retries
 	case errors.Is(err, context.DeadlineExceeded):
 		code = codes.DeadlineExceeded
 	case errors.Is(err, context.Canceled):

@@ -12,11 +12,11 @@ import (
 	"github.com/mooring-dev/mooring/agent/pods"
 )
 
-// both looks among the node's pods and among its processes.
+// both discovers instances in the node's pods and in its standalone processes.
 type both struct{ kubernetes, standalone pods.Source }
 
-// Instances implements pods.Source. Until the API server has answered once,
-// what is found on the node itself is reported, and what is declared of it.
+// Instances implements pods.Source. Until the pod informer has synced, it returns only the instances
+// found by the process scan, with their declarations.
 func (b both) Instances(ctx context.Context) (pods.Result, error) {
 	alone, err := b.standalone.Instances(ctx)
 	if err != nil {
@@ -33,7 +33,7 @@ func (b both) Instances(ctx context.Context) (pods.Result, error) {
 	return pods.Merge(k8s, alone), nil
 }
 
-// sources are the places where the agent looks for instances.
+// sources holds the data sources for instance discovery.
 type sources struct {
 	instances pods.Source
 	// The other fields are nil outside Kubernetes.

@@ -13,7 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// statementsToPB fills what r says of statements; nothing for nil.
+// statementsToPB sets the statement statistics of r. It does nothing if s is nil.
 func statementsToPB(r *agentpb.Instance, s *state.Statements) {
 	if s == nil {
 		return
@@ -84,7 +84,7 @@ func distributionToPB(d state.Distribution) *agentpb.Distribution {
 	return r
 }
 
-// statementsOf reads how statements are to be watched, as strictly as declaredOf.
+// statementsOf converts and validates the statement monitoring settings. It rejects unknown values.
 func statementsOf(p *agentpb.StatementsPolicy) (state.StatementsPolicy, error) {
 	if p == nil {
 		return state.StatementsPolicy{}, nil

@@ -34,8 +34,8 @@ func newCertificates(dir, peer string, log *slog.Logger) *certificates {
 // current returns the configuration for one handshake. It fails only if the files have never been valid.
 func (c *certificates) current() (*tls.Config, error) { return c.files.Config() }
 
-// expires is when the certificate that is in use does, zero before there is one. It looks at
-// the files: no controller may have come since they changed.
+// expires returns the expiry time of the current certificate, or the zero time if there is none. It
+// checks the files first, because they may have changed since the last handshake.
 func (c *certificates) expires() time.Time {
 	config, err := c.current()
 	if err != nil {
@@ -60,16 +60,15 @@ func (c *certificates) serverConfig(own tls.Certificate, cas *x509.CertPool) *tl
 		ClientAuth:   tls.RequireAndVerifyClientCert,
 		ClientCAs:    cas,
 		NextProtos:   []string{"h2"},
-		// A session that is taken up again is not checked against the
-		// authorities of today.
+		// A resumed session would not be verified against the current CAs.
 		SessionTicketsDisabled: true,
 		VerifyConnection:       c.checkPeer,
 	}
 }
 
-// checkPeer admits the controller alone: that its certificate is signed by one
-// of the authorities was checked before, but others have such certificates too,
-// every agent for one. A wildcard is not a name.
+// checkPeer requires the controller's DNS name in the peer certificate. The verified CA signature is not
+// enough, because the same CA also signs other certificates, such as the agents'. Wildcards do not
+// match.
 func (c *certificates) checkPeer(s tls.ConnectionState) error {
 	if len(s.PeerCertificates) == 0 {
 		return errors.New("the peer presented no certificate")
@@ -81,7 +80,7 @@ func (c *certificates) checkPeer(s tls.ConnectionState) error {
 	return &wrongPeer{leaf: leaf, want: c.peer}
 }
 
-// wrongPeer is a certificate that is in order and somebody else's.
+// wrongPeer is the error for a valid certificate that does not belong to the controller.
 type wrongPeer struct {
 	leaf *x509.Certificate
 	want string
@@ -91,15 +90,14 @@ func (e *wrongPeer) Error() string {
 	return fmt.Sprintf("the peer's certificate (%s) does not include the DNS name %q", describe(e.leaf), e.want)
 }
 
-// describe names a certificate in a log line. All of it is outside data, and
-// may be as long as whoever came likes.
+// describe formats a certificate for the log. The fields are untrusted input, so it truncates them.
 func describe(c *x509.Certificate) string {
 	names := c.DNSNames[:min(len(c.DNSNames), 8)]
 	return fmt.Sprintf("subject %.200q, DNS names %.100q, valid until %s", c.Subject.String(), names, c.NotAfter.UTC().Format(time.RFC3339))
 }
 
-// await waits until there are usable certificates. Everything else the agent
-// does goes on meanwhile: they may come late, or never.
+// await waits until valid certificates exist, and returns false if done is closed first. The rest of the
+// agent keeps running, because the certificates may arrive late or never.
 func (c *certificates) await(done <-chan struct{}, every time.Duration) bool {
 	t := time.NewTicker(every)
 	defer t.Stop()

@@ -25,12 +25,12 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/writer"
 )
 
-// Uninstall undoes what agents of this node have left in force and removes all
-// they keep there: open operations are undone, cpusets that still hold a pin get
-// back what they had before, helper cgroups, the socket and the state directory
-// are removed. Each step is a line on w. It refuses while an agent runs, and it
-// keeps the state directory when something could not be undone, so that it can
-// be run again. Sizes stay: they were asked for. So do records of statements.
+// Uninstall reverts the agent's changes to this node and removes its files. It rolls back open
+// operations, restores pinned cpusets, and removes the helper cgroups, the socket and the state
+// directory. It prints each step to w. Resized limits and statement records are kept.
+//
+// Uninstall fails while an agent is running. If a rollback fails, it keeps the state directory so that
+// it can be run again.
 func Uninstall(ctx context.Context, cfg Config, log *slog.Logger, w io.Writer) error {
 	if c, err := net.Dial("unix", cfg.Socket); err == nil {
 		return errors.Join(fmt.Errorf("an agent is listening on %s: stop it first", cfg.Socket), c.Close())
@@ -41,8 +41,8 @@ func Uninstall(ctx context.Context, cfg Config, log *slog.Logger, w io.Writer) e
 		if err != nil {
 			return err
 		}
-		// Until all is removed it holds the journal's lock, so that an agent
-		// that starts meanwhile does not lose its journal.
+		// Hold the journal's lock until everything is removed. Otherwise an agent that starts meanwhile
+		// would lose its journal.
 		defer a.Close()
 		if err := a.undoAll(ctx, w); err != nil {
 			return err
@@ -51,7 +51,7 @@ func Uninstall(ctx context.Context, cfg Config, log *slog.Logger, w io.Writer) e
 	return errors.Join(removeCgroups(ctx, cfg.CgroupRoot, w), removeSocket(cfg.Socket, w), removeState(cfg.StateDir, w))
 }
 
-// undoAll says what New could not undo, and gives pins back.
+// undoAll unpins all instances. Its error also lists the operations that New could not roll back.
 func (a *Agent) undoAll(ctx context.Context, w io.Writer) error {
 	errs := []error{a.recoverErr, a.damaged()}
 	for _, f := range a.faults.Unfinished() {
@@ -66,8 +66,8 @@ func (a *Agent) undoAll(ctx context.Context, w io.Writer) error {
 	return errors.Join(append(errs, a.placement.UnpinAll(ctx, w))...)
 }
 
-// damaged is an error while a damaged journal may name what is not undone. The
-// file set aside stands for the damage that an earlier start found.
+// damaged returns an error if a corrupted journal might list operations that were not rolled back. That
+// includes journals that an earlier start renamed to journal.damaged-*.
 func (a *Agent) damaged() error {
 	aside, err := filepath.Glob(filepath.Join(a.cfg.StateDir, "journal.damaged-*"))
 	if err != nil {
@@ -82,8 +82,8 @@ func (a *Agent) damaged() error {
 	return fmt.Errorf("a corrupted journal might list operations that are not rolled back: inspect %s, remove it and run uninstall again", strings.Join(aside, ", "))
 }
 
-// removeCgroups removes the cgroups that agents make for themselves: at the
-// root of version 2, or at that of each hierarchy below it.
+// removeCgroups removes the agent's helper cgroups from the cgroup v2 root, or from the root of each v1
+// hierarchy.
 func removeCgroups(ctx context.Context, root string, w io.Writer) error {
 	tree, err := cgroup.New(root)
 	if err != nil {
@@ -97,7 +97,7 @@ func removeCgroups(ctx context.Context, root string, w io.Writer) error {
 			return fmt.Errorf("list cgroup hierarchies: %w", err)
 		}
 		for _, e := range entries {
-			// A link names a hierarchy that is there under its full name too.
+			// Skip symbolic links, which are aliases of other hierarchies.
 			if e.IsDir() {
 				roots = append(roots, filepath.Join(root, e.Name()))
 			}
@@ -112,8 +112,8 @@ func removeCgroups(ctx context.Context, root string, w io.Writer) error {
 	return errors.Join(errs...)
 }
 
-// removeBusy removes a cgroup. A keeper that was disarmed goes on living in it
-// for up to a second.
+// removeBusy removes a cgroup and retries while it is busy. A disarmed watchdog takes up to a second to
+// exit.
 func removeBusy(ctx context.Context, dir string, w io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
@@ -138,23 +138,21 @@ func removeSocket(socket string, w io.Writer) error {
 	return err
 }
 
-// ownFiles are those that agents keep in the state directory.
+// ownFiles lists the files that the agent creates in the state directory.
 var ownFiles = []string{
 	"journal", "policy.json", "seen.json", "faults.json", capacity.ProfilesFile, collect.RefusedFile, placement.PinsFile,
 	resize.SizesFile, resize.CachesFile, resize.OperationsFile, placement.MovesFile, writer.PendingFile,
 	statement.HandoverFile, collect.TickedFile, "epoch", "lock",
 }
 
-// agentsMake says whether agents make a file of that name: as it is, while it is written, or
-// set aside because it was damaged.
+// agentsMake reports whether name is one of ownFiles, or a temporary or corrupted copy of one.
 func agentsMake(name string) bool {
 	name, _, _ = strings.Cut(strings.TrimSuffix(name, atomicfile.TempSuffix), ".damaged-")
 	return slices.Contains(ownFiles, name)
 }
 
-// removeState removes the files that agents keep, and the directory when
-// nothing else is in it. The lock goes last. Records of statements may be an
-// audit that somebody has to keep: they are left, and named.
+// removeState removes the agent's state files, then the lock file, and then the directory if it is
+// empty. It keeps and lists statement records, because they may be needed for an audit.
 func removeState(dir string, w io.Writer) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -194,7 +192,7 @@ func removeState(dir string, w io.Writer) error {
 	return removeOne(dir, w)
 }
 
-// removeKeepers removes the keepers' markers and their directory.
+// removeKeepers removes the marker files of watchdog processes, and their directory.
 func removeKeepers(dir string, w io.Writer) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

@@ -81,7 +81,7 @@ func (le *Ledger) CheckGrowth(snap *state.Snapshot, in *state.InstanceStatus, wa
 	return fitsPlace(snap.Nodes, in, want, grows)
 }
 
-// grown is member for an instance that has what it asks for.
+// grown is like Member, but raises the instance's limits to the requested size.
 func (le *Ledger) grown(in *state.InstanceStatus, want cgroup.Size) pool.Member {
 	m := le.Member(in)
 	if want.CPUMillicores != nil {
@@ -93,8 +93,8 @@ func (le *Ledger) grown(in *state.InstanceStatus, want cgroup.Size) pool.Member 
 	return m
 }
 
-// fits refuses sizes that are nonsense, or larger than the machine where the instance did not
-// have them before. 0 is no limit, and for one that was noted alone.
+// fits rejects invalid sizes. It also rejects sizes larger than the machine, unless the request restores
+// a previous size. A limit of 0 means unlimited and must be allowed explicitly.
 func fits(snap *state.Snapshot, in *state.InstanceStatus, want cgroup.Size, had, noted bool) error {
 	if want.CPUMillicores == nil && want.MemoryBytes == nil {
 		return reject.Invalid(fmt.Errorf("resize %q: specify a CPU limit, a memory limit or both", in.ID))
@@ -130,8 +130,8 @@ func fits(snap *state.Snapshot, in *state.InstanceStatus, want cgroup.Size, had,
 	return nil
 }
 
-// fitsPlace refuses a larger limit than the NUMA nodes have that an instance is confined to. One
-// that its policy has on as few as will do goes to more of them then.
+// fitsPlace rejects a limit that exceeds the NUMA nodes that an instance is confined to. Instances with
+// the MinimalNodes policy are exempt, because they expand to more nodes.
 func fitsPlace(nodes []state.Node, in *state.InstanceStatus, want cgroup.Size, grows limited) error {
 	on, ok := host.ConfinedTo(nodes, in, in.Resources)
 	if !ok || on.Len() == host.UsableNodes(nodes) || host.Declared(in).NUMA == state.NUMAMinimalNodes {
@@ -160,5 +160,5 @@ func fitsPlace(nodes []state.Node, in *state.InstanceStatus, want cgroup.Size, g
 		"or unpin it (`mooringctl pin --node all`), resize it, and pin it with the minimal-nodes policy", in.ID, asked, has, "NUMA "+format.Nodes(on)))
 }
 
-// larger says whether a limit grows. Who has none is given less by any.
+// larger reports whether a limit grows. For an unlimited instance (0), any limit is a reduction.
 func larger(want *int64, has int64) bool { return want != nil && has != 0 && *want > has }

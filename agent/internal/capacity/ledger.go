@@ -74,9 +74,9 @@ func (le *Ledger) Current(snap *state.Snapshot) []state.InstanceStatus {
 	return le.reread(snap, limited{cpu: true, memory: true})
 }
 
-// counts says whether an instance has a part in the lines. In a pod that no policy declares it
-// has none: whoever may make pods could have a program there that is called like a server, with a
-// limit as large as the node, and nobody else could grow. Where no controller may call, none is declared.
+// counts reports whether an instance counts toward the capacity thresholds. Undeclared pods do not: any
+// user who can create pods could otherwise block all growth with a fake database that has a node-sized
+// limit. Without a controller there are no declarations, so every instance counts.
 func (le *Ledger) counts(in *state.Instance) bool {
 	return !le.declaredOnly || in.Declared != nil || !pods.InPod(in.Cgroup.Path)
 }
@@ -92,8 +92,8 @@ func (le *Ledger) Pool(nodes []state.Node, instances []state.InstanceStatus) (*p
 	return pool.New(le.policy.Rules(), nodes, members)
 }
 
-// Member returns what an instance counts for: its limits or reservation. Without limits it counts for its peak CPU
-// usage and the memory that it has in use.
+// Member returns an instance's share of the pool: the larger of its limits and its reservation. Without
+// limits, its peak CPU usage and its memory in use count instead.
 func (le *Ledger) Member(in *state.InstanceStatus) pool.Member {
 	m := pool.Member{
 		ID: in.ID, CPUMillicores: in.Resources.CPUMillicores, MemoryBytes: in.Resources.MemoryLimitBytes,
@@ -130,9 +130,9 @@ func (le *Ledger) Report(next *state.Snapshot) error {
 	return nil
 }
 
-// reread returns the instances of a snapshot with what they may use now of some resources:
-// it may be older than the last placement or resize. What they do use stays the snapshot's.
-// A request waits for this, so that several processors read where there are many.
+// reread returns the instances of a snapshot with the current limits of the selected resources, because
+// the snapshot can predate the last placement or resize. Usage is not refreshed. It reads in parallel,
+// because a request is waiting.
 func (le *Ledger) reread(snap *state.Snapshot, of limited) []state.InstanceStatus {
 	now := slices.Clone(snap.Instances)
 	var all sync.WaitGroup
@@ -164,7 +164,7 @@ func (le *Ledger) RaiseLimit(snap *state.Snapshot, raise profile.Advice) []strin
 	}
 	p, err := le.Pool(snap.Nodes, snap.Instances)
 	if err != nil {
-		return nil // the collector of the snapshot has said so
+		return nil // the snapshot's collector has already reported the error
 	}
 	cpu, memory, err := p.Room(le.Member(in))
 	if err != nil {

@@ -9,21 +9,21 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// limitFiles are the files of the instances' limits, kept open on a node that has lines: each
-// larger limit is judged by what all instances may use at that moment.
+// limitFiles keeps the limit files of instances open on a node with capacity thresholds, because every
+// growth check reads the current limits of all instances.
 type limitFiles struct {
 	mu sync.RWMutex
-	by map[uint64]*cgroup.Limits // by cgroup
+	by map[uint64]*cgroup.Limits // by cgroup ID
 }
 
-// keep opens the files of those that have come and closes those of the others. At most a
-// quarter of the files that this process may open goes into them; the rest of the instances is
-// read as a whole each time. The kernel keeps a page of memory for each file.
+// keep opens the files of new instances and closes those of removed ones. It uses at most a quarter of
+// RLIMIT_NOFILE; further instances fall back to a full cgroup read. Each open file costs a page of
+// kernel memory.
 func (l *limitFiles) keep(instances []state.InstanceStatus, open func(*state.Instance) (*cgroup.Group, error)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var files unix.Rlimit
-	_ = unix.Getrlimit(unix.RLIMIT_NOFILE, &files) // none are opened then
+	_ = unix.Getrlimit(unix.RLIMIT_NOFILE, &files) // on failure the limit is 0, so no file is opened
 	here := map[uint64]bool{}
 	for i := range instances {
 		in := &instances[i]
@@ -33,7 +33,7 @@ func (l *limitFiles) keep(instances []state.InstanceStatus, open func(*state.Ins
 		}
 		g, err := open(&in.Instance)
 		if err != nil {
-			continue // the snapshot says so
+			continue // the snapshot reports this error
 		}
 		if f, err := g.OpenLimits(); err == nil {
 			l.by[in.Cgroup.ID] = f
@@ -41,17 +41,17 @@ func (l *limitFiles) keep(instances []state.InstanceStatus, open func(*state.Ins
 	}
 	for id, f := range l.by {
 		if !here[id] {
-			_ = f.Close() // nothing was written
+			_ = f.Close() // the files are read-only
 			delete(l.by, id)
 		}
 	}
 }
 
-// limited are the resources whose limits a decision is about.
+// limited selects the resources whose limits a check needs.
 type limited struct{ cpu, memory bool }
 
-// read puts into r what a cgroup may use now, and false where its files are not open. What
-// cannot be read, as of a cgroup that is gone, stays as it was.
+// read updates r with the current limits of a cgroup. It returns false if the cgroup's files are not
+// open. A value that cannot be read, for example of a removed cgroup, stays unchanged.
 func (l *limitFiles) read(id uint64, r *state.Resources, of limited) bool {
 	l.mu.RLock()
 	defer l.mu.RUnlock()

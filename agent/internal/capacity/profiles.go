@@ -17,12 +17,12 @@ import (
 )
 
 const (
-	// ProfilesFile holds the weeks of all instances.
+	// ProfilesFile is the state file of the weekly usage profiles.
 	ProfilesFile = "profiles"
-	// keepProfilesEvery is how much of them an agent that is killed loses at most.
+	// keepProfilesEvery is how often profiles are saved. A crash loses at most this much data.
 	keepProfilesEvery = 5 * time.Minute
-	// adviseEvery is how often advice is given anew. It follows from a week, and compares each
-	// instance with all others.
+	// adviseEvery is how often advice is recomputed. Advice changes slowly, because it uses a week of
+	// data, and is expensive, because it compares all pairs of instances.
 	adviseEvery = 10 * time.Minute
 )
 
@@ -30,9 +30,10 @@ const (
 type Profiles struct {
 	book *profile.Book
 	path string
-	// note says what was wrong with the file at start.
+	// note describes a failure to load the file.
 	note []string
-	// advice is by instance, and was given at advised. Only the tick goroutine uses them.
+	// advice is indexed by instance ID, and advised is when it was computed. Only the tick goroutine
+	// uses them.
 	advice  map[string]*state.Advice
 	advised time.Time
 }
@@ -118,7 +119,7 @@ func (p *Profiles) Report(next *state.Snapshot) {
 	}
 }
 
-// Subjects returns the instances of a snapshot as subjects of advice.
+// Subjects converts the instances of a snapshot to the input of profile.Book.Advise.
 func Subjects(snap *state.Snapshot) []profile.Subject {
 	var all []profile.Subject
 	for i := range snap.Instances {

@@ -32,8 +32,8 @@ type ReserveOptions struct {
 	PodUID string
 }
 
-// Reserve makes an instance count for at least the given size for a period, and returns its ID. A period of 0 releases
-// the reservation.
+// Reserve reserves capacity of the given size for an instance, and returns the instance's ID. The
+// reservation expires after period. A period of 0 releases it.
 func (le *Ledger) Reserve(ref string, want cgroup.Size, period time.Duration, o ReserveOptions) (string, error) {
 	snap, in, err := le.snapshots.Target(ref, o.PodUID)
 	if err != nil {
@@ -49,7 +49,7 @@ func (le *Ledger) Reserve(ref string, want cgroup.Size, period time.Duration, o 
 	}
 	if more := growthOf(want, &in.Resources); o.Grows && period > 0 && more != (cgroup.Size{}) {
 		tx := le.writer.LockInstance(in.ID)
-		defer tx.Unlock() // nobody else grows until this counts
+		defer tx.Unlock() // no other instance can grow until the reservation is recorded
 		if err := le.CheckGrowth(snap, in, more, GrowthOptions{AboveRed: o.AboveRed}); err != nil {
 			return "", err
 		}
@@ -74,10 +74,10 @@ func (le *Ledger) Reserve(ref string, want cgroup.Size, period time.Duration, o 
 	return in.ID, nil
 }
 
-// longestReserve is how long room can be kept without being asked for again.
+// longestReserve is the maximum duration of a reservation without renewal.
 const longestReserve = 15 * time.Minute
 
-// of returns millicores and bytes, 0 where nothing is kept.
+// of returns an instance's reservation in millicores and bytes, or zeros if it has none.
 func (r *reservations) of(id string, boot func() time.Duration) (cpu, memory int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -89,7 +89,7 @@ func (r *reservations) of(id string, boot func() time.Duration) (cpu, memory int
 	return kept.cpu, kept.memory
 }
 
-// growthOf is what a size has more of than an instance.
+// growthOf returns the limits in want that exceed the current ones.
 func growthOf(want cgroup.Size, has *state.Resources) (more cgroup.Size) {
 	if larger(want.CPUMillicores, has.CPUMillicores) {
 		more.CPUMillicores = want.CPUMillicores

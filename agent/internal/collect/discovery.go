@@ -58,7 +58,7 @@ func (di *Discovery) Refresh(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// logChanges says which instances came and went.
+// logChanges logs added and removed instances.
 func (di *Discovery) logChanges(before, after []state.Instance) {
 	ids := func(in []state.Instance) map[string]state.Engine {
 		m := map[string]state.Engine{}

@@ -10,17 +10,17 @@ import (
 )
 
 const (
-	// TickedFile is empty. Its time is that of a late tick of an agent on this node.
+	// TickedFile is an empty state file. Its modification time is the time of a recent tick.
 	TickedFile = "ticked"
-	// keepTickedEvery is by how much the gap behind an agent that was killed may be
-	// reported too long.
+	// keepTickedEvery is how often TickedFile is updated. After a crash, the reported downtime can be
+	// too long by this much.
 	keepTickedEvery = 10 * time.Second
 )
 
 // Gap measures how long the node had no running agent.
 type Gap struct {
 	path string
-	// kept is when the file was written last, by this agent.
+	// kept is when this agent last updated the file.
 	kept   time.Time
 	before *time.Duration
 }

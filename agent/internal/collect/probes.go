@@ -14,10 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// What active probes find flows one way, from here into the snapshot: nothing in
-// this package reads it again (TestNothingActsUponActiveProbes).
-
-// logins finds the login of a target: in a secret for a pod, else in the file.
+// logins reads the credentials of a target: from a Secret for a pod, and from the logins file otherwise.
 type logins struct {
 	secrets *pods.Secrets
 	file    active.File
@@ -63,11 +60,11 @@ func NewProbes(h *host.Host, secrets *pods.Secrets, loginsFile string, log *slog
 	return pr
 }
 
-// Prober returns the prober, which the caller runs. It also lends its logins to resizes and faults.
+// Prober returns the prober, which the caller runs. Resizes and faults also use its credentials.
 func (pr *Probes) Prober() *active.Prober { return pr.prober }
 
-// restoreRefusals tells the prober which logins were refused before, and has it
-// keep what comes.
+// restoreRefusals loads the saved login failures into the prober, and registers a callback that saves
+// new ones.
 func (pr *Probes) restoreRefusals() error {
 	path := filepath.Join(pr.host.StateDir(), RefusedFile)
 	data, readErr := os.ReadFile(path)
@@ -88,9 +85,8 @@ func (pr *Probes) Watch(instances []state.Instance) error {
 	return err
 }
 
-// targets returns the instances whose policy says so, and those outside
-// Kubernetes that the file of logins names. The prober says which of them are of
-// an engine that it cannot ask.
+// targets returns the instances to probe: pods whose policy enables probes, and standalone instances in
+// the logins file. The prober itself reports unsupported engines.
 func (pr *Probes) targets(instances []state.Instance) ([]active.Target, error) {
 	var alone map[string]state.ProbeSpec
 	var err error

@@ -49,7 +49,7 @@ func (re *Resources) ReportNodes(next *state.Snapshot) error {
 		return fmt.Errorf("read topology: %w", err)
 	}
 	reserved := re.kubelet.State().Reserved
-	// What a snapshot has is not changed any more.
+	// Allocate a new slice, because published snapshots are immutable.
 	nodes := make([]state.Node, 0, len(t.Nodes))
 	for _, n := range t.Nodes {
 		s := state.Node{
@@ -70,7 +70,7 @@ func (re *Resources) ReportNodes(next *state.Snapshot) error {
 		}
 		nodes = append(nodes, s)
 	}
-	// What a newcomer could have is none of the CPUs that are kept for the system.
+	// Reserved CPUs do not count as headroom for new instances.
 	re.topology, re.nodes, re.mapped = t.Only(host.CPUsOf(t, t.NodeIDs()).Minus(reserved)), nodes, time.Now()
 	next.Nodes = nodes
 	return nil
@@ -99,8 +99,8 @@ func (re *Resources) ReportInstances(next *state.Snapshot, instances []state.Ins
 	return errors.Join(errs...)
 }
 
-// measure reads an instance's cgroup, and keeps why it could not. What the pod
-// counted is left out alone where only that cannot be read.
+// measure reads an instance's cgroup into s, and sets s.Err if that fails. A failure to read only the
+// pod's OOM count leaves the other values valid.
 func (re *Resources) measure(s *state.InstanceStatus) error {
 	g, err := re.host.Open(&s.Instance)
 	if err == nil {
@@ -114,9 +114,9 @@ func (re *Resources) measure(s *state.InstanceStatus) error {
 	return err
 }
 
-// podOOMKills reads what the pod of an instance counted, nil if it has none. The
-// cgroup of a container is right below its pod's. With the container goes its own
-// count of kills, and the server's end takes the container with it.
+// podOOMKills returns the OOM kill count of the instance's pod cgroup, or nil if there is none. The
+// container's own count is not enough: an OOM kill of the server ends the container and removes its
+// cgroup.
 func podOOMKills(g *cgroup.Group, in *state.Instance) (*int64, error) {
 	if in.PodUID == "" || host.OutsidePodCgroup(in) {
 		return nil, nil

@@ -28,12 +28,12 @@ type Usage struct {
 	surveyor *resource.Surveyor
 	// peers is the only field that other goroutines may use.
 	peers resource.PeerTracker
-	// latency is nil where neither half of it works; probes say why.
+	// latency is nil if neither the block probe nor the fsync probe works. probes has the reasons.
 	latency *bpf.IOLatency
 	probes  []state.IOProbe
-	// watched holds, by instance ID, the keys under which latency counts for the instance.
+	// watched maps instance IDs to their keys in the latency probe.
 	watched map[string][]uint64
-	// looked is when usage was last read, runs are how that fared.
+	// looked is when usage was last read, and runs holds the collector results of that read.
 	looked time.Time
 	runs   []state.Collector
 }
@@ -122,8 +122,8 @@ func ProbeDirectories() (string, error) {
 	return "uses the capability FOWNER to preserve access times", nil
 }
 
-// eachAsBefore calls take with each instance and what it was in the snapshot before. Not so
-// with one whose server or cgroup is another since: the figures of that would be taken for its own.
+// eachAsBefore calls take with the previous and the next status of each instance. It skips instances
+// whose server process or cgroup has changed, because their previous metrics no longer apply.
 func eachAsBefore(before, next *state.Snapshot, take func(old, in *state.InstanceStatus)) {
 	was := make(map[string]*state.InstanceStatus, len(before.Instances))
 	for i := range before.Instances {
@@ -137,8 +137,8 @@ func eachAsBefore(before, next *state.Snapshot, take func(old, in *state.Instanc
 	}
 }
 
-// existing returns a directory, or the nearest above it that is there: a node on
-// which only doctor ran has no state yet.
+// existing returns dir or its nearest existing ancestor. The state directory does not exist if only
+// `mooringctl doctor` has run on the node.
 func existing(dir string) string {
 	for dir != filepath.Dir(dir) {
 		if _, err := os.Stat(dir); err == nil {
@@ -169,7 +169,7 @@ func (u *Usage) open() error {
 	return nil
 }
 
-// readMachine reads the node as a whole.
+// readMachine reads the node-wide usage.
 func (u *Usage) readMachine(next *state.Snapshot) error {
 	if err := u.open(); err != nil {
 		return err
@@ -185,8 +185,7 @@ func (u *Usage) readMachine(next *state.Snapshot) error {
 	return err
 }
 
-// readInstances reads what each instance uses. What one lacks does not keep the
-// others from being read.
+// readInstances reads the usage of each instance. An error for one instance does not affect the others.
 func (u *Usage) readInstances(next *state.Snapshot) error {
 	groups := u.host.Cgroups()
 	if err := u.open(); err != nil {
@@ -223,7 +222,7 @@ func (u *Usage) readInstances(next *state.Snapshot) error {
 	return errors.Join(errs...)
 }
 
-// watch tells the latency probes which cgroups and processes belong to the instances.
+// watch configures the latency probes with the cgroups and processes of the instances.
 func (u *Usage) watch(groups *cgroup.FS, next *state.Snapshot) error {
 	if u.latency == nil {
 		return nil
@@ -279,8 +278,8 @@ func (u *Usage) readLatency(in *state.InstanceStatus) ([]state.Operation, error)
 	return out, nil
 }
 
-// groupDirs are the directories of an instance's cgroup; none where it is shared,
-// or was not the one that was found when its limits were read just now.
+// groupDirs returns the directories of an instance's cgroup. It returns nil if the cgroup is shared or
+// could not be read in this tick, for example because it was recreated.
 func groupDirs(groups *cgroup.FS, in *state.InstanceStatus) resource.Dirs {
 	if in.Cgroup.Shared != "" || in.Err != "" {
 		return nil
@@ -292,7 +291,7 @@ func groupDirs(groups *cgroup.FS, in *state.InstanceStatus) resource.Dirs {
 	return groups.Dirs(paths)
 }
 
-// ReportRunTime adds the CPU time of the latency probes to that of the statement probe, if the snapshot has that.
+// ReportRunTime adds the CPU time of the latency probes to a snapshot that reports BPF run times.
 func (u *Usage) ReportRunTime(next *state.Snapshot) error {
 	if u.latency == nil || next.Probe.RunTime == nil {
 		return nil

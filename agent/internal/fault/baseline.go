@@ -10,18 +10,16 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/reject"
 )
 
-// baseline is what a fault may touch, as it was before: lines by what they are
-// of. Only that is compared afterwards. What else a cgroup or an interface holds
-// has other writers, the kubelet and placements for two, and a difference there
-// would not be the fault's.
+// baseline records the state of everything that a fault can change, as lines of text per subject. Only
+// these subjects are compared after the rollback. The other settings of a cgroup or interface have other
+// writers, such as the kubelet and placement, so a difference there is not caused by the fault.
 type baseline map[string][]string
 
-// errTargetGone says that there is nothing left that could differ.
+// errTargetGone means that the target was removed, so there is nothing to compare.
 var errTargetGone = errors.New("the target no longer exists")
 
-// recordBaseline reads the baseline of f, before anything is done. What an agent left, a tree
-// on the interface or the cgroup of a load, and its journal does not know, is not how
-// it was: it is taken away first. The caller holds mu.
+// recordBaseline reads the baseline of f before the fault starts. It first removes what an earlier agent
+// left without a journal record, such as a qdisc tree or a load's cgroup. The caller holds mu.
 func (ma *Manager) recordBaseline(f *activeFault) error {
 	f.before = baseline{}
 	for _, c := range f.op.Changes {
@@ -42,8 +40,8 @@ func (ma *Manager) recordBaseline(f *activeFault) error {
 	return nil
 }
 
-// verify reads again what f may have touched and notes what differs. The caller
-// holds mu.
+// verify compares the current state with the baseline of f, and records differences as residue. The
+// caller holds mu.
 func (ma *Manager) verify(f *activeFault) {
 	f.Verified, f.Residue = false, nil
 	if !f.lasts() {
@@ -51,7 +49,7 @@ func (ma *Manager) verify(f *activeFault) {
 		return
 	}
 	if f.op.BootID != ma.host.BootID() {
-		// What survives the kernel was taken back, see change.Class.
+		// Changes that survive a reboot have been rolled back. See change.Class.
 		f.Verified, f.Err = true, "the node was rebooted during the fault"
 		if takesDown(f.op) {
 			f.Reason, f.Err, f.Hits = nodeStarted, "", 1
@@ -91,7 +89,7 @@ func (ma *Manager) verify(f *activeFault) {
 	}
 }
 
-// difference says in at most one line how what is differs from what was.
+// difference describes a change of state in one line. It returns nil if nothing changed.
 func difference(subject string, was, is []string) []string {
 	if slices.Equal(was, is) {
 		return nil

@@ -115,7 +115,7 @@ func ProbeSignals() (string, error) {
 	return "uses pidfd and the capability KILL", nil
 }
 
-// takesDown says whether an operation has the node go down.
+// takesDown reports whether an operation restarts or powers off the node.
 func takesDown(op *change.Operation) bool {
 	return op != nil && slices.ContainsFunc(op.Changes, func(c change.Change) bool { return c.Class == change.Machine })
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/mooring-dev/mooring/chaos"
 )
 
-// checkPages reads the target's pages where a kind has to know of them. It may wait for the
-// instance's volume, and so is for one who holds no lock.
+// checkPages checks that the target has data checksums, if the fault kind requires them. It can block on
+// the instance's volume, so the caller must hold no lock.
 func (ma *Manager) checkPages(spec chaos.Spec, podUID string) pageCheck {
 	kind, err := chaos.Find(spec.Kind)
 	if err != nil || !needsPages(kind) {
@@ -21,14 +21,13 @@ func (ma *Manager) checkPages(spec chaos.Spec, podUID string) pageCheck {
 	}
 	_, in, err := ma.snapshots.Target(spec.Instance, podUID)
 	if err != nil {
-		return pageCheck{} // which is said where the fault is planned
+		return pageCheck{} // plan reports this error
 	}
 	return pageCheck{in.MainPID, ma.inspector.checksums(&in.Instance)}
 }
 
-// checksums says why an instance could take a page that was read wrong for a right one, or
-// why that cannot be told; nil where it has checksums. Of the engines that leave the
-// choice to whoever makes the cluster, only PostgreSQL has long been made without.
+// checksums returns an error if an instance cannot detect a corrupted page, or if that is unknown. It
+// checks only PostgreSQL, the only engine whose data checksums have long been disabled by default.
 func (ins *Inspector) checksums(in *state.Instance) error {
 	if in.Engine.Wire() != state.WirePostgreSQL {
 		return nil
@@ -43,16 +42,16 @@ func (ins *Inspector) checksums(in *state.Instance) error {
 	return pageSums(control)
 }
 
-// pageCheck is what pages said of a process.
+// pageCheck is the result of checkPages for one server process.
 type pageCheck struct {
 	pid int
 	err error
 }
 
-// needsPages says whether a kind may have a server write back what it has read wrong.
+// needsPages reports whether a fault kind corrupts reads, which the server might write back to disk.
 func needsPages(kind chaos.Kind) bool { return kind.Family == chaos.IO && kind.Damage != "" }
 
-// of is what was found, as far as it is of this instance.
+// of returns the result of the check, or an error if the server has restarted since.
 func (c pageCheck) of(kind chaos.Kind, in *state.Instance) error {
 	if needsPages(kind) && c.pid != in.MainPID {
 		return errors.New("the server has just started: retry in a few seconds")
@@ -60,17 +59,17 @@ func (c pageCheck) of(kind chaos.Kind, in *state.Instance) error {
 	return c.err
 }
 
-// controlSize is PG_CONTROL_MAX_SAFE_SIZE, below which PostgreSQL keeps the contents
-// of pg_control so that they are written in one go.
+// controlSize is PG_CONTROL_MAX_SAFE_SIZE. PostgreSQL keeps the contents of pg_control within this size
+// so that writes are atomic.
 const controlSize = 512
 
-// sumsBeforeEnd says how many bytes before the CRC that ends the contents of pg_control
-// there is data_checksum_version, by the version of the file: between them is a nonce,
-// and since PostgreSQL 18 the sign of char (src/include/catalog/pg_control.h).
+// sumsBeforeEnd maps each pg_control version to the distance in bytes from data_checksum_version to the
+// final CRC. Between them are a nonce and, since PostgreSQL 18, the char signedness flag
+// (src/include/catalog/pg_control.h).
 var sumsBeforeEnd = map[uint32]int{1002: 36, 1100: 36, 1201: 36, 1300: 36, 1700: 36, 1800: 40}
 
-// pageSums looks for the checksums of data pages in the contents of pg_control. The
-// place of its CRC differs from version to version, and is where it is right.
+// pageSums returns an error unless pg_control shows that data checksums are enabled. The offset of the
+// file's CRC depends on the version, so it tries each offset until the CRC matches.
 func pageSums(control []byte) error {
 	version := binary.NativeEndian.Uint32(control[8:])
 	before, known := sumsBeforeEnd[version]

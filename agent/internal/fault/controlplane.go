@@ -16,8 +16,8 @@ type APIServer interface {
 	Reachability() pods.Reachability
 }
 
-// locateAPIServer returns where an API server is: as it says itself, and as this agent asks it. Without
-// either, a database could lose what says who leads its cluster.
+// locateAPIServer returns the addresses that the API server advertises, and the one that the agent uses.
+// It fails if none is known, because a network fault could then break a database's leader election.
 func locateAPIServer(s APIServer, own netip.AddrPort) (pods.Whereabouts, error) {
 	r := s.Reachability()
 	w := pods.Whereabouts{Service: r.Where.Service, Machines: slices.Clone(r.Where.Machines)}

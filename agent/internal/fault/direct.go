@@ -11,7 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// maxDescriptors bounds the look at a server's open files.
+// maxDescriptors limits how many open files of a server are inspected.
 const maxDescriptors = 65536
 
 // writesDirectly reports whether a process writes to a volume with O_DIRECT, and has no file open there that the
@@ -46,7 +46,7 @@ func writesDirectly(procRoot string, pid int, volume state.Device) bool {
 		case err != nil || flags&unix.O_ACCMODE == unix.O_RDONLY || !onVolume[fdinfoField(string(info), "mnt_id")]:
 		case flags&unix.O_DIRECT != 0:
 			direct = true
-		case flags&unix.O_DSYNC == 0: // with it, or with O_SYNC, the writer submits its own requests
+		case flags&unix.O_DSYNC == 0: // with O_DSYNC or O_SYNC, the process submits its own block requests
 			return false
 		}
 	}

@@ -41,7 +41,8 @@ func (limitHandler) setByOthers(c change.Change, observed []string) bool {
 	return !cgroup.Same(*c.File, observed[0], c.File.New) && !cgroup.Same(*c.File, observed[0], c.File.Old)
 }
 
-// Ended reports a limit that was overwritten. Writing it again could race with the keeper and outlast the deadline.
+// Ended reports a limit that was overwritten. Writing it again could race with the watchdog and outlast
+// the deadline.
 func (limitHandler) Ended(c change.Change) string {
 	now, err := cgroup.Read(*c.File)
 	if err != nil || cgroup.Same(*c.File, now, c.File.New) {

@@ -9,8 +9,8 @@ import (
 	"github.com/mooring-dev/mooring/bpf"
 )
 
-// clockHandler carries out changes of class Clock. A rule needs no pre-image: without its probes
-// the clock is right.
+// clockHandler applies changes of class Clock. It saves no previous state, because removing the probes
+// restores the clock.
 type clockHandler struct {
 	*bpf.ClockFaults
 	processes proc.Handler

@@ -15,8 +15,8 @@ import (
 	"github.com/mooring-dev/mooring/bpf"
 )
 
-// ioHandler carries out changes of class IO. Its programs are attached while
-// a rule is set, and go with this process.
+// ioHandler applies changes of class IO. Its BPF programs are attached while a rule exists, and detach
+// when the agent exits.
 type ioHandler struct {
 	procRoot string
 	files    peek.Files
@@ -24,8 +24,8 @@ type ioHandler struct {
 	f        *bpf.IOFaults
 }
 
-// Prepare finds the file that the rule names and loads the programs. The rule itself
-// needs no pre-image, since it is nothing but an entry in a map of this process.
+// Prepare resolves the rule's file and loads the programs. It saves no previous state, because a rule is
+// only an entry in a BPF map that the agent owns.
 func (h *ioHandler) Prepare(c *change.Change) error {
 	if c.IO.Path != "" {
 		if err := h.locate(c.IO); err != nil {
@@ -35,7 +35,7 @@ func (h *ioHandler) Prepare(c *change.Change) error {
 	return h.open()
 }
 
-// locate fills the number of the file by which the kernel knows it.
+// locate resolves the rule's path to a device and an inode number.
 func (h *ioHandler) locate(r *change.IORule) error {
 	st, err := h.files.Stat(h.procRoot, r.PID, r.Path)
 	if err != nil {
@@ -82,8 +82,8 @@ func (h *ioHandler) Apply(c change.Change) error {
 	return h.f.Set(ioUID(c), *c.IO)
 }
 
-// Revert clears the rule. In a process that never attached the programs there
-// is nothing to clear: the rule died with the process that set it.
+// Revert removes the rule. If the programs were never loaded, there is nothing to do: the rule
+// disappeared when the previous agent exited.
 func (h *ioHandler) Revert(c change.Change) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -93,7 +93,7 @@ func (h *ioHandler) Revert(c change.Change) error {
 	return h.f.Clear(ioUID(c))
 }
 
-// deactivate removes the rule and leaves the programs to detach.
+// deactivate removes the rule, and returns a function that detaches the programs.
 func (h *ioHandler) deactivate(c change.Change) (drain func() error, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -108,8 +108,8 @@ func (*ioHandler) endedWith(c change.Change, target container) bool {
 	return target.removed && c.IO.CgroupID == target.cgroupID
 }
 
-// detach takes the programs off the kernel's hooks where no rule needs them. That takes time, in
-// which no other fault's end is held up.
+// detach detaches the programs that no rule needs. That is slow, so it runs without mu and does not
+// delay the end of other faults.
 func (h *ioHandler) detach() error {
 	h.mu.Lock()
 	f := h.f
@@ -120,7 +120,7 @@ func (h *ioHandler) detach() error {
 	return f.Detach()
 }
 
-// ioUID names a rule: there is at most one at a place of a cgroup and device.
+// ioUID identifies a rule by its cgroup, device and slot (Place).
 func ioUID(c change.Change) string {
 	return fmt.Sprintf("%d/%d:%d/%d", c.IO.CgroupID, c.IO.Major, c.IO.Minor, c.IO.Place)
 }
@@ -156,7 +156,8 @@ func (h *ioHandler) Close() error {
 	return h.f.Close()
 }
 
-// observe lists the kernel's rules at the change's place in its cgroup. There are none without loaded programs.
+// observe lists the kernel's rules in the change's cgroup and slot. There are none unless the programs
+// are loaded.
 func (h *ioHandler) observe(c change.Change) (subject string, lines []string, err error) {
 	subject = fmt.Sprintf("file faults of cgroup %d", c.IO.CgroupID)
 	h.mu.Lock()

@@ -17,18 +17,18 @@ import (
 	"github.com/mooring-dev/mooring/bpf"
 )
 
-// netHandler carries out changes of class Net.
+// netHandler applies changes of class Net.
 type netHandler struct {
 	mu     sync.Mutex
 	faults *bpf.NamespaceFaults
 	// procRoot and cgroupRoot are the mount points of procfs and of the cgroup hierarchies.
 	procRoot, cgroupRoot string
-	// spared returns the addresses, and single ports at others, with which no fault disturbs
-	// an instance; nil where there are none.
+	// spared returns the addresses and the address-port pairs that faults must not affect. It is nil if
+	// nothing is excluded.
 	spared func() ([]netip.Addr, []netip.AddrPort, error)
-	// statements resolves the prepared forms of a chosen statement.
+	// statements finds the prepared statements that match a fault's pattern.
 	statements Statements
-	// chosen are the statements that faults are for.
+	// chosen holds the statement patterns of active faults.
 	chosen map[netPlace]chosen
 }
 
@@ -39,7 +39,7 @@ func newNetHandler(h *host.Host, statements Statements) *netHandler {
 	}
 }
 
-// netPlace is where a network fault is: an instance can have several.
+// netPlace identifies a network fault by target and slot. An instance can have several faults.
 type netPlace struct {
 	where string
 	place int
@@ -47,7 +47,8 @@ type netPlace struct {
 
 func placeOf(r *change.NetRule) netPlace { return netPlace{r.Where(), r.Place} }
 
-// Prepare fills the cgroup directory and the addresses to spare, and checks that the rule can apply in full.
+// Prepare sets the rule's cgroup directory and excluded addresses, and checks that the rule can apply in
+// full.
 func (h *netHandler) Prepare(c *change.Change) error {
 	if s := c.Net.Sockets; s != nil {
 		s.Dir = socketCgroup(h.cgroupRoot, s)
@@ -75,8 +76,7 @@ func socketCgroup(root string, s *change.NetSockets) string {
 	return filepath.Join(root, s.Path)
 }
 
-// spare fills the addresses and ports that the rule leaves alone, and refuses one that is
-// for nobody else.
+// spare sets the rule's excluded addresses and ports. It rejects a rule whose peers are all excluded.
 func (h *netHandler) spare(r *change.NetRule) error {
 	if h.spared == nil {
 		return nil
@@ -91,7 +91,7 @@ func (h *netHandler) spare(r *change.NetRule) error {
 	return nil
 }
 
-// disturbs says whether anything that passes between an instance and a peer is not spared.
+// disturbs reports whether the rule affects any traffic with a peer after the exclusions.
 func disturbs(r *change.NetRule, peer netip.Prefix) bool {
 	switch {
 	case !peer.IsSingleIP():
@@ -123,8 +123,8 @@ func (h *netHandler) Revert(c change.Change) error {
 	h.mu.Lock()
 	delete(h.chosen, placeOf(c.Net))
 	h.mu.Unlock()
-	// Remove waits for packets under way; the leases of other rules must not
-	// run out meanwhile.
+	// Remove waits for packets in flight. Renew first, so that the leases of other rules do not expire
+	// meanwhile.
 	return errors.Join(h.faults.Renew(bpf.Lease), h.faults.Remove(*c.Net))
 }
 
@@ -137,8 +137,8 @@ func removeFromHostLink(r *change.NetRule) error {
 	return errors.Join(f.Remove(*r), f.Close())
 }
 
-// deactivate has a fault disturb no packet any more; Revert is still to come. drain then waits for the
-// packets that the fault has delayed, and holds up no other fault.
+// deactivate stops a fault from affecting new packets, ahead of Revert. drain waits for the packets that
+// are already delayed, without blocking other faults.
 func (h *netHandler) deactivate(c change.Change) (drain func() error, err error) {
 	rule := *c.Net
 	return func() error { h.faults.Drain(rule); return nil }, h.faults.Shut(rule)
@@ -166,7 +166,7 @@ func (h *netHandler) endedWith(c change.Change, target container) bool {
 // Ended returns why a rule no longer covers all of its traffic, or "".
 func (h *netHandler) Ended(c change.Change) string { return h.faults.Ended(*c.Net) }
 
-// Hits returns how many packets the rule took hold of.
+// Hits returns the number of packets that the rule affected.
 func (h *netHandler) Hits(c change.Change) (uint64, error) { return h.faults.Hits(*c.Net) }
 
 // Renew extends the lease of all armed rules, and applies them to new interfaces and prepared statements.
@@ -180,13 +180,13 @@ func (h *netHandler) Renew(lease time.Duration) error {
 // Close ends all faults and unloads their programs.
 func (h *netHandler) Close() error { return h.faults.Close() }
 
-// chosen is the statement that a network fault is for.
+// chosen is the statement pattern of a network fault.
 type chosen struct {
 	rule      change.NetRule
 	automaton *request.Automaton
 }
 
-// choose notes the statement of a rule, if it has one. The caller holds mu.
+// choose compiles and stores the rule's statement pattern, if it has one. The caller holds mu.
 func (h *netHandler) choose(r *change.NetRule) error {
 	if r.Statement == "" {
 		return nil
@@ -204,8 +204,8 @@ func (h *netHandler) choose(r *change.NetRule) error {
 	return nil
 }
 
-// follow tells the kernel, for the faults at these places, what clients have prepared the chosen
-// statements as, which grows with each new connection. The caller holds mu.
+// follow sends the kernel the prepared statements that match the patterns of the given faults. Each new
+// connection can prepare more. The caller holds mu.
 func (h *netHandler) follow(places ...netPlace) error {
 	var errs []error
 	for _, at := range places {

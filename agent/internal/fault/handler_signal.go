@@ -14,20 +14,19 @@ import (
 	"github.com/mooring-dev/mooring/agent/proc"
 )
 
-// signalHandler carries out changes of class Signal. A process is held by a
-// descriptor from before it is looked at until it was signalled: no other one can
-// have its number meanwhile.
+// signalHandler applies changes of class Signal. It holds a pidfd from the identity check until the
+// signal is sent, so a reused PID cannot receive the signal.
 type signalHandler struct{ proc string }
 
-// Prepare checks that the process is there, that it may be signalled and that the
-// signal would reach it.
+// Prepare checks that the process exists, that the agent may signal it, and that it would not ignore the
+// signal.
 func (h signalHandler) Prepare(c *change.Change) error {
 	fd, err := h.open(c.Signal)
 	if err != nil {
 		return err
 	}
 	defer unix.Close(fd)
-	// Signal 0 is none: the kernel checks everything and sends nothing.
+	// With signal 0, the kernel runs its checks but sends nothing.
 	if err := unix.PidfdSendSignal(fd, 0, nil, 0); err != nil {
 		return explainSignal(c.Signal, err)
 	}
@@ -43,13 +42,13 @@ func (h signalHandler) Apply(c change.Change) error {
 	return explainSignal(c.Signal, unix.PidfdSendSignal(fd, unix.SignalNum("SIG"+c.Signal.Signal), nil, 0))
 }
 
-// Hits counts the one signal.
+// Hits returns 1, because the signal is sent once.
 func (signalHandler) Hits(change.Change) (uint64, error) { return 1, nil }
 
-// Revert has nothing to do: a signal cannot be taken back.
+// Revert does nothing, because a signal cannot be undone.
 func (h signalHandler) Revert(change.Change) error { return nil }
 
-// open returns a descriptor of the process, which the caller closes.
+// open returns a pidfd of the process, which the caller closes.
 func (h signalHandler) open(s *change.SignalSent) (int, error) {
 	if unix.SignalNum("SIG"+s.Signal) == 0 {
 		return -1, fmt.Errorf("unknown signal %q", s.Signal)
@@ -68,9 +67,8 @@ func (h signalHandler) open(s *change.SignalSent) (int, error) {
 	return fd, nil
 }
 
-// heeded refuses a signal that the process would never notice: one that it ignores,
-// and any but KILL that it does not handle when it is the first process of its pid
-// namespace (sig_task_ignored in kernel/signal.c).
+// heeded rejects a signal that the process ignores. If the process is PID 1 of its namespace, the kernel
+// also discards every signal without a handler, except KILL (sig_task_ignored in kernel/signal.c).
 func (h signalHandler) heeded(s *change.SignalSent) error {
 	if s.Signal == "KILL" {
 		return nil

@@ -48,7 +48,8 @@ func NewHandlers(h *host.Host, files cgroup.Files, loads *load.Handler, services
 		clocks: clockHandler{bpf.NewClockFaults(h.ProcRoot()), processes},
 	}
 	ha.byClass = map[change.Class]change.Handler{
-		// A fault can last for an hour. A limit that another process sets meanwhile stays.
+		// A fault can last for an hour, so the rollback preserves a limit that another process sets
+		// meanwhile.
 		change.File:    limitHandler{Files: cgroup.Files{Yield: true, Write: files.Write}},
 		change.Freeze:  freezeHandler{Files: files},
 		change.Stall:   stallHandler{keeper.Stalls{Dir: keeperDir(h)}},
@@ -114,8 +115,8 @@ func (ha *Handlers) Close() error {
 	return errors.Join(ha.net.Close(), ha.io.Close(), ha.clocks.Close(), ha.load.Close())
 }
 
-// renewLeases keeps the kernel applying what one handler armed for as long as
-// this process lives and is not stuck.
+// renewLeases periodically renews the leases of one handler. If the agent exits or hangs, the kernel
+// stops applying the rules.
 func (ha *Handlers) renewLeases(ctx context.Context, renew func(lease time.Duration) error) {
 	t := time.NewTicker(bpf.Lease / 3)
 	defer t.Stop()

@@ -23,7 +23,7 @@ type historyEntry struct {
 	Asked requestKey  `json:"asked,omitzero"`
 }
 
-// meta is what the agent keeps of a fault in the journal beside its changes.
+// meta is the fault metadata that the journal stores with the changes.
 type meta struct {
 	Fault  state.Fault `json:"fault"`
 	Asked  requestKey  `json:"asked,omitzero"`
@@ -34,18 +34,18 @@ func (f *activeFault) meta() (json.RawMessage, error) {
 	return json.Marshal(meta{Fault: f.Fault, Asked: f.asked, Before: f.before})
 }
 
-// isFault tells a fault's operation from a placement or size.
+// isFault reports whether an operation is a fault, as opposed to a placement or resize.
 func isFault(op *change.Operation) bool {
 	var m meta
 	return json.Unmarshal(op.Meta, &m) == nil && m.Fault.UID != ""
 }
 
-// adopt puts a fault that was undone at start into the snapshot. The caller
+// adopt adds a recovered fault to the fault table. If err is set, its rollback is retried. The caller
 // holds mu.
 func (ma *Manager) adopt(op *change.Operation, reason string, err error) {
 	var m meta
 	if json.Unmarshal(op.Meta, &m) != nil {
-		return // recover has asked isFault
+		return // not expected: Recover has checked isFault
 	}
 	f := &activeFault{Fault: m.Fault, asked: m.Asked, before: m.Before, op: op}
 	ma.faults[op.ID] = f
@@ -61,9 +61,8 @@ func (ma *Manager) adopt(op *change.Operation, reason string, err error) {
 	ma.verify(f)
 }
 
-// adoptAll puts what recovery undid of the records, and what it could not,
-// into the snapshot and the history. It takes mu: the retries of what came
-// before may already be under way.
+// adoptAll adds recovered faults to the fault table and the history, whether or not their rollback
+// succeeded. It takes mu, because retries for faults adopted earlier may already be running.
 func (ma *Manager) adoptAll(records [][]byte, undone []*change.Operation) {
 	if len(records) == 0 {
 		return
@@ -78,8 +77,7 @@ func (ma *Manager) adoptAll(records [][]byte, undone []*change.Operation) {
 	ma.saveHistory()
 }
 
-// adoptStuck keeps trying to undo what recovery could not. The caller holds
-// mu.
+// adoptStuck schedules retries for the faults that recovery could not roll back. The caller holds mu.
 func (ma *Manager) adoptStuck(records [][]byte, undone []*change.Operation) {
 	for _, r := range records {
 		op, err := change.Decode(r)
@@ -93,7 +91,7 @@ func (ma *Manager) adoptStuck(records [][]byte, undone []*change.Operation) {
 	}
 }
 
-// conclude notes that a fault is over, as the last one so far. The caller holds mu.
+// conclude marks a fault as ended and assigns its sequence number. The caller holds mu.
 func (ma *Manager) conclude(f *activeFault, reason string) {
 	ma.concluded++
 	f.Phase, f.Reason, f.Ended, f.order = state.FaultEnded, reason, time.Now(), ma.concluded
@@ -109,8 +107,8 @@ func (ma *Manager) pruneHistory() {
 	}
 }
 
-// ended lists the faults that are over, in the order in which they ended, which their times
-// do not tell once the clock was set back. The caller holds mu.
+// ended lists the ended faults, oldest first. It sorts by sequence number, because the wall clock can be
+// set back. The caller holds mu.
 func (ma *Manager) ended() []*activeFault {
 	var ended []*activeFault
 	for _, f := range ma.faults {
@@ -124,11 +122,9 @@ func (ma *Manager) ended() []*activeFault {
 
 func (ma *Manager) historyFile() string { return filepath.Join(ma.host.StateDir(), "faults.json") }
 
-// saveHistory writes down which faults are over, and which are not. The next
-// agent must know: a controller that repeats a request would otherwise begin a
-// fault again that ended with this one. Those in force are listed from their
-// beginning on, since this process may be killed between the end of one, when the
-// journal lets go of it, and the writing down of that. The caller holds mu.
+// saveHistory saves all faults, so that a repeated request cannot restart an ended fault after an agent
+// restart. It includes starting and active faults, because the agent can be killed after a fault leaves
+// the journal but before its end is saved here. The caller holds mu.
 func (ma *Manager) saveHistory(beginning ...*activeFault) {
 	ma.pruneHistory()
 	var all []historyEntry
@@ -152,8 +148,8 @@ func (ma *Manager) saveHistory(beginning ...*activeFault) {
 	}
 }
 
-// loadHistory reads the history, before anything is recovered. A file that cannot be
-// read costs the record of what was, and nothing else.
+// loadHistory reads the fault history before recovery. An unreadable file loses only the history;
+// rollbacks use the journal.
 func (ma *Manager) loadHistory() error {
 	data, err := os.ReadFile(ma.historyFile())
 	if errors.Is(err, os.ErrNotExist) {
@@ -170,7 +166,7 @@ func (ma *Manager) loadHistory() error {
 		ma.concluded++
 		f := &activeFault{Fault: p.Fault, asked: p.Asked, order: ma.concluded}
 		if f.Phase != state.FaultEnded {
-			// What the journal still has of it takes its place.
+			// If the journal still has this fault, recovery replaces this entry.
 			ma.conclude(f, "recovered")
 			f.Verified = false
 			f.Err = "the agent was killed while this fault was starting or ending: the fault has ended, but its rollback was not verified"

@@ -20,24 +20,25 @@ type requestKey struct {
 }
 
 const (
-	// minLease leaves room for a request that comes a second late, maxLease
-	// is as long as a controller may be away for nothing.
+	// minLease tolerates a renewal that is one second late. maxLease is the longest controller outage
+	// that a fault can survive.
 	minLease, maxLease = 3 * time.Second, 10 * time.Minute
-	// keeperGrace is how long after the end of a lease the keeper waits for
-	// the agent, which ends the fault at once when it lives.
+	// keeperGrace is how long the watchdog waits after a lease expires. A running agent ends the fault
+	// first.
 	keeperGrace = 2 * time.Second
-	// lookAgain bounds a wait: Go's timers stand still while the machine
-	// sleeps, and deadlines do not.
+	// lookAgain is the maximum time between expiry checks. Go timers pause while the machine is
+	// suspended, but deadlines do not.
 	lookAgain = time.Second
-	// containerEnded is the reason of a fault that its instance's container took with it.
+	// containerEnded is the reason of a fault that ended because its target container exited.
 	containerEnded = "container ended"
-	// containerEnds is how long the other processes of a container are given to end with its
-	// server, before a load that did is said to have ended for another reason.
+	// containerEnds is how long the agent waits for the container to exit after a fault ends by itself.
+	// The other processes exit later than the server. If the container keeps running, the reason is
+	// reasonEndedEarly.
 	containerEnds = 3 * time.Second
 )
 
-// sameEnd says whether a repeated request means the same end: the same duration,
-// or the same moment, with a duration that says what is left.
+// sameEnd reports whether a repeated request has the same duration or the same NotAfter time. In the
+// second case its duration is the remaining time, and can differ.
 func (a requestKey) sameEnd(d time.Duration, notAfter time.Time) bool {
 	return a.Duration == 0 || a.Duration == d || !notAfter.IsZero() && a.NotAfter.Equal(notAfter)
 }
@@ -49,8 +50,7 @@ func validLease(d time.Duration) error {
 	return nil
 }
 
-// lease makes the lease of f last from now; 0 leaves it as it is. The caller
-// holds mu.
+// lease sets the lease of f to expire d from now. It does nothing if d is 0. The caller holds mu.
 func (ma *Manager) lease(f *activeFault, d time.Duration) {
 	if d == 0 {
 		return
@@ -60,9 +60,8 @@ func (ma *Manager) lease(f *activeFault, d time.Duration) {
 	f.LeaseUntil = time.Now().Add(d)
 }
 
-// renew extends the lease of an active fault. One that has run out is not
-// renewed: the fault is over then, whether or not the timer has noticed. The
-// caller holds mu.
+// renew extends the lease of an active fault. If the fault has already expired, renew ends it, even if
+// its timer has not fired yet. The caller holds mu.
 func (ma *Manager) renew(f *activeFault, d time.Duration) error {
 	if f.Phase != state.FaultActive {
 		return nil
@@ -81,15 +80,15 @@ func (ma *Manager) renew(f *activeFault, d time.Duration) error {
 		return nil
 	}
 	if err := keeper.Extend(keeperDir(ma.host), f.UID, f.keeperDeadline()); err != nil {
-		// The keeper will act too early, and the agent must not go on to say that
-		// the fault is active.
+		// The watchdog would roll the fault back while the agent still reports it as active, so end it
+		// now.
 		ma.finish(f, "lease")
 		return fmt.Errorf("cannot renew the lease of fault %q, so the fault was stopped: %w", f.UID, err)
 	}
 	return nil
 }
 
-// expired returns the reason for which f is over by now, "" while it is not.
+// expired returns the reason why f must end now, or "" if it continues.
 func (ma *Manager) expired(f *activeFault) string {
 	now := ma.host.Uptime()
 	switch {
@@ -108,14 +107,13 @@ func (ma *Manager) expired(f *activeFault) string {
 		}
 	}
 	if now >= f.op.Deadline {
-		return "deadline" // whatever was thought of it before
+		return "deadline" // even if the fault earlier appeared to have ended by itself
 	}
 	return ""
 }
 
-// goneWithContainer says whether the container that f was done to has ended, and all of f
-// with it: to the kernel the next one is another. What was done to its pod, its disk or its
-// node goes on.
+// goneWithContainer reports whether the target container has exited and all changes of f ended with it.
+// They do not apply to a restarted container. Changes to the pod, the disk or the node stay active.
 func (ma *Manager) goneWithContainer(f *activeFault) bool {
 	g, err := ma.host.Open(&f.on)
 	current := container{cgroupID: f.on.Cgroup.ID, removed: errors.Is(err, cgroup.ErrGone), group: g}
@@ -127,8 +125,7 @@ func (ma *Manager) goneWithContainer(f *activeFault) bool {
 	return true
 }
 
-// schedule has f looked at when its deadline or its lease comes. The caller
-// holds mu.
+// schedule sets the timer for the next expiry check of f. The caller holds mu.
 func (ma *Manager) schedule(f *activeFault) {
 	left := f.op.Deadline - ma.host.Uptime()
 	if f.leaseUntil != 0 {
@@ -138,14 +135,15 @@ func (ma *Manager) schedule(f *activeFault) {
 	f.timer = time.AfterFunc(min(max(left, 0), lookAgain), func() { ma.poll(uid) })
 }
 
-// poll ends a fault that is over and comes back to one that is not.
+// poll ends a fault if it has expired, and otherwise schedules the next check.
 func (ma *Manager) poll(uid string) {
 	if reason := ma.checkExpiry(uid); reason != "" {
 		ma.end(uid, reason)
 	}
 }
 
-// checkExpiry returns why a fault is over, and has one looked at again that is not.
+// checkExpiry returns why a fault has expired. If it has not, checkExpiry schedules the next check and
+// returns "".
 func (ma *Manager) checkExpiry(uid string) (reason string) {
 	ma.mu.Lock()
 	defer ma.mu.Unlock()
@@ -159,8 +157,8 @@ func (ma *Manager) checkExpiry(uid string) (reason string) {
 	return reason
 }
 
-// endedEarly says why a load, or a process that hangs, is over already, "" while it is not and for
-// other faults.
+// endedEarly returns why a change of f has ended by itself, such as a load process that exited. It
+// returns "" if none has.
 func (ha *Handlers) endedEarly(f *activeFault) string {
 	for _, c := range f.op.Changes {
 		if h, ok := ha.Of(c.Class).(earlyEnder); ok {
@@ -172,7 +170,7 @@ func (ha *Handlers) endedEarly(f *activeFault) string {
 	return ""
 }
 
-// failed says how many statements of a fault had an error for an answer, "" for none.
+// failed describes how many statements of a load fault failed, or returns "" if none did.
 func (ha *Handlers) failed(f *activeFault) string {
 	for _, c := range f.op.Changes {
 		if c.Class != change.Load {

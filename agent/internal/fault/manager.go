@@ -19,16 +19,16 @@ import (
 const (
 	// keepEnded is how many ended faults stay in the snapshot.
 	keepEnded = 64
-	// keepWithdrawn is how many withdrawals of unknown faults are remembered.
+	// keepWithdrawn is how many stop requests for unknown faults are remembered.
 	keepWithdrawn = 256
-	// startFailed is the reason of a fault that never came into force.
+	// startFailed is the reason of a fault that never became active.
 	startFailed = "start failed"
-	// nodeStarted is the reason of a fault that took the node down.
+	// nodeStarted is the reason of a fault that restarted or powered off the node.
 	nodeStarted = "node started"
-	// reasonEndedEarly is the reason of a fault that the kernel, or the instance, ended
-	// before its time.
+	// reasonEndedEarly is the reason of a fault that the kernel or the instance ended before the
+	// deadline.
 	reasonEndedEarly = "ended early"
-	// retryUndo is how long an undo that failed waits for its next attempt.
+	// retryUndo is the delay before a failed rollback is retried.
 	retryUndo = 5 * time.Second
 )
 
@@ -36,25 +36,26 @@ const (
 type activeFault struct {
 	state.Fault
 	asked requestKey
-	// op is nil for one that had ended before this process began, and for one that it does not
-	// understand.
+	// op is nil if the fault ended before this agent started, or if its journal record cannot be
+	// decoded.
 	op *change.Operation
-	// on is the instance as it was found; op hits no container that comes after it.
+	// on is the instance at the time of injection. The fault does not apply to a restarted container.
 	on state.Instance
-	// lock is that of the instance's cgroup, one for all its faults; nil when it has ended.
+	// lock is the lock of the instance's cgroup, shared by all its faults. It is nil after the fault
+	// ends.
 	lock *cgroup.Lock
-	// before is what op may touch, as it was.
+	// before is the state of the target before the fault.
 	before baseline
-	// counted is how often the kernel had held the instance to the limits of op
-	// before; nil where this process did not begin the fault.
+	// counted holds the kernel's limit-hit counters at the start of the fault. It is nil if a previous
+	// agent started the fault.
 	counted map[string]uint64
-	// leaseUntil is CLOCK_BOOTTIME; 0 where asked.Lease is.
+	// leaseUntil is when the lease expires (CLOCK_BOOTTIME), or 0 without a lease.
 	leaseUntil time.Duration
-	// overSince is CLOCK_BOOTTIME when it was found over before its time; 0 while it is not.
+	// overSince is when the agent noticed that the fault had ended by itself (CLOCK_BOOTTIME), or 0.
 	overSince time.Duration
-	// order is its place among the faults that are over.
+	// order is the fault's sequence number among the ended faults.
 	order int
-	// timer has the fault looked at next; nil when it has ended.
+	// timer triggers the next expiry check or rollback attempt. It is nil after the fault ends.
 	timer *time.Timer
 }
 
@@ -157,7 +158,7 @@ func (ma *Manager) Unfinished() []state.Fault {
 	return ma.activeFaults()
 }
 
-// activeFaults lists what has not ended, by uid. The caller holds mu.
+// activeFaults lists the faults that have not ended, sorted by UID. The caller holds mu.
 func (ma *Manager) activeFaults() []state.Fault {
 	var out []state.Fault
 	for _, uid := range slices.Sorted(maps.Keys(ma.faults)) {
@@ -200,7 +201,7 @@ func (f *activeFault) planLines() []string {
 	return out
 }
 
-// lasts says whether f stays in force until it is undone.
+// lasts reports whether f stays active until it is rolled back.
 func (f *activeFault) lasts() bool {
 	return slices.ContainsFunc(f.op.Changes, func(c change.Change) bool { return c.Class.Lasts() })
 }

@@ -48,16 +48,16 @@ func (ma *Manager) Recover(records []journal.Record) (settings [][]byte, err err
 	return settings, errors.Join(errs...)
 }
 
-// skipRecord says of a record that this version does not understand that what it is about may be in
-// force. A fault is stuck then, which is more than the history tells, until the time of its keeper is
-// over, too: else it would be in the way of everything for good.
+// skipRecord handles a journal record that this version cannot decode, and warns that its changes might
+// be active. If it is a fault, the fault is reported as stuck, regardless of the saved history. It
+// counts as ended after its watchdog has expired, so that it does not block other operations forever.
 func (ma *Manager) skipRecord(id string, data []byte, why error) error {
 	why = fmt.Errorf("journal record %q was skipped, and its changes might still be active: run the agent version that wrote it, or a newer one: %w", id, why)
 	ma.mu.Lock()
 	defer ma.mu.Unlock()
 	ma.skipped = append(ma.skipped, format.OneLine(why))
 	var op change.Operation
-	_ = json.Unmarshal(data, &op) // as far as it goes: what is wrong is known
+	_ = json.Unmarshal(data, &op) // best effort; the decoding error is already known
 	var m meta
 	if json.Unmarshal(op.Meta, &m) != nil || m.Fault.UID != id {
 		return why
@@ -78,8 +78,9 @@ func (ma *Manager) skipRecord(id string, data []byte, why error) error {
 	return why
 }
 
-// stuck says whether a fault is still to be undone by this process, which is none that it does not
-// understand: its keeper may be gone, and what the marker tells can be restored.
+// stuck reports whether this agent is still retrying the rollback of a fault. It returns false for a
+// record that cannot be decoded, so that keeper.Sweep can restore the values from the marker file if the
+// watchdog has died.
 func (ma *Manager) stuck(uid string) bool {
 	ma.mu.Lock()
 	defer ma.mu.Unlock()

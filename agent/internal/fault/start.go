@@ -30,7 +30,7 @@ func (ma *Manager) Start(ctx context.Context, spec chaos.Spec, o Options) (*stat
 	return f, changes, nil
 }
 
-// start is StartFault but for what a database server is waited for.
+// start is like Start, but does not wait for the fault's database sessions to log in.
 func (ma *Manager) start(ctx context.Context, spec chaos.Spec, o Options) (*state.Fault, []string, error) {
 	if err := errors.Join(validUID(spec.UID), validLease(o.Lease)); err != nil {
 		return nil, nil, reject.Invalid(err)
@@ -66,8 +66,8 @@ func (ma *Manager) start(ctx context.Context, spec chaos.Spec, o Options) (*stat
 	return &out, f.planLines(), nil
 }
 
-// awaitCleanup waits for what a request would else wait for with mu, and all other faults with it:
-// the end of its own fault where that is over, and programs that are leaving the hooks it needs.
+// awaitCleanup does slow cleanup before start takes mu, so that it does not block other faults. It ends
+// an expired fault with the same UID, and waits for I/O fault programs to detach.
 func (ma *Manager) awaitCleanup(spec chaos.Spec) {
 	reason := ""
 	ma.mu.Lock()
@@ -79,13 +79,12 @@ func (ma *Manager) awaitCleanup(spec chaos.Spec) {
 		ma.end(spec.UID, reason)
 	}
 	if k, _ := chaos.Find(spec.Kind); k.Family == chaos.IO || k.Family == chaos.Start {
-		_ = ma.handlers.io.detach() // whoever began that tells of it
+		_ = ma.handlers.io.detach() // the rollback that started the detach logs any error
 	}
 }
 
-// repeat answers a request whose uid is already there: the same again is
-// idempotent and renews the lease, anything else is a mistake. The caller holds
-// mu.
+// repeat handles a request with a known UID. An identical request renews the lease, and a different one
+// is rejected. The caller holds mu.
 func (ma *Manager) repeat(f *activeFault, spec chaos.Spec, o Options) (*state.Fault, []string, error) {
 	same := f.Kind == spec.Kind && (f.Instance == spec.Instance || f.asked.Instance == spec.Instance) && maps.Equal(f.Params, spec.Params)
 	if !same || !f.asked.sameEnd(spec.Duration, o.NotAfter) {
@@ -106,8 +105,7 @@ func (ma *Manager) repeat(f *activeFault, spec chaos.Spec, o Options) (*state.Fa
 	return &out, f.planLines(), nil
 }
 
-// plan resolves the target and says what the fault comes down to there. The
-// caller holds mu.
+// plan resolves the target and computes the fault's changes. The caller holds mu.
 func (ma *Manager) plan(spec chaos.Spec, o Options) (*activeFault, error) {
 	asked := requestKey{Instance: spec.Instance, Duration: spec.Duration, NotAfter: o.NotAfter, Lease: o.Lease}
 	snap, in, err := ma.snapshots.Target(spec.Instance, o.PodUID)
@@ -159,8 +157,8 @@ func (ma *Manager) plan(spec chaos.Spec, o Options) (*activeFault, error) {
 	return f, nil
 }
 
-// unlimited says whether an instance has a CPU limit from a fault alone, which may end before
-// another one does. The caller holds mu.
+// unlimited reports whether an instance has a CPU limit only because of a fault. Other faults must not
+// rely on that limit, because it can end first. The caller holds mu.
 func (ma *Manager) unlimited(id string) bool {
 	for _, f := range ma.faults {
 		if f.Instance != id || f.Kind != "cpu-throttle" || f.Phase == state.FaultEnded || f.op == nil {
@@ -173,8 +171,8 @@ func (ma *Manager) unlimited(id string) bool {
 	return false
 }
 
-// planAlongside plans a fault with those in mind that are in force, and gives its changes places
-// that they leave free. The caller holds mu.
+// planAlongside plans a fault, checks it against the active faults, and assigns free rule slots to its
+// changes. The caller holds mu.
 func (ma *Manager) planAlongside(spec chaos.Spec, aim chaos.Target, caps func(string) state.Capability, now time.Duration) ([]change.Change, error) {
 	changes, err := chaos.Plan(spec, aim, ma.activeFaults(), caps, now)
 	if err != nil {
@@ -194,7 +192,7 @@ func (ma *Manager) planAlongside(spec chaos.Spec, aim chaos.Target, caps func(st
 	return changes, nil
 }
 
-// launch prepares f and, unless this is a dry run, begins it. The caller holds mu.
+// launch prepares f and injects it, unless this is a dry run. The caller holds mu.
 func (ma *Manager) launch(ctx context.Context, f *activeFault, dryRun bool) error {
 	if err := ma.lockCgroup(f); err != nil {
 		return err
@@ -216,8 +214,7 @@ func (ma *Manager) launch(ctx context.Context, f *activeFault, dryRun bool) erro
 	return ma.inject(ctx, f)
 }
 
-// inject notes how the target is, arms the undo, then the fault. The caller
-// holds mu.
+// inject records the baseline, arms the watchdog and then applies the fault. The caller holds mu.
 func (ma *Manager) inject(ctx context.Context, f *activeFault) error {
 	if err := ma.recordBaseline(f); err != nil {
 		return err
@@ -237,14 +234,14 @@ func (ma *Manager) inject(ctx context.Context, f *activeFault) error {
 	}
 	ma.saveHistory(f)
 	uid := f.UID
-	// The executor looks at ctx before each change: past the deadline, when
-	// the undo may already have been and gone, nothing is applied.
+	// The executor checks ctx before each change. Nothing may be applied after the deadline, when the
+	// watchdog might already have run.
 	ctx, cancel := context.WithTimeout(ctx, f.op.Deadline-ma.host.Uptime())
 	defer cancel()
 	if err := ma.executor.Apply(ctx, f.op, f.lasts()); err != nil {
 		err = fmt.Errorf("start %s on %q: %w", f.Kind, f.Instance, reject.Conflict(err))
 		if errors.Is(err, change.ErrOpen) {
-			// Part of it may be in force: keep the keeper and try again.
+			// The fault might be partly active. Keep the watchdog and retry the rollback.
 			f.Phase, f.Err = state.FaultStuck, err.Error()
 			ma.faults[uid] = f
 			f.timer = time.AfterFunc(retryUndo, func() { ma.end(uid, startFailed) })
@@ -257,7 +254,7 @@ func (ma *Manager) inject(ctx context.Context, f *activeFault) error {
 	if f.lasts() {
 		ma.schedule(f)
 	} else {
-		// Nothing is left to be undone, and nothing to be compared.
+		// A one-shot fault has nothing to roll back or verify.
 		ma.conclude(f, "done")
 		f.Hits = 1
 		ma.saveHistory()
@@ -269,9 +266,8 @@ func (ma *Manager) inject(ctx context.Context, f *activeFault) error {
 	return nil
 }
 
-// awaitLogin waits until the sessions of a fault were let in and answered, and ends the
-// fault where they are not. It does not hold mu meanwhile: a server that does not
-// answer is to hold up no other instance's faults.
+// awaitLogin waits until a fault's database sessions have logged in and received a response. It ends the
+// fault if they fail. It waits without mu, so that an unresponsive server does not block other faults.
 func (ma *Manager) awaitLogin(uid string) error {
 	ma.mu.Lock()
 	f := ma.faults[uid]
@@ -279,7 +275,7 @@ func (ma *Manager) awaitLogin(uid string) error {
 		ma.mu.Unlock()
 		return nil
 	}
-	changes := f.op.Changes // which stay as they are once they were applied
+	changes := f.op.Changes // immutable after they are applied
 	ma.mu.Unlock()
 	for _, c := range changes {
 		if c.Class != change.Load {
@@ -301,9 +297,9 @@ func (ma *Manager) awaitLogin(uid string) error {
 	return nil
 }
 
-// lockCgroup keeps the faults of other agents off the instance of f until admit. Two agents with one
-// state folder do not start; with two, each would note what the other has done as how things were,
-// and put that back at its end. The caller holds mu.
+// lockCgroup prevents other agents from injecting faults into the target of f until unlockCgroup. Two
+// agents can run on a node if their state directories differ. Each could then record the other's fault
+// as the original state, and restore it later. The caller holds mu.
 func (ma *Manager) lockCgroup(f *activeFault) error {
 	for _, other := range ma.faults {
 		if other.lock != nil && other.on.Cgroup.ID == f.on.Cgroup.ID {
@@ -313,7 +309,8 @@ func (ma *Manager) lockCgroup(f *activeFault) error {
 	}
 	g, err := ma.host.Open(&f.on)
 	if err != nil {
-		// Such as one without the controllers of version 1: a fault that needs it was refused by its plan.
+		// For example, cgroup v1 controllers are missing. Planning has already rejected faults that need
+		// the cgroup.
 		return nil
 	}
 	if f.lock, err = g.Lock(); errors.Is(err, cgroup.ErrLocked) {
@@ -325,8 +322,8 @@ func (ma *Manager) lockCgroup(f *activeFault) error {
 	return nil
 }
 
-// unlockCgroup ends what exclude began, unless another fault on the instance goes on. The caller holds
-// mu.
+// unlockCgroup releases the lock from lockCgroup, unless another fault on the instance shares it. The
+// caller holds mu.
 func (ma *Manager) unlockCgroup(f *activeFault) {
 	lock := f.lock
 	if lock == nil {
@@ -343,7 +340,7 @@ func (ma *Manager) unlockCgroup(f *activeFault) {
 	}
 }
 
-// validUID accepts what can also name a file: the keeper's marker bears it.
+// validUID checks that a UID is safe as a file name, because it names the watchdog's marker file.
 func validUID(uid string) error {
 	if uid == "" || len(uid) > 128 || uid[0] == '.' || uid[0] == '-' {
 		return fmt.Errorf("uid %q must have 1 to 128 characters and start with a letter or digit", uid)

@@ -20,7 +20,7 @@ func (ma *Manager) Stop(uid string) (*state.Fault, error) {
 	ma.mu.Lock()
 	f, ok := ma.faults[uid]
 	if !ok && !slices.Contains(ma.withdrawn, uid) {
-		// Its request may still be under way, and is not to begin it any more.
+		// The start request might still be in flight. Remember the UID to reject it.
 		ma.withdrawn = append(ma.withdrawn, uid)
 		ma.withdrawn = ma.withdrawn[max(0, len(ma.withdrawn)-keepWithdrawn):]
 	}
@@ -41,8 +41,8 @@ func (ma *Manager) Stop(uid string) (*state.Fault, error) {
 	return &out, nil
 }
 
-// end undoes a fault and verifies it. An undo that fails is tried again until
-// it succeeds; the kernel has let go of what it can by itself long before.
+// end rolls back a fault and verifies the result. A failed rollback is retried until it succeeds. Rules
+// with a kernel deadline expire regardless.
 func (ma *Manager) end(uid, reason string) {
 	ma.Deactivate(uid)()
 	ma.mu.Lock()
@@ -52,7 +52,7 @@ func (ma *Manager) end(uid, reason string) {
 	}
 }
 
-// finish is end for one who holds mu.
+// finish rolls back and verifies a fault, like end. The caller holds mu.
 func (ma *Manager) finish(f *activeFault, reason string) {
 	if f.Phase == state.FaultEnded || f.op == nil {
 		return
@@ -115,7 +115,7 @@ func (ma *Manager) Deactivate(uid string) (drain func()) {
 	if f == nil || f.op == nil || f.Phase == state.FaultEnded {
 		return func() {}
 	}
-	ma.count(f) // a rule for files takes its count with it
+	ma.count(f) // removing an I/O rule also removes its counter
 	var drains []func() error
 	for _, c := range f.op.Changes {
 		h, ok := ma.handlers.Of(c.Class).(deactivator)
@@ -137,14 +137,14 @@ func (ma *Manager) Deactivate(uid string) (drain func()) {
 	}
 }
 
-// count brings the hits of f up to date where they can be read. The caller holds mu.
+// count updates the hit count of f, if it can be read. The caller holds mu.
 func (ma *Manager) count(f *activeFault) {
 	if hits, err := ma.handlers.hits(f); err == nil {
 		f.Hits = max(f.Hits, hits)
 	}
 }
 
-// hits asks the kernel how often a fault was applied.
+// hits returns how often a fault has taken effect.
 func (ha *Handlers) hits(f *activeFault) (uint64, error) {
 	sum, err := f.limitHits()
 	if err != nil {
@@ -164,8 +164,7 @@ func (ha *Handlers) hits(f *activeFault) (uint64, error) {
 	return sum, nil
 }
 
-// counters reads how often the kernel has held the instance to the limits that
-// changes set.
+// counters reads how often the instance has hit each cgroup limit that the changes set.
 func counters(changes []change.Change) (map[string]uint64, error) {
 	all := map[string]uint64{}
 	for _, c := range changes {
@@ -181,8 +180,8 @@ func counters(changes []change.Change) (map[string]uint64, error) {
 	return all, nil
 }
 
-// limitHits returns how often the kernel held the instance to the limits of f.
-// Of limits that another agent set, and of a cgroup that is gone, nothing is known.
+// limitHits returns how often the instance has hit the limits of f. It returns 0 if a previous agent
+// started the fault or the cgroup was removed.
 func (f *activeFault) limitHits() (uint64, error) {
 	if f.counted == nil {
 		return 0, nil

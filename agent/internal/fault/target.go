@@ -40,9 +40,8 @@ func NewInspector(h *host.Host, loads *load.Handler, commands *Commands, logins 
 	return &Inspector{host: h, load: loads, commands: commands, logins: logins, trends: trends}
 }
 
-// inspect is what a plan of one kind has to know of its target. Nothing is read for a
-// kind that does without. Where the freezer cannot be told, it stays empty and only
-// a freeze is refused.
+// inspect reads only the facts about a target that the given fault kind needs. If the cgroup freezer is
+// unavailable, only faults that need it are rejected.
 func (ins *Inspector) inspect(kind chaos.Kind, snap *state.Snapshot, in *state.InstanceStatus) chaos.Target {
 	t := chaos.Target{Instance: in.Instance, Sealed: func() bool { return ins.usesTLS(in.ID) }}
 	for i := range snap.Instances {
@@ -61,13 +60,13 @@ func (ins *Inspector) inspect(kind chaos.Kind, snap *state.Snapshot, in *state.I
 	case err != nil:
 		t.Controls = noControls(err)
 	case kind.Family == chaos.Start:
-		t.Pod, _ = g.Above() // without one the fault is refused
+		t.Pod, _ = g.Above() // on failure, chaos.Plan rejects the fault
 	case kind.Family == chaos.Custom:
 		t.Command = ins.resolver(g, in)
 	case kind.Ending == chaos.LifetimeBound:
 		t.Charge = ins.charge(g, in)
 	case kind.Family == chaos.Process:
-		t.Freezer, _ = g.PlanFreeze() // without one a freeze is refused
+		t.Freezer, _ = g.PlanFreeze() // on failure, chaos.Plan rejects a freeze
 		t.Processes = func() []chaos.TitledProcess { return ins.processes(g) }
 	default:
 		t.Controls = ins.controls(kind.Family, &in.Instance, g)
@@ -92,7 +91,7 @@ func (ins *Inspector) controls(family chaos.Family, in *state.Instance, g *cgrou
 		if c.Disk.Err == nil && in.Cgroup.Version == 1 {
 			c.Disk.Direct = writesDirectly(ins.host.ProcRoot(), in.MainPID, in.DataDevice)
 			if err := checkBlkioLeaf(filepath.Dir(c.Disk.Files["riops"].Path)); err != nil {
-				c.Disk = chaos.DiskControl{Err: err} // for every volume
+				c.Disk = chaos.DiskControl{Err: err} // the error applies to every volume
 			}
 		}
 		if c.Disk.Err == nil {
@@ -102,15 +101,15 @@ func (ins *Inspector) controls(family chaos.Family, in *state.Instance, g *cgrou
 	return c
 }
 
-// noControls says why none of an instance's limits can be lowered.
+// noControls returns Controls in which every limit is unavailable because of err.
 func noControls(err error) chaos.Controls {
 	return chaos.Controls{
 		CPU: chaos.CPUControl{Err: err}, Memory: chaos.UseControl{Err: err}, Threads: chaos.UseControl{Err: err}, Disk: chaos.DiskControl{Err: err},
 	}
 }
 
-// charge is what a plan has to know to use something up. What cannot be told stays
-// empty, and only the faults that need it are refused.
+// charge reads the facts that resource exhaustion faults need. Unknown fields stay empty, and only the
+// faults that need them are rejected.
 func (ins *Inspector) charge(g *cgroup.Group, in *state.InstanceStatus) chaos.Charge {
 	c := chaos.Charge{CPUMillicores: in.Resources.CPUMillicores, PodProcess: in.MainPID, Taken: ins.VolumeUsers(&in.Instance, in.DataDevice)}
 	if groups, err := g.Processor(); err == nil {
@@ -128,7 +127,7 @@ func (ins *Inspector) charge(g *cgroup.Group, in *state.InstanceStatus) chaos.Ch
 	}
 	if pod, err := g.Above(); err == nil {
 		c.Pod = pod
-		c.PodMemoryBytes, _, _ = cgroup.MemoryOf(pod.Path) // 0 is refused
+		c.PodMemoryBytes, _, _ = cgroup.MemoryOf(pod.Path) // chaos.Plan rejects a value of 0
 		c.PodProcess = ins.firstProcess(pod.Path)
 	}
 	return c
@@ -139,12 +138,11 @@ func (ins *Inspector) usesTLS(id string) bool {
 	return trend.ApplicationsUseTLS(ins.trends.Since(id, time.Time{}))
 }
 
-// firstProcess returns the process below a cgroup that was started first, 0 where
-// there is none. In a pod that is the one of its sandbox, which holds the pod's
-// namespaces and ends with it.
+// firstProcess returns the oldest process in a cgroup tree, or 0 if there is none. In a pod, that is the
+// sandbox process, which holds the pod's namespaces and ends with the pod.
 func (ins *Inspector) firstProcess(dir string) int {
 	first, begun := 0, uint64(0)
-	// An error leaves out what cannot be read, or went away meanwhile.
+	// Skip cgroups that are unreadable or were removed meanwhile.
 	_ = filepath.WalkDir(dir, func(path string, d os.DirEntry, err error) error {
 		if err != nil || !d.IsDir() {
 			return nil
@@ -164,10 +162,10 @@ func (ins *Inspector) firstProcess(dir string) int {
 	return first
 }
 
-// processes lists those of a cgroup that are the instance's own, by the titles that they have
-// given themselves, else by their names. What they were started with may hold a password.
+// processes lists the instance's processes in a cgroup, each with its title or else its name. It omits
+// command-line arguments, which can contain passwords.
 func (ins *Inspector) processes(g *cgroup.Group) []chaos.TitledProcess {
-	pids, _ := g.Procs() // none, where the instance has just ended
+	pids, _ := g.Procs() // empty if the instance has just exited
 	var all []chaos.TitledProcess
 	for _, pid := range pids {
 		dir := filepath.Join(ins.host.ProcRoot(), strconv.Itoa(pid))
@@ -175,7 +173,7 @@ func (ins *Inspector) processes(g *cgroup.Group) []chaos.TitledProcess {
 		name, nerr := os.ReadFile(filepath.Join(dir, "comm"))
 		line, lerr := peek.Head(filepath.Join(dir, "cmdline"), 256)
 		if errors.Join(err, nerr, lerr) != nil || ins.load.Owns(pid) {
-			continue // it has ended, or is Mooring's
+			continue // the process has exited or belongs to Mooring
 		}
 		title, _, _ := strings.Cut(string(line), "\x00")
 		if !strings.Contains(title, " ") {
@@ -186,17 +184,17 @@ func (ins *Inspector) processes(g *cgroup.Group) []chaos.TitledProcess {
 	return all
 }
 
-// firstOf returns the one of these processes that is the first of its own process
-// namespace; nothing where there is none.
+// firstOf returns the process that is PID 1 of its own PID namespace, or the zero value if there is
+// none.
 func (ins *Inspector) firstOf(pids []int) chaos.FirstProcess {
 	for _, pid := range pids {
 		status, err := os.ReadFile(filepath.Join(ins.host.ProcRoot(), strconv.Itoa(pid), "status"))
 		if err != nil {
-			continue // it has ended
+			continue // the process has exited
 		}
 		_, numbers, _ := strings.Cut(string(status), "\nNSpid:")
 		numbers, _, _ = strings.Cut(numbers, "\n")
-		// One for each namespace, from the agent's own inwards.
+		// NSpid lists one PID per namespace, from the agent's to the innermost.
 		if f := strings.Fields(numbers); len(f) < 2 || f[len(f)-1] != "1" {
 			continue
 		}

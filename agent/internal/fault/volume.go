@@ -16,10 +16,9 @@ import (
 	"github.com/mooring-dev/mooring/chaos"
 )
 
-// inspectVolume tells a plan of the volume that holds a directory of its target. Where the data of
-// other instances is, is known, but not what else they keep where: so whoever has that volume
-// mounted is taken to use it, as on a host without containers all do. It waits for a file system
-// that does not answer, for a moment.
+// inspectVolume adds to t the volume that holds the given directory. The agent knows only the data
+// directories of other instances, so it assumes that every instance that mounts the volume uses it.
+// Without containers, that is every instance. An unresponsive file system blocks the call briefly.
 func (ins *Inspector) inspectVolume(t *chaos.Target, folder string) error {
 	st, err := ins.host.StatFile(t.Instance.MainPID, folder)
 	if err != nil {
@@ -41,7 +40,7 @@ func (ins *Inspector) inspectVolume(t *chaos.Target, folder string) error {
 		return nil
 	}
 	if t.Instance.PodUID == "" {
-		// Nobody has given it that volume: it may be one for all of /home or /srv.
+		// Outside a pod, the volume might not be dedicated: it could hold all of /home or /srv.
 		whole := false
 		err := host.EachMount(ins.host.ProcRoot(), t.Instance.MainPID, func(_, root, at string) { whole = whole || root == "/" && at == path.Clean(folder) })
 		if !whole {
@@ -87,7 +86,7 @@ func (ins *Inspector) VolumeUsers(in *state.Instance, volume state.Device) map[s
 		{"var/lib/kubelet", "the kubelet's directory"},
 		{".", "the node's root directory"},
 	} {
-		// Links on the host lead to places on the host.
+		// Resolve symbolic links within the host's root.
 		switch d, err := deviceIn(host, p.path, unix.RESOLVE_IN_ROOT); {
 		case err == nil:
 			all[d] = p.what
@@ -108,10 +107,10 @@ func (ins *Inspector) VolumeUsers(in *state.Instance, volume state.Device) map[s
 	return all
 }
 
-// otherData says who else may have data on a file system of a pod's, "" where nobody does. Its
-// volume can be a directory of a disk that has other pods' volumes as well, as those of
-// local-path-provisioner are. It is the whole file system where the pod sees the root of that,
-// or its kubelet has mounted the root for it: a container may have a subPath of its volume.
+// otherData describes other data that might share a file system with a pod's volume, or returns "". A
+// volume can be one directory of a shared disk, as with local-path-provisioner. It counts as the whole
+// file system if the container or the kubelet has mounted the root for this pod. The kubelet's mount
+// matters because the container might use a subPath.
 func (ins *Inspector) otherData(in *state.Instance, volume state.Device) (string, error) {
 	whole, part, other := false, "", ""
 	err := host.EachMount(ins.host.ProcRoot(), in.MainPID, func(device, root, _ string) {
@@ -143,7 +142,7 @@ func (ins *Inspector) otherData(in *state.Instance, volume state.Device) (string
 	return "", nil
 }
 
-// volumeOf finds the pod in the place where its kubelet mounts a volume, or a subPath of one.
+// volumeOf extracts the pod UID from the kubelet's mount point of a volume or subPath.
 var volumeOf = regexp.MustCompile(`/pods/([^/]+)/volume(?:s|-subpaths)/`)
 
 // deviceIn returns the device of the file system that holds a directory.
@@ -158,8 +157,8 @@ func deviceIn(root int, path string, resolve uint64) (state.Device, error) {
 	return state.Device{Major: unix.Major(st.Dev), Minor: unix.Minor(st.Dev)}, err
 }
 
-// wholeDisk returns the disk that a partition is on, and any other block device
-// itself: the kernel limits the use of whole ones.
+// wholeDisk returns the disk that contains a partition, or d if it is not a partition. The kernel
+// throttles only whole disks.
 func wholeDisk(sysRoot string, d state.Device) (state.Device, error) {
 	if d.Major == 0 {
 		return d, fmt.Errorf("it is on device %s, which is not a block device (for example, a network file system or an overlay)", d)
@@ -187,7 +186,7 @@ func checkBlkioLeaf(dir string) error {
 	return nil
 }
 
-// readDevice reads the number of the block device that a directory of sysfs is for.
+// readDevice reads a block device's number from its sysfs directory.
 func readDevice(dir string) (state.Device, error) {
 	b, err := os.ReadFile(filepath.Join(dir, "dev"))
 	if err != nil {

@@ -11,14 +11,14 @@ import (
 	"github.com/mooring-dev/mooring/agent/keeper"
 )
 
-// guarded returns the changes that nothing in the kernel ends.
+// guarded returns the changes that need a watchdog, because the kernel cannot expire them.
 func (f *activeFault) guarded() []change.Change {
 	return slices.DeleteFunc(slices.Clone(f.op.Changes), func(c change.Change) bool {
 		return c.File == nil && c.Stall == nil && c.Process == nil && c.Command == nil && c.Table == nil
 	})
 }
 
-// arm starts a keeper for what nothing in the kernel ends.
+// arm starts a watchdog process if any change of f needs one.
 func (ma *Manager) arm(f *activeFault) error {
 	changes := f.guarded()
 	if len(changes) == 0 {
@@ -30,8 +30,8 @@ func (ma *Manager) arm(f *activeFault) error {
 	return nil
 }
 
-// keeperDeadline is when the keeper steps in: an agent that died cannot watch
-// the lease.
+// keeperDeadline returns when the watchdog rolls the fault back. It includes the lease, which a crashed
+// agent cannot enforce.
 func (f *activeFault) keeperDeadline() time.Duration {
 	if f.leaseUntil == 0 {
 		return f.op.Deadline

@@ -54,10 +54,10 @@ func ResourcesOf(s cgroup.Stat) state.Resources {
 	}
 }
 
-// SameCPU reports whether two limits in millicores are equal to systemd, which rounds to 1% of a CPU.
+// SameCPU reports whether two limits in millicores are equal within systemd's precision, 1% of a CPU.
 func SameCPU(a, b int64) bool { return max(a-b, b-a) < 10 }
 
-// SameMemory reports whether two limits in bytes are equal to the kernel, which rounds to pages.
+// SameMemory reports whether two limits in bytes are equal within the kernel's precision, one page.
 func SameMemory(a, b int64) bool { return max(a-b, b-a) < int64(os.Getpagesize()) }
 
 // SameList reports whether two kernel lists name the same CPUs or NUMA nodes.

@@ -84,7 +84,8 @@ func (h *Host) ProcessBytes(pid int, keys ...string) (bytes int64, err error) {
 	return bytes, nil
 }
 
-// EachMount calls tell with the device, root directory and mount point of each mount that a process sees.
+// EachMount calls visit with the device, root directory and mount point of each mount that a process
+// sees.
 func EachMount(procRoot string, pid int, tell func(device, root, at string)) error {
 	f, err := os.Open(filepath.Join(procRoot, strconv.Itoa(pid), "mountinfo"))
 	if err != nil {

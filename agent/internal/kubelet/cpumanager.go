@@ -21,28 +21,30 @@ import (
 	"github.com/mooring-dev/mooring/numa"
 )
 
-// What a kubelet has given to whom, below the host's root, beside what it says when it is asked:
-// one before Kubernetes 1.28 may not say which CPUs pods share, one before 1.20 says nothing of CPUs,
-// and none says that of those which are reserved for the system and shared all the same. Both files
-// are there in this form since Kubernetes 1.18 and 1.21. See kubeletDir for those that have them elsewhere.
+// Default host paths of the kubelet's state files; kubeletDir finds other locations. The CPU file has
+// had this format since Kubernetes 1.18, and the memory file since 1.21.
+//
+// The files fill gaps in the pod resources API. Before 1.28 the API may omit the shared CPUs, and before
+// 1.20 it reports no CPUs at all. No version reports the reserved CPUs, although they are in the shared
+// pool.
 const (
 	cpuManagerState    = usualKubeletDir + "/cpu_manager_state"
 	memoryManagerState = usualKubeletDir + "/memory_manager_state"
 	usualKubeletDir    = "/var/lib/kubelet"
 )
 
-// volumeDir finds the kubelet's directory in the place where it mounts a volume.
+// volumeDir extracts the kubelet's root directory from the mount point of a pod volume.
 var volumeDir = regexp.MustCompile(`^(/.+?)/pods/[^/]+/volumes/kubernetes\.io~`)
 
-// kubeletDir returns where on the host the kubelet keeps its files. It mounts tokens of pods there,
-// the agent's own among them, so that the kernel knows. The usual directory is not that of k0s and
-// MicroK8s, nor of who has a disk for it; and it may be a link, which would lead from here to the
-// agent's own files.
+// kubeletDir returns the kubelet's root directory on the host. It uses the mount table, because the
+// kubelet mounts service account tokens there, including the agent's. The default path is not reliable:
+// k0s, MicroK8s and nodes with a dedicated disk use other paths, and a symbolic link would resolve
+// inside the agent's container.
 func (mo *Monitor) kubeletDir() (string, error) {
 	dir := usualKubeletDir
 	err := host.EachMount(mo.host.ProcRoot(), 1, func(_, _, at string) {
 		if m := volumeDir.FindStringSubmatch(at); m != nil {
-			dir = m[1] // the last one is the newest, where another kubelet left some behind
+			dir = m[1] // use the newest mount; older ones can be left over from another kubelet
 		}
 	})
 	if errors.Is(err, fs.ErrNotExist) {
@@ -53,17 +55,16 @@ func (mo *Monitor) kubeletDir() (string, error) {
 
 // Assignments describes the CPUs and memory nodes that the kubelet has assigned. The zero value assigns nothing.
 type Assignments struct {
-	// seen says that a kubelet was found to look at.
+	// seen is set if a kubelet was found.
 	seen bool
-	// Static says that it gives CPUs to some pods alone.
+	// Static is set if the kubelet uses the static CPU manager policy.
 	Static bool
-	// Shared are the CPUs that all other pods have together, reserved those of them that the
-	// kubelet keeps for the system, and which no pod can have alone. Nobody is pinned to these.
+	// Shared is the CPU pool of pods without exclusive CPUs. reserved is the part of it that the kubelet
+	// reserves for the system. No pod is pinned to reserved CPUs or gets them exclusively.
 	Shared, reserved numa.CPUSet
-	// owned are those that some pod has alone.
+	// owned holds the CPUs that are assigned exclusively to a pod.
 	owned numa.CPUSet
-	// owners are the pods that have CPUs, or memory nodes, of their own, by uid and by
-	// "namespace/name".
+	// owners holds the pods with exclusive CPUs or memory nodes, by UID and by "namespace/name".
 	owners map[string]bool
 }
 
@@ -117,24 +118,23 @@ func (mo *Monitor) Assignments() (Assignments, error) {
 	if err := m.share(pool, given); err != nil {
 		return m, err
 	}
-	if silent { // its file does not tell, and one that is just being started again keeps the same ones
+	if silent { // the state file lacks the reserved CPUs; assume that a restarting kubelet keeps them
 		m.reserved = m.Shared.Intersect(mo.State().Reserved)
 	}
 	return m, nil
 }
 
-// share notes which CPUs pods have together, by the kubelet's file and by what it says when it is
-// asked.
+// share computes the shared and reserved CPUs from the state file and the pod resources API.
 func (m *Assignments) share(pool numa.CPUSet, given *podresources.Given) error {
 	if m.Shared = pool; pool.Len() == 0 {
 		m.Shared = cpuSet(given.Allocatable)
 	}
-	// The kubelet writes the file after it has given CPUs away.
+	// The file can be stale, because the kubelet writes it after it assigns CPUs.
 	m.Shared = m.Shared.Minus(cpuSet(given.Taken))
 	if m.Shared.Len() == 0 {
 		return fmt.Errorf("neither the kubelet nor its file %s lists a shared CPU pool", filepath.Base(cpuManagerState))
 	}
-	if len(given.Allocatable) > 0 { // else it is too old to say
+	if len(given.Allocatable) > 0 { // older kubelets do not report allocatable CPUs
 		m.reserved = m.Shared.Minus(cpuSet(given.Allocatable))
 	}
 	return nil
@@ -151,8 +151,9 @@ func (m *Assignments) Available(t *numa.Topology, pod bool) *numa.Topology {
 	return t.Only(host.CPUsOf(t, t.NodeIDs()).Minus(m.owned))
 }
 
-// ownCPUs returns the CPUs that an entry of the CPU manager's state names: those of a pod's containers,
-// and before Kubernetes 1.18 of one container. Whoever writes it otherwise also says so when asked.
+// ownCPUs returns the CPUs in an entry of the CPU manager's state file. An entry describes a pod, or one
+// container before Kubernetes 1.18. Unknown formats are ignored, because newer kubelets also report the
+// CPUs through the API.
 func ownCPUs(entry json.RawMessage) (all numa.CPUSet) {
 	containers := map[string]string{}
 	if json.Unmarshal(entry, &containers) != nil {
@@ -177,7 +178,7 @@ func cpuSet(ids []int64) numa.CPUSet {
 	return numa.NewCPUSet(all...)
 }
 
-// readState reads a file of a kubelet's into to, and leaves that as it is where there is none.
+// readState decodes a kubelet state file. It does nothing if the file does not exist.
 func (mo *Monitor) readState(dir, name string, to any) error {
 	name = filepath.Join(dir, filepath.Base(name))
 	b, err := os.ReadFile(filepath.Join(mo.host.ProcRoot(), "1/root", name))
@@ -235,11 +236,11 @@ func (mo *Monitor) HasExclusive(m Assignments, in *state.Instance) (bool, error)
 	if !mo.InPod(in) {
 		return false, nil
 	}
-	// The memory manager places pods without the CPU manager, too.
+	// The memory manager can assign NUMA nodes even without the static CPU manager.
 	if own := m.owners[in.PodUID] || m.owners[in.Namespace+"/"+in.Pod]; own || !m.Static {
 		return own, nil
 	}
-	// Nobody may know the pod's uid.
+	// The pod's UID can be unknown, so also check whether it runs outside the shared pool.
 	now, err := mo.host.Stat(in)
 	if err != nil {
 		return false, fmt.Errorf("read cgroup of %q: %w", in.ID, err)

@@ -134,7 +134,7 @@ func (mo *Monitor) Capabilities(runtimeMode string) []state.Capability {
 	}
 }
 
-// cgroupDriver tells a kubelet's cgroup driver by the name of the cgroup that all pods are in.
+// cgroupDriver detects the kubelet's cgroup driver from the name of the parent cgroup of all pods.
 func cgroupDriver(root string) string {
 	found := ""
 	for name, driver := range map[string]string{"kubepods.slice": driverSystemd, "kubepods": driverCgroupfs} {
@@ -143,7 +143,7 @@ func cgroupDriver(root string) string {
 				continue
 			}
 			if found != "" && found != driver {
-				return "" // one of them is left over from another kubelet
+				return "" // ambiguous: one of the cgroups is left over from an earlier kubelet
 			}
 			found = driver
 		}

@@ -11,50 +11,50 @@ import (
 // State describes the kubelet and the other components that write pod limits and cpusets. In the zero value everything
 // is unknown.
 type State struct {
-	// minor is the second number of the kubelet's version, 0 where that is not known.
+	// minor is the kubelet's minor version, or 0 if unknown.
 	minor int
-	// resizes says whether the API server serves pods/resize.
+	// resizes reports whether the API server serves pods/resize.
 	resizes *bool
-	// Static says whether the kubelet's CPU manager gives CPUs to some pods alone.
+	// Static reports whether the kubelet uses the static CPU manager policy.
 	Static *bool
-	// Since is when that became so while the agent ran, zero where it was so before.
+	// Since is when Static last changed. It is zero if Static has not changed since the agent started.
 	Since time.Time
-	// Reserved are the CPUs that it keeps for the system, though pods may use them.
+	// Reserved holds the CPUs that the kubelet reserves for the system. Pods can still run on them.
 	Reserved numa.CPUSet
-	// PinDetail says for doctor how pods are pinned beside it.
+	// PinDetail describes how the kubelet restricts pins, for `mooringctl doctor`.
 	PinDetail string
-	// told is how the container runtime is told, one of cri.Modes, empty where that is not known.
+	// told is how updates reach the container runtime: one of cri.Modes, or empty if unknown.
 	told string
-	// driver is the kubelet's cgroup driver, empty where that is not known.
+	// driver is the kubelet's cgroup driver, or empty if unknown.
 	driver string
 }
 
-// The ways in which a kubelet has cgroups made.
+// The kubelet's cgroup drivers.
 const (
 	driverSystemd  = "systemd"
 	driverCgroupfs = "cgroupfs"
 )
 
-// Versions of Kubernetes from which something is so.
+// Kubernetes minor versions that changed the kubelet's behavior.
 const (
-	// rewritesChangesOnly is the first whose CPU manager writes a list when it has another one to
-	// write, and not every ten seconds (reconcileState in pkg/kubelet/cm/cpumanager).
+	// rewritesChangesOnly is the first version whose CPU manager writes a cpuset only when it changes,
+	// instead of every ten seconds (reconcileState in pkg/kubelet/cm/cpumanager).
 	rewritesChangesOnly = 22
-	// resizesPods is the first that changes the limits of running pods unless told otherwise.
+	// resizesPods is the first version that enables in-place pod resizing by default.
 	resizesPods = 33
 )
 
 // tooOldToResize reports whether a kubelet is known to predate in-place resizing. It can be older than its API server.
 func tooOldToResize(minor int) bool { return minor > 0 && minor < resizesPods }
 
-// owner says who writes something of pods, "" where that is not known, and what a person should
-// know or do about it.
+// owner names the component that manages a pod setting ("" if unknown), with an optional warning for the
+// user.
 type owner struct{ who, beware string }
 
-// untold is what to expect of a container runtime that nobody tells anything.
+// untold is the warning for a node on which container runtime updates are disabled.
 const untold = "the container runtime is not notified and might revert them at its next container update"
 
-// limits says who writes the limits of pods.
+// limits returns the component that manages pod limits.
 func (k State) limits() owner {
 	switch {
 	case k.resizes == nil && k.minor == 0:
@@ -67,7 +67,7 @@ func (k State) limits() owner {
 	return owner{who: "the agent"}
 }
 
-// places says who chooses the CPUs and memory nodes of pods.
+// places returns the component that manages the CPUs and memory nodes of pods.
 func (k State) places() owner {
 	o := owner{who: "the agent"}
 	switch {
@@ -87,7 +87,7 @@ func (k State) places() owner {
 	return o
 }
 
-// capability is not OK where somebody should know or do something.
+// capability converts o to a capability, which is not OK if the owner is unknown or there is a warning.
 func (o owner) capability(name, about string) state.Capability {
 	c := state.Capability{Name: name, OK: o.who != "" && o.beware == "", Detail: "the managing component is unknown"}
 	if o.who != "" {

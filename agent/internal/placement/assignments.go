@@ -32,7 +32,7 @@ func newAssignments() *assignments {
 	}
 }
 
-// unfinished returns the nodes on which a cgroup is to be and is not entirely.
+// unfinished returns the target nodes of a cgroup's unfinished pin.
 func (as *assignments) unfinished(cgroupID uint64) (nodes numa.CPUSet, ok bool) {
 	as.mu.Lock()
 	defer as.mu.Unlock()
@@ -40,7 +40,7 @@ func (as *assignments) unfinished(cgroupID uint64) (nodes numa.CPUSet, ok bool) 
 	return nodes, ok
 }
 
-// setGoal sets what unfinished returns; no nodes are nothing.
+// setGoal sets the target nodes of an unfinished pin. An empty set clears them.
 func (as *assignments) setGoal(cgroupID uint64, nodes numa.CPUSet) {
 	as.mu.Lock()
 	defer as.mu.Unlock()
@@ -51,7 +51,7 @@ func (as *assignments) setGoal(cgroupID uint64, nodes numa.CPUSet) {
 	as.goals[cgroupID] = nodes
 }
 
-// setManual notes whether a cgroup was pinned by hand.
+// setManual records whether a cgroup was pinned manually.
 func (as *assignments) setManual(cgroupID uint64, was bool) {
 	as.mu.Lock()
 	defer as.mu.Unlock()
@@ -68,7 +68,7 @@ func (as *assignments) isManual(cgroupID uint64) bool {
 	return as.hand[cgroupID]
 }
 
-// lose notes why a cgroup is not pinned any more that somebody had pinned by hand.
+// lose records why a cgroup has lost its manual pin.
 func (as *assignments) lose(cgroupID uint64, why string) {
 	as.mu.Lock()
 	defer as.mu.Unlock()
@@ -81,7 +81,7 @@ func (as *assignments) whyLost(cgroupID uint64) string {
 	return as.lost[cgroupID]
 }
 
-// home returns the nodes of setHome, none where that are not known.
+// home returns the nodes saved by setHome, or an empty set.
 func (as *assignments) home(cgroupID uint64) numa.CPUSet {
 	as.mu.Lock()
 	defer as.mu.Unlock()
@@ -112,8 +112,8 @@ func (as *assignments) setCores(cgroupID uint64, c ownCores) {
 	}
 }
 
-// wantsPlace says whether an instance is to be confined to some of several NUMA nodes: by
-// its policy, or since a pin of it was not finished.
+// wantsPlace reports whether an instance must be confined to NUMA nodes, because of its policy or an
+// unfinished pin. It is always false on a machine with one NUMA node.
 func (as *assignments) wantsPlace(nodes []state.Node, in *state.InstanceStatus) bool {
 	if len(nodes) < 2 {
 		return false
@@ -122,16 +122,14 @@ func (as *assignments) wantsPlace(nodes []state.Node, in *state.InstanceStatus) 
 	return unfinished || in.Declared.Placed()
 }
 
-// On a machine with one NUMA node everybody is in its place from the beginning, and nothing is written
-// for a policy. That is otherwise only while an instance has cores of its own: then the CPUs are
-// divided among those that would have a place on a machine with several.
-
-// takesPart says whether an instance is among those.
+// takesPart reports whether an instance takes part in CPU partitioning on a machine with one NUMA node.
+// There the agent writes cpusets only while some instance has dedicated cores. It then divides the CPUs
+// among the instances with a placement policy or a manual pin.
 func (as *assignments) takesPart(in *state.InstanceStatus) bool {
 	return in.Cgroup.Shared == "" && (in.Declared.Placed() || as.isManual(in.Cgroup.ID))
 }
 
-// whyImmovable says why an instance is not the NodePool's to move, "" where it is.
+// whyImmovable returns why NodePool rebalancing must not move an instance, or "" if it may.
 func (as *assignments) whyImmovable(in *state.InstanceStatus) string {
 	switch {
 	case !in.Declared.OneNode():
@@ -142,7 +140,7 @@ func (as *assignments) whyImmovable(in *state.InstanceStatus) string {
 	return ""
 }
 
-// confined returns those of some instances that are on NUMA nodes of their own.
+// confined returns the workloads of the instances that are confined to NUMA nodes.
 func (as *assignments) confined(all []state.InstanceStatus) []numa.Workload {
 	var placed []numa.Workload
 	for i := range all {
@@ -150,7 +148,7 @@ func (as *assignments) confined(all []state.InstanceStatus) []numa.Workload {
 		if in.Cgroup.Shared != "" {
 			continue
 		}
-		// Until all memory has followed, the kernel lets it use its former nodes too.
+		// Use the target nodes: during a migration, the cpuset also includes the previous ones.
 		if begun, ok := as.unfinished(in.Cgroup.ID); ok {
 			in.Placement = placementOn(begun)
 		}
@@ -163,18 +161,18 @@ func (as *assignments) confined(all []state.InstanceStatus) []numa.Workload {
 	return placed
 }
 
-// heldCores completes what a placer is to know of an instance that is placed: which CPUs it has alone.
+// heldCores adds an instance's dedicated CPUs to its workload.
 func (as *assignments) heldCores(w *numa.Workload, in *state.InstanceStatus) {
 	c := as.coresOf(in.Cgroup.ID)
 	if c.cpus.Len() == 0 {
 		return
 	}
 	if w.CPUs, w.Cores = c.cpus, numa.Cores(in.Cores); w.Cores == numa.SharedCores {
-		w.Cores = numa.OwnCores // until they are taken from it
+		w.Cores = numa.OwnCores // they stay dedicated until the reconciler releases them
 	}
 }
 
-// describeCores notes in a snapshot how an instance has its cores.
+// describeCores sets the dedicated-core status of an instance in a snapshot.
 func (as *assignments) describeCores(in *state.InstanceStatus) {
 	c := as.coresOf(in.Cgroup.ID)
 	in.Cores, in.OwnCPUs = wantedCores(in, c.asked), c.cpus.String()
@@ -187,8 +185,8 @@ func (as *assignments) describeCores(in *state.InstanceStatus) {
 	}
 }
 
-// inPlace is ConfinedTo for an instance that is to be confined: to any nodes that are enough
-// for it, unless a pin to certain ones was not finished.
+// inPlace returns an instance's NUMA nodes, and reports whether they satisfy its policy. During an
+// unfinished pin, only the target nodes do.
 func (as *assignments) inPlace(nodes []state.Node, in *state.InstanceStatus, r state.Resources) (numa.CPUSet, bool) {
 	on, ok := host.ConfinedTo(nodes, in, r)
 	if begun, unfinished := as.unfinished(in.Cgroup.ID); unfinished {
@@ -197,11 +195,12 @@ func (as *assignments) inPlace(nodes []state.Node, in *state.InstanceStatus, r s
 	return on, ok && (host.Declared(in).NUMA != state.NUMAMinimalNodes || as.serves(nodes, in, r, on))
 }
 
-// serves says whether an instance that is to be on as few nodes as will do may stay on these.
-// They have to be large enough for it, which nobody can say without a memory limit: what it uses
-// may be little since it has just begun. That others have come since, or left, does not count:
-// moving costs a copy of its memory. All nodes that there are is where it was before anybody
-// placed it, so that is its place only if fewer are too small, or had no room when it was placed.
+// serves reports whether an instance with the MinimalNodes policy can stay on the given nodes. They must
+// be large enough for its memory limit; usage is no substitute, because it is low after a start. Other
+// instances are ignored, because a move copies all memory.
+//
+// An unplaced instance also spans all nodes. That counts as a placement only if fewer nodes are too
+// small, or lacked capacity when the instance was placed.
 func (as *assignments) serves(nodes []state.Node, in *state.InstanceStatus, r state.Resources, on numa.CPUSet) bool {
 	if r.MemoryLimitBytes == 0 {
 		return false
@@ -211,15 +210,15 @@ func (as *assignments) serves(nodes []state.Node, in *state.InstanceStatus, r st
 	w := workload(&now)
 	own := slices.DeleteFunc(slices.Clone(nodes), func(n state.Node) bool { return !on.Contains(n.ID) })
 	if fewest(own, w) > on.Len() {
-		return false // others are larger than these
+		return false // these nodes are too small
 	}
 	least := fewest(nodes, w)
 	return on.Len() == least || on.Len() > least && (on.Len() < host.UsableNodes(nodes) || on.Equal(as.home(in.Cgroup.ID)))
 }
 
-// stillOn returns the nodes that are asked for and have an instance's memory already: those where it
-// was last if it is to be on the fewest that will do, or the one that it is on, where only its CPUs
-// are to be others.
+// stillOn returns the nodes that already hold an instance's memory and match the request. With the
+// MinimalNodes policy, those are its last nodes. Otherwise it is the requested node, if the instance is
+// already there and only its CPUs change.
 func (as *assignments) stillOn(in *state.InstanceStatus, node *int, fewest bool) numa.CPUSet {
 	on := numa.NewCPUSet(in.Placement.Nodes()...)
 	switch {
@@ -231,11 +230,13 @@ func (as *assignments) stillOn(in *state.InstanceStatus, node *int, fewest bool)
 	return numa.CPUSet{}
 }
 
-// placement derives where an instance is from what it may use: it is placed when its memory is
-// on one node of several, or when its policy or somebody by hand has confined it to some of them:
-// others do that, too, and not to place it. What is reported is what the kernel holds it to. Only
-// a policy can say that all nodes are a place. Whom a policy had on several is there still when
-// that changes: nothing is unpinned. The only node of a machine is a place while its CPUs are divided.
+// placement derives an instance's placement from its effective cpuset, or returns nil if it is not
+// placed. A restriction to one of several memory nodes always counts.
+//
+// A restriction to several nodes counts only if a policy or a manual pin requested it, because other
+// components also restrict cpusets. It still counts after the policy changes, because that unpins
+// nothing. The set of all nodes counts only if a policy chose it. On a machine with one NUMA node, an
+// instance counts as placed while the CPUs are partitioned.
 func (as *assignments) placement(nodes []state.Node, in *state.InstanceStatus) *state.Placement {
 	if len(nodes) == 1 && as.coresOf(in.Cgroup.ID).divided {
 		return &state.Placement{Policy: placementPolicy(in), Node: nodes[0].ID}
@@ -270,8 +271,8 @@ func placementOn(nodes numa.CPUSet) *state.Placement {
 	return p
 }
 
-// placementPolicy is how the NUMA node of an instance that is to have one is chosen. One
-// without a declaration is there since a pin by hand was not finished.
+// placementPolicy returns the policy that chooses an instance's NUMA nodes. It defaults to
+// numa.SingleNode, for an undeclared instance with an unfinished manual pin.
 func placementPolicy(in *state.InstanceStatus) string {
 	if in.Declared.Placed() {
 		return in.Declared.NUMA

@@ -28,24 +28,25 @@ type cpuAllocator struct {
 	tracker     *tracker
 }
 
-// ownCores is how a cgroup has its CPU cores. The zero value shares them.
+// ownCores is the core allocation of a cgroup. The zero value means shared cores.
 type ownCores struct {
-	// asked is how somebody wants that, whatever its policy says; nobody does where it is SharedCores.
+	// asked is the manually requested mode, which overrides the policy. SharedCores means no request.
 	asked numa.Cores
-	// cpus are those that it has alone, none while it shares. Who is placed beside it is kept off
-	// their cores. Programs and pods that nobody has placed may still run there.
+	// cpus holds the dedicated CPUs, if any. Other placed instances are excluded from their cores, but
+	// unplaced processes and pods can still use them.
 	cpus numa.CPUSet
-	// why says why it shares although it is not to.
+	// why explains why the cgroup uses shared cores although it should have dedicated ones.
 	why string
-	// divided says on a machine with one NUMA node that its list of CPUs was written for cores that it
-	// or another has alone, and is to be given back after that.
+	// divided is set on a machine with one NUMA node if the agent restricted this cpuset because some
+	// instance has dedicated cores. The cpuset must be restored afterwards.
 	divided bool
 }
 
-// othersList is why an instance shares whose CPUs are not the agent's to choose.
+// othersList is the reason for shared cores when another process manages the cpuset.
 const othersList = "another process set its CPU list, which the agent does not overwrite"
 
-// wantedCores is how an instance is to have its cores: as somebody asked, or else as its policy says.
+// wantedCores returns the desired core mode of an instance: the manual request, or else that of its
+// policy.
 func wantedCores(in *state.InstanceStatus, asked numa.Cores) string {
 	if asked == numa.SharedCores && in.Declared.OneNode() {
 		return in.Declared.Cores
@@ -53,8 +54,8 @@ func wantedCores(in *state.InstanceStatus, asked numa.Cores) string {
 	return string(asked)
 }
 
-// asksFor is how an instance is to have its cores by hand once somebody has asked for that, in the words of
-// PlaceOptions.
+// asksFor converts Options.Cores to the instance's manual core request. An empty value keeps the
+// previous request.
 func (ca *cpuAllocator) asksFor(in *state.InstanceStatus, cores string) numa.Cores {
 	switch cores {
 	case "":
@@ -69,8 +70,8 @@ func (ca *cpuAllocator) asksFor(in *state.InstanceStatus, cores string) numa.Cor
 	return numa.Cores(cores)
 }
 
-// coresOfOthers is how an instance has its cores whose list of CPUs no agent wrote, and none changes. A kubelet may
-// have given it some alone.
+// coresOfOthers returns the core allocation of an instance whose cpuset the agent does not manage. The
+// kubelet may have assigned it exclusive CPUs.
 func (ca *cpuAllocator) coresOfOthers(in *state.InstanceStatus) (ownCores, error) {
 	c := ownCores{asked: ca.assignments.coresOf(in.Cgroup.ID).asked}
 	m, err := ca.kubelet.Assignments()
@@ -86,7 +87,8 @@ func (ca *cpuAllocator) coresOfOthers(in *state.InstanceStatus) (ownCores, error
 	return c, err
 }
 
-// whoStaysPut has those that are placed keep CPUs that no agent wrote: nobody else gets cores of these alone.
+// whoStaysPut sets the CPUs of the workloads whose cpuset the agent does not manage, so that those CPUs
+// are not dedicated to another instance.
 func (ca *cpuAllocator) whoStaysPut(snap *state.Snapshot, placed []numa.Workload) {
 	for i := range placed {
 		w := &placed[i]
@@ -100,8 +102,8 @@ func (ca *cpuAllocator) whoStaysPut(snap *state.Snapshot, placed []numa.Workload
 	}
 }
 
-// divide returns which CPUs of some nodes are for an instance that is to be there: cores of its own, if it is
-// to have some and there are enough, else all that nobody has alone.
+// divide returns an instance's CPUs on the given nodes. Those are dedicated cores if requested and
+// available, and all shared CPUs otherwise.
 func (ca *cpuAllocator) divide(snap *state.Snapshot, in *state.InstanceStatus, t *numa.Topology, on numa.CPUSet) (numa.CPUSet, ownCores) {
 	now := ca.assignments.coresOf(in.Cgroup.ID)
 	c := ownCores{asked: now.asked}
@@ -133,7 +135,8 @@ func (ca *cpuAllocator) divide(snap *state.Snapshot, in *state.InstanceStatus, t
 	return cpus, c
 }
 
-// mustShare says why an instance can have no cores of its own at the moment, whatever there is, "" where it can.
+// mustShare returns why an instance cannot get dedicated cores now, regardless of capacity. It returns
+// "" if it can.
 func (ca *cpuAllocator) mustShare(snap *state.Snapshot, in *state.InstanceStatus) string {
 	if in.Resources.CPUMillicores == 0 {
 		return "it has no CPU limit, which determines the number of dedicated cores"
@@ -144,9 +147,9 @@ func (ca *cpuAllocator) mustShare(snap *state.Snapshot, in *state.InstanceStatus
 	return ""
 }
 
-// underFault names an instance that a fault is on, or was when the snapshot was taken, "" where there is none. The
-// fault may have lowered its CPU limit. Nobody is to lose CPUs for that: they would still be missing when the fault
-// ends, and for long if the agent has ended before.
+// underFault returns an instance that has an active fault, now or in the snapshot, or "". A fault can
+// lower a CPU limit. Cores must not be reallocated then: they would still be missing when the fault
+// ends, and for a long time if the agent has stopped.
 func (ca *cpuAllocator) underFault(snap *state.Snapshot) string {
 	for i := range snap.Instances {
 		id := snap.Instances[i].ID
@@ -158,7 +161,8 @@ func (ca *cpuAllocator) underFault(snap *state.Snapshot) string {
 	return ""
 }
 
-// division names who has which CPUs of nodes and how much each needs, "" where nobody has any alone, or is to.
+// division returns a fingerprint of all CPU allocations and demands. It returns "" if no instance has or
+// wants dedicated cores.
 func (ca *cpuAllocator) division(snap *state.Snapshot) string {
 	own := false
 	var b strings.Builder
@@ -179,8 +183,8 @@ func (ca *cpuAllocator) division(snap *state.Snapshot) string {
 	return b.String()
 }
 
-// within is TopologyFor without the CPUs that the cgroup above an instance lacks. Where these cannot
-// be read, the plan of a pin says why.
+// within returns the topology available to an instance, restricted to the CPUs of its parent cgroup. It
+// ignores errors from the cgroup, because planning the pin reports them.
 func (ca *cpuAllocator) within(in *state.Instance) (*numa.Topology, error) {
 	t, err := ca.kubelet.TopologyFor(in)
 	if err != nil {
@@ -196,7 +200,7 @@ func (ca *cpuAllocator) within(in *state.Instance) (*numa.Topology, error) {
 	return t, nil
 }
 
-// cpusAbove are the CPUs that the cgroup above has.
+// cpusAbove returns the CPUs of the parent cgroup.
 func cpusAbove(g *cgroup.Group) (numa.CPUSet, error) {
 	cpus, _, err := g.Allowed()
 	if err != nil {
@@ -205,13 +209,14 @@ func cpusAbove(g *cgroup.Group) (numa.CPUSet, error) {
 	return numa.ParseCPUSet(cpus)
 }
 
-// divides says whether an instance that is pinned by hand to the only node may get less than all of its CPUs.
+// divides reports whether the machine has one NUMA node and dedicated cores are in use or requested. A
+// pinned instance might then get only some of the CPUs.
 func (ca *cpuAllocator) divides(snap *state.Snapshot, in *state.InstanceStatus) bool {
 	return len(snap.Nodes) == 1 && (in.Cores != "" || ca.division(snap) != "")
 }
 
-// divisionOfOne is what division has to name beside on such a machine: a list of CPUs that changes
-// takes nobody out of its place there, so that nothing else would look at it.
+// divisionOfOne extends the fingerprint with the current cpusets, for a machine with one NUMA node. No
+// other check would notice a changed cpuset there, because the instance stays on its node.
 func (ca *cpuAllocator) divisionOfOne(snap *state.Snapshot) string {
 	var b strings.Builder
 	fmt.Fprintln(&b, snap.Nodes[0].CPUs)
@@ -223,8 +228,9 @@ func (ca *cpuAllocator) divisionOfOne(snap *state.Snapshot) string {
 	return b.String()
 }
 
-// onOnlyNode returns those with whom somebody has to divide the CPUs of t who is to have its cores in
-// some way. One that has none of these, since a kubelet gave it others, needs none.
+// onOnlyNode returns the workloads that compete for the CPUs of t on a machine with one NUMA node. It
+// omits instances to which the kubelet assigned other CPUs. how is the core mode of the instance being
+// placed.
 func (ca *cpuAllocator) onOnlyNode(snap *state.Snapshot, t *numa.Topology, how numa.Cores) []numa.Workload {
 	on := numa.NewCPUSet(snap.Nodes[0].ID)
 	var all []numa.Workload
@@ -237,7 +243,7 @@ func (ca *cpuAllocator) onOnlyNode(snap *state.Snapshot, t *numa.Topology, how n
 		w := workload(in)
 		w.Nodes = on
 		ca.assignments.heldCores(&w, in)
-		// whyKeeps asks the kubelet, which is spared where the answer is known or of no use.
+		// whyKeeps queries the kubelet, so skip it if the result is known or not needed.
 		leaves := ca.assignments.coresOf(in.Cgroup.ID).divided && !ca.tracker.suspended(in) && ca.pins.wrote(&in.Instance, "cpuset.cpus")
 		if how != numa.SharedCores && w.Cores == numa.SharedCores && !leaves && ca.whyKeeps(snap, in) != "" {
 			w.CPUs = has
@@ -247,8 +253,8 @@ func (ca *cpuAllocator) onOnlyNode(snap *state.Snapshot, t *numa.Topology, how n
 	return all
 }
 
-// whyKeeps says why the list of CPUs of an instance is not to be written, "" where it may. One that
-// names all that the instance may have is nobody's choice.
+// whyKeeps returns why the agent must not write an instance's cpuset.cpus, or "" if it may. A list of
+// all available CPUs counts as the default, not as another process's setting.
 func (ca *cpuAllocator) whyKeeps(snap *state.Snapshot, in *state.InstanceStatus) string {
 	if ca.tracker.suspended(in) {
 		return ca.tracker.why(in)

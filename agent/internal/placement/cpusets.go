@@ -13,7 +13,8 @@ import (
 	"github.com/mooring-dev/mooring/numa"
 )
 
-// growByHand is growCPUs for an instance that no policy wants in a place, and says whether somebody has pinned it.
+// growByHand calls growCPUs for an instance without a placement policy if it is pinned manually, and
+// reports whether it is.
 func (rc *reconciler) growByHand(ctx context.Context, nodes []state.Node, in *state.InstanceStatus) bool {
 	on := numa.NewCPUSet(in.Placement.Nodes()...)
 	if on.Len() == 0 || !rc.assignments.isManual(in.Cgroup.ID) {
@@ -23,14 +24,14 @@ func (rc *reconciler) growByHand(ctx context.Context, nodes []state.Node, in *st
 	return true
 }
 
-// growAgain is the pause before it is looked again whether an instance is to have other CPUs: beside
-// a kubelet with a static CPU manager there are always some that it lacks and cannot have.
+// growAgain is the interval between checks of an instance's CPUs. With the static CPU manager some CPUs
+// are always unavailable, so the check would otherwise run at every tick.
 const growAgain = 10 * time.Minute
 
-// growCPUs gives an instance that is in its place those CPUs of its nodes that it lacks and may
-// have by now: some came online, or nobody has them alone any more. Beside a static CPU manager it
-// also takes away those that another pod has alone by now: a container runtime that is asked to
-// change something just then writes the former list over the kubelet's. Its memory is not touched.
+// growCPUs updates the CPUs of a placed instance without moving its memory. It adds CPUs that came
+// online or are no longer dedicated. With the static CPU manager it also removes CPUs that are now
+// exclusive to another pod, because a concurrent runtime update can overwrite the kubelet's list with an
+// old one.
 func (rc *reconciler) growCPUs(ctx context.Context, h *tracked, nodes []state.Node, in *state.InstanceStatus, on numa.CPUSet) {
 	lacks := func(n state.Node) bool {
 		all, errAll := numa.ParseCPUSet(n.CPUs)
@@ -66,9 +67,9 @@ func (rc *reconciler) growCPUs(ctx context.Context, h *tracked, nodes []state.No
 	h.lacks = why
 }
 
-// writeCPUs has an instance use all CPUs of its nodes that it may and no others, and says whether
-// these are others than before. A list that no agent wrote stays, and so does one where it may have
-// none. Cgroups above it are other pods' too, and are left as they are.
+// writeCPUs sets an instance's cpuset to its allowed CPUs on the given nodes, and reports whether that
+// changed it. It does not write if another process manages the cpuset or no CPU is allowed. It never
+// changes parent cgroups, which other pods share.
 func (rc *reconciler) writeCPUs(ctx context.Context, in *state.InstanceStatus, on numa.CPUSet) (wrote bool, err error) {
 	tx := rc.writer.LockInstance(in.ID)
 	defer tx.Unlock()
@@ -123,8 +124,8 @@ func (rc *reconciler) writeCPUs(ctx context.Context, in *state.InstanceStatus, o
 	return wrote, err
 }
 
-// reconcileCores has an instance on the only node run on its share of the CPUs, and says whether there is
-// anything to look after.
+// reconcileCores applies an instance's CPU allocation on a machine with one NUMA node. It reports
+// whether the instance needs further tracking.
 func (rc *reconciler) reconcileCores(ctx context.Context, snap *state.Snapshot, in *state.InstanceStatus) bool {
 	c := rc.assignments.coresOf(in.Cgroup.ID)
 	if !c.divided && c.cpus.Len() == 0 && (rc.division == "" || !rc.assignments.takesPart(in)) {
@@ -155,8 +156,8 @@ func (rc *reconciler) reconcileCores(ctx context.Context, snap *state.Snapshot, 
 	return true
 }
 
-// writeShare gives an instance cores of its own, or all CPUs that nobody has alone, and says whether
-// these are others than before.
+// writeShare assigns an instance its dedicated cores or the shared CPUs, and reports whether its cpuset
+// changed.
 func (rc *reconciler) writeShare(ctx context.Context, h *tracked, snap *state.Snapshot, in state.InstanceStatus) (wrote bool, err error) {
 	tx := rc.writer.LockInstance(in.ID)
 	defer tx.Unlock()
@@ -168,7 +169,7 @@ func (rc *reconciler) writeShare(ctx context.Context, h *tracked, snap *state.Sn
 	if err != nil {
 		return false, err
 	}
-	// The snapshot may be older than a pin by hand.
+	// The snapshot can predate a manual pin.
 	was := rc.assignments.coresOf(in.Cgroup.ID)
 	in.Cores = wantedCores(&in, was.asked)
 	if in.Resources, err = host.ReadCgroup(g); err != nil {
@@ -197,7 +198,7 @@ func (rc *reconciler) writeShare(ctx context.Context, h *tracked, snap *state.Sn
 	}
 	cores.divided = cores.cpus.Len() > 0 || !may.Equal(all)
 	switch {
-	case may.Len() == 0: // until the one who has all of them shares again
+	case may.Len() == 0: // wait until the instance that has all CPUs releases some
 		return false, nil
 	case !cores.divided && !was.divided && was.cpus.Len() == 0:
 	case !cores.divided && !rc.assignments.isManual(in.Cgroup.ID):
@@ -207,7 +208,7 @@ func (rc *reconciler) writeShare(ctx context.Context, h *tracked, snap *state.Sn
 		}
 		wrote = len(out.Changes) > 0
 	default:
-		// Until all CPUs are back, the next agent has to know that they are not.
+		// Save the state first, so that the next agent knows that the cpuset is still restricted.
 		if err := rc.pins.recordCores(&in.Instance, ownCores{asked: cores.asked, cpus: cores.cpus, divided: true}); err != nil {
 			return false, err
 		}
@@ -224,7 +225,8 @@ func (rc *reconciler) writeShare(ctx context.Context, h *tracked, snap *state.Sn
 	return wrote, rc.pins.recordCores(&in.Instance, cores)
 }
 
-// keepsList notes how an instance has its cores whose list of CPUs is not written. The caller holds the node lock.
+// keepsList records the core allocation of an instance whose cpuset the agent must not write. The caller
+// holds the node lock.
 func (rc *reconciler) keepsList(in *state.InstanceStatus, why string) error {
 	c, err := rc.cpus.coresOfOthers(in)
 	if err != nil {

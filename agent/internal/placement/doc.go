@@ -6,7 +6,8 @@
 //   - rebalancer decides when an instance can move for its NodePool. planner proposes moves.
 //   - reporter adds placement status to snapshots. restorer reverts pins at uninstall.
 //
-// Store owns the intended placement of each cgroup, pins.json and moved.json. No lock is held while memory migrates.
+// Store owns the intended placement of each cgroup, pins.json and moved.json. The shared node lock
+// (package writer) serializes changes to both files. No lock is held while memory migrates.
 //
 // # Design decisions
 //

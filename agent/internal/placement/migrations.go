@@ -15,7 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/numa"
 )
 
-// errGivenBack and errStopping end a move.
+// Causes for canceling a migration.
 var (
 	errGivenBack = errors.New("the instance was unpinned during the migration")
 	errStopping  = errors.New("the agent is shutting down; the migration resumes after it restarts")
@@ -27,16 +27,15 @@ type migration struct {
 	ctx   context.Context
 	stop  context.CancelCauseFunc
 	done  chan struct{}
-	// all is how many bytes were elsewhere, left how many still are.
+	// The total bytes to migrate, and the bytes that remain.
 	all, left atomic.Int64
-	// back says that the nodes are full and the memory is to leave them again.
+	// back is set while the migration is rolled back because the target nodes are full.
 	back atomic.Bool
 }
 
 func (m *migration) moved() int64 { return max(0, m.all.Load()-m.left.Load()) }
 
-// String says how far it is, in steps so large that a status does not change all
-// the time.
+// String describes the progress in steps of 10%, to avoid frequent status updates.
 func (m *migration) String() string {
 	if m.back.Load() {
 		are := "is"
@@ -71,7 +70,7 @@ func newMigrations(a *assignments) *migrations {
 	return m
 }
 
-// begin notes a move, whose caller calls finish when it has ended.
+// begin registers a migration. The caller must call finish when it ends.
 func (ms *migrations) begin(in *state.Instance, nodes numa.CPUSet) (*migration, error) {
 	ms.mu.Lock()
 	defer ms.mu.Unlock()
@@ -84,7 +83,7 @@ func (ms *migrations) begin(in *state.Instance, nodes numa.CPUSet) (*migration, 
 	ms.busy.Add(1)
 	goal, _ := ms.assignments.unfinished(in.Cgroup.ID)
 	if f := ms.impacts[in.Cgroup.ID]; f != nil && nodes.Equal(goal) {
-		f.Ended, f.After = time.Time{}, state.StatementTimes{} // the one before goes on
+		f.Ended, f.After = time.Time{}, state.StatementTimes{} // this resumes the previous migration
 	} else {
 		ms.impacts[in.Cgroup.ID] = newImpact(nodes, time.Now())
 	}
@@ -97,7 +96,7 @@ func (ms *migrations) finish(in *state.Instance, m *migration) {
 	delete(ms.by, in.Cgroup.ID)
 	if f := ms.impacts[in.Cgroup.ID]; f != nil {
 		f.Ended, f.came = time.Now(), f.came || m.all.Load() >= noMove
-		if !f.came || m.back.Load() || context.Cause(m.ctx) == errGivenBack { // and it is not elsewhere now
+		if !f.came || m.back.Load() || context.Cause(m.ctx) == errGivenBack { // the instance did not move
 			delete(ms.impacts, in.Cgroup.ID)
 		}
 	}
@@ -106,20 +105,20 @@ func (ms *migrations) finish(in *state.Instance, m *migration) {
 	ms.busy.Done()
 }
 
-// of returns the move of a cgroup's memory, nil if there is none.
+// of returns a cgroup's migration in progress, or nil.
 func (ms *migrations) of(cgroupID uint64) *migration {
 	ms.mu.Lock()
 	defer ms.mu.Unlock()
 	return ms.by[cgroupID]
 }
 
-// close ends all moves and waits for that. None begins after it.
+// close cancels all migrations and waits for them. No migration may start afterwards.
 func (ms *migrations) close() {
 	ms.end(errStopping)
 	ms.busy.Wait()
 }
 
-// interrupt ends the move of an instance's memory and waits for that.
+// interrupt cancels an instance's migration and waits for it to end.
 func (ms *migrations) interrupt(ctx context.Context, in *state.Instance) {
 	m := ms.of(in.Cgroup.ID)
 	if m == nil {
@@ -133,18 +132,18 @@ func (ms *migrations) interrupt(ctx context.Context, in *state.Instance) {
 }
 
 const (
-	// around is for how long before and after a move it is measured what statements take.
+	// around is how long statement latency is measured before and after a migration.
 	around = time.Minute
-	// noMove is how little memory may follow without anybody calling that a move.
+	// noMove is the size in bytes below which a migration is not reported.
 	noMove = 1 << 20
 )
 
 // impact measures statement latency before, during and after a migration.
 type impact struct {
 	state.LastMove
-	// heard is when the newest step began that counts.
+	// heard is the start time of the last history step that was added.
 	heard time.Time
-	// came says that memory has moved.
+	// came is set if memory has moved.
 	came bool
 }
 
@@ -152,7 +151,7 @@ func newImpact(to numa.CPUSet, now time.Time) *impact {
 	return &impact{LastMove: state.LastMove{To: to.String(), Began: now}, heard: now.Add(-around)}
 }
 
-// add counts a step of the instance's history. One in which the move began or ended is a part of it.
+// add adds one step of the instance's history. A step that overlaps the migration counts as During.
 func (f *impact) add(s *trend.Summary) {
 	f.heard = s.Start
 	when := &f.During

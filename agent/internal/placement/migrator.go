@@ -37,25 +37,26 @@ type migrator struct {
 }
 
 const (
-	// passes is how often the memory is gone over: what one pass could not move,
-	// since it was in use at that moment, the next one often can.
+	// passes is the maximum number of passes over the memory. A page that is busy in one pass can often
+	// move in the next.
 	passes = 3
-	// trifle is the share of an instance's memory for which there is no other pass, unless that is
-	// more than atOnce.
+	// trifle is the fraction of an instance's memory that can remain without another pass, up to atOnce
+	// bytes.
 	trifle = 0.005
-	// atOnce is how much memory may be left on other nodes when these are taken
-	// away. The kernel moves that in one go, and whoever makes a cgroup on the node
-	// or starts a container waits for it.
+	// atOnce is how much memory can remain on the old nodes when they are removed from cpuset.mems. The
+	// kernel moves it synchronously, which blocks cgroup creation and container starts on the whole
+	// machine.
 	atOnce = 64 << 20
-	// reserve is how much memory a node keeps free, if that is more than a hundredth.
+	// reserve is the memory that must stay available on a target node, or 1% of its memory if that is
+	// more.
 	reserve = 128 << 20
-	// glance is how often it is looked how much has moved, and whether there is room.
+	// glance is the interval between checks of the progress and the free memory.
 	glance = 200 * time.Millisecond
 )
 
-// migrate moves an instance's memory to the nodes of m, a small batch at a time, each to
-// the one with the most room. It stops none of the processes, and holds no lock of the
-// agent's. What cannot move, such as pages under I/O, stays; left is how much that is.
+// migrate moves an instance's memory to the nodes of m in small batches, each to the node with the most
+// available memory. It stops no process and holds no lock. It returns the bytes that could not move,
+// such as pages under I/O.
 func (mg *migrator) migrate(in *state.Instance, g *cgroup.Group, m *migration) (left int64, err error) {
 	if left, _, err = mg.elsewhere(g, m.nodes); err != nil {
 		return 0, err
@@ -67,7 +68,7 @@ func (mg *migrator) migrate(in *state.Instance, g *cgroup.Group, m *migration) (
 	mover := pages.Mover{ProcRoot: mg.host.ProcRoot(), To: m.nodes.First(), Home: m.nodes.List()}
 	mover.Before = func(ctx context.Context) error {
 		if time.Since(looked) > glance {
-			if now, _, err := mg.elsewhere(g, m.nodes); err == nil { // else it is told below
+			if now, _, err := mg.elsewhere(g, m.nodes); err == nil { // errors are reported after the pass
 				m.left.Store(now)
 			}
 			to, err := mg.roomiest(m.nodes, 0)
@@ -98,14 +99,14 @@ func (mg *migrator) migrate(in *state.Instance, g *cgroup.Group, m *migration) (
 		case errors.Is(err, pages.ErrFull), m.ctx.Err() != nil:
 			return left, err
 		case left <= atOnce && float64(left) <= trifle*float64(all) && (err == nil || mg.host.Cgroups().Version() == 2):
-			return left, nil // whatever went wrong, the kernel counts hardly anything elsewhere
+			return left, nil // ignore any error, because almost nothing remains
 		}
 	}
 	return left, err
 }
 
-// roomiest returns which of some nodes has the most room, and pages.ErrFull when so many
-// bytes more do not fit on all of them together.
+// roomiest returns the node with the most available memory. It returns pages.ErrFull if the additional
+// bytes do not fit on all nodes combined.
 func (mg *migrator) roomiest(nodes numa.CPUSet, more int64) (node int, err error) {
 	most := int64(math.MinInt64)
 	for _, n := range nodes.List() {
@@ -114,7 +115,7 @@ func (mg *migrator) roomiest(nodes numa.CPUSet, more int64) (node int, err error
 			return 0, err
 		}
 		spare := room - kept
-		if spare > most { // then the one before is among the others, which take their share
+		if spare > most { // the previous best node now counts among the others
 			node, most, spare = n, spare, most
 		}
 		more -= max(0, spare)
@@ -122,9 +123,8 @@ func (mg *migrator) roomiest(nodes numa.CPUSet, more int64) (node int, err error
 	return node, mg.roomOn(node, max(0, more))
 }
 
-// roomOn returns pages.ErrFull when the node, with so many bytes more on it, has little
-// memory left that is free or can be had by dropping page cache: what others there
-// allocate must not wait for the move.
+// roomOn returns pages.ErrFull if the additional bytes would leave the node with too little free memory
+// and page cache. A migration must not stall the allocations of other workloads.
 func (mg *migrator) roomOn(node int, more int64) error {
 	room, kept, err := mg.room(node)
 	if err == nil && room-more < kept {
@@ -133,8 +133,8 @@ func (mg *migrator) roomOn(node int, more int64) error {
 	return err
 }
 
-// room returns how much memory of a node is free or page cache, and how much of that is to
-// stay so.
+// room returns a node's available memory (free memory plus page cache), and how much of it must stay
+// available.
 func (mg *migrator) room(node int) (room, kept int64, err error) {
 	b, err := os.ReadFile(filepath.Join(mg.host.SysRoot(), fmt.Sprintf("devices/system/node/node%d/meminfo", node)))
 	if err != nil {
@@ -160,9 +160,9 @@ func (mg *migrator) room(node int) (room, kept int64, err error) {
 	return room, max(reserve, total/100), nil
 }
 
-// elsewhere returns how much of the cgroup's memory lies on other nodes, and how
-// much it has. Version 1 does not tell page cache apart, which stays where it is:
-// there only the mover knows.
+// elsewhere returns a cgroup's memory outside the given nodes, and its total memory. On cgroup v1 the
+// first result is 0, because the counters include page cache, which does not migrate. Callers rely on
+// the count of pages.Mover there.
 func (mg *migrator) elsewhere(g *cgroup.Group, nodes numa.CPUSet) (stray, all int64, err error) {
 	stat, err := g.Stat()
 	if err != nil {
@@ -177,7 +177,7 @@ func (mg *migrator) elsewhere(g *cgroup.Group, nodes numa.CPUSet) (stray, all in
 	return stray, all, nil
 }
 
-// migrateRemainder moves what memory an earlier placement left behind.
+// migrateRemainder migrates the memory that an earlier placement left on other nodes.
 func (mg *migrator) migrateRemainder(in *state.InstanceStatus, nodes numa.CPUSet) error {
 	g, err := mg.host.Open(&in.Instance)
 	if err != nil {
@@ -196,7 +196,7 @@ func (mg *migrator) migrateRemainder(in *state.InstanceStatus, nodes numa.CPUSet
 	return err
 }
 
-// startMove is moves.begin unless the agent ends.
+// startMove registers a migration, unless the agent is shutting down.
 func (mg *migrator) startMove(in *state.Instance, nodes ...int) (*migration, error) {
 	tx := mg.writer.Lock()
 	defer tx.Unlock()
@@ -206,7 +206,7 @@ func (mg *migrator) startMove(in *state.Instance, nodes ...int) (*migration, err
 	return mg.migrations.begin(in, numa.NewCPUSet(nodes...))
 }
 
-// otherThan returns how much memory lies on nodes that are not in the list.
+// otherThan returns the bytes of memory outside the given nodes.
 func otherThan(nodes []int, r state.Resources) int64 {
 	var sum int64
 	for n, bytes := range r.NodeBytes {
@@ -217,10 +217,12 @@ func otherThan(nodes []int, r state.Resources) int64 {
 	return sum
 }
 
-// small says whether all that the kernel would move when the old nodes are taken away
-// is no more than may be left to it. What processes have mapped of files, and huge pages,
-// no cgroup counts by node. An instance that loses no node has nothing to be moved for, however
-// full they are, unless somebody asks for its one node again by hand: for what was left behind.
+// small reports whether a pin can skip the batched migration, because the kernel would move at most
+// atOnce bytes. It checks mapped files and huge pages per process, because cgroups do not count them by
+// node.
+//
+// An instance that loses no node needs no migration, even if its nodes are full. The exception is a
+// repeated manual pin to one node, which moves leftover pages.
 func (mg *migrator) small(p *pinning) bool {
 	had, err := numa.ParseCPUSet(p.had)
 	if err == nil && had.Len() > 0 && had.Minus(p.migration.nodes).Len() == 0 && (p.migration.nodes.Len() > 1 || !p.byHand && mg.host.Cgroups().Version() == 2) {
@@ -238,8 +240,7 @@ func (mg *migrator) small(p *pinning) bool {
 	return true
 }
 
-// sweep moves what the kernel left behind when the old nodes were taken away, and reads
-// back what came of it all.
+// sweep migrates the pages that remain after cpuset.mems was narrowed, and adds the final state to out.
 func (mg *migrator) sweep(p *pinning, out *writer.Outcome) error {
 	left, all, err := mg.elsewhere(p.group, p.migration.nodes)
 	if err == nil && float64(left) > trifle*float64(all) {
@@ -259,8 +260,8 @@ func (mg *migrator) sweep(p *pinning, out *writer.Outcome) error {
 	return nil
 }
 
-// hasRoom returns pages.ErrFull when nodes have no room for so much more memory of an instance
-// and its huge pages, which no cgroup counts in that.
+// hasRoom returns pages.ErrFull if the nodes cannot hold the additional bytes plus the instance's huge
+// pages, which cgroup usage does not include.
 func (mg *migrator) hasRoom(g *cgroup.Group, to numa.CPUSet, more int64) error {
 	huge, err := mg.hugeToMake(g, to)
 	if err != nil || more+huge <= atOnce {
@@ -272,10 +273,9 @@ func (mg *migrator) hasRoom(g *cgroup.Group, to numa.CPUSet, more int64) error {
 	return err
 }
 
-// hugeToMake returns how much memory of nodes the huge pages of an instance take that are
-// elsewhere. Those that are free there do not count. The kernel makes what is missing, and gives
-// back those that the memory was in (alloc_migrate_huge_page in mm/hugetlb.c); it cannot do that
-// with pages of 1 GiB.
+// hugeToMake returns the bytes of huge pages that the target nodes must allocate for a migration, beyond
+// their free huge pages. The kernel allocates them and frees the source pages (alloc_migrate_huge_page
+// in mm/hugetlb.c). It cannot do that for 1 GiB pages.
 func (mg *migrator) hugeToMake(g *cgroup.Group, to numa.CPUSet) (int64, error) {
 	on, err := mg.hugePages(g)
 	if err != nil || len(on) == 0 {
@@ -296,14 +296,14 @@ func (mg *migrator) hugeToMake(g *cgroup.Group, to numa.CPUSet) (int64, error) {
 	return max(0, missing), nil
 }
 
-// hugePages returns how much memory of hugetlbfs an instance has on each node, nothing for most. To
-// ask for it takes a look at each page, so it is not done at every tick.
+// hugePages returns an instance's hugetlbfs memory by node, or nil if it has none. It inspects every
+// page, so it is too expensive for each tick.
 func (mg *migrator) hugePages(g *cgroup.Group) (map[int]int64, error) {
 	pids, err := g.Procs()
 	if err != nil {
 		return nil, fmt.Errorf("list processes: %w", err)
 	}
-	// Those of a server that forks have the same ones.
+	// The processes of a forking server share their huge pages, so read only the largest.
 	var most int64
 	var holder int
 	for _, pid := range pids {

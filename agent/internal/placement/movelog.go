@@ -19,13 +19,13 @@ import (
 )
 
 const (
-	// MovesFile holds the last move that was begun for a NodePool, and who could not be moved:
-	// the next agent is to keep the pauses after that, too.
+	// MovesFile is the state file of the last rebalancing move and of failed moves. It preserves their
+	// cooldowns across agent restarts.
 	MovesFile = "moved.json"
-	// betweenMoves is the pause after any.
+	// betweenMoves is the minimum interval between two moves on a node.
 	betweenMoves = time.Hour
-	// restsFirst is how long an instance is left where it is after its move failed, restsLater
-	// after that failed again.
+	// restsFirst is an instance's cooldown after one failed move, and restsLater after repeated
+	// failures.
 	restsFirst = 24 * time.Hour
 	restsLater = 7 * restsFirst
 )
@@ -37,16 +37,16 @@ type moveRecord struct {
 	From     int          `json:"from"`
 	To       int          `json:"to"`
 	Began    time.Time    `json:"began"`
-	// Moving says that what came of it is not known yet, Err why nothing did.
+	// Moving is set until the result is known. Err is why the move failed.
 	Moving bool   `json:"moving,omitempty"`
 	Err    string `json:"err,omitempty"`
-	// Failed are instances whose last move failed or was refused, by ID.
+	// Failed holds the instances whose last move failed or was rejected, by ID.
 	Failed map[string]failure `json:"failed,omitempty"`
-	// Pace is how many bytes a second have followed an instance when that last took a while.
+	// Pace is the rate of the last large migration, in bytes per second.
 	Pace int64 `json:"pace,omitempty"`
 }
 
-// moveLog saves the last rebalancing move. The writer's node lock serializes changes.
+// moveLog saves the last rebalancing move. The shared node lock (package writer) serializes changes.
 type moveLog struct {
 	host   *host.Host
 	writer *writer.Writer
@@ -55,20 +55,20 @@ type moveLog struct {
 	last atomic.Pointer[moveRecord]
 }
 
-// failure is how often in a row an instance was not moved, and when and why it last was not.
+// failure counts an instance's consecutive failed moves, with the time and error of the last one.
 type failure struct {
 	Times int       `json:"times"`
 	Last  time.Time `json:"last"`
 	Why   string    `json:"why"`
 }
 
-// rests says why an instance whose move failed is not to be moved yet, "" where it may be.
+// rests describes an instance's cooldown after a failed move, or returns "" if it can move.
 func (m *moveRecord) rests(id string, now time.Time) string {
 	f, pause := m.Failed[id], restsFirst
 	if f.Times > 1 {
 		pause = restsLater
 	}
-	// A clock that was set back is not to make the pause longer.
+	// Use the absolute value, so that setting the clock back cannot extend the cooldown without bound.
 	if now.Sub(f.Last).Abs() >= pause {
 		return ""
 	}
@@ -77,7 +77,7 @@ func (m *moveRecord) rests(id string, now time.Time) string {
 
 func (ml *moveLog) path() string { return filepath.Join(ml.host.StateDir(), MovesFile) }
 
-// load reads the last move. Where the file cannot be read, the pause begins anew.
+// load reads the last move. If the file is unreadable, the interval between moves restarts.
 func (ml *moveLog) load() {
 	m := new(moveRecord)
 	b, err := os.ReadFile(ml.path())
@@ -99,7 +99,7 @@ func (ml *moveLog) save(m *moveRecord) error {
 	return host.WriteState(ml.path(), b)
 }
 
-// begin has a move be the last one before anything is done for it. The caller holds the node lock.
+// begin saves a move before it starts. The caller holds the node lock.
 func (ml *moveLog) begin(m *moveRecord) error {
 	if err := ml.save(m); err != nil {
 		return reject.Refused(fmt.Errorf("move %q to node %d: save the move (nothing was changed): %w", m.Instance, m.To, err))
@@ -108,8 +108,8 @@ func (ml *moveLog) begin(m *moveRecord) error {
 	return nil
 }
 
-// end notes what came of an instance's move: why is nil where it came about. One that was
-// refused had not begun, and the last one stays what it is. The caller holds the node lock.
+// end records the result of an instance's move; why is nil on success. A rejected move counts as a
+// failure, but does not replace the last move. The caller holds the node lock.
 func (ml *moveLog) end(id string, why error) {
 	m, now := *ml.last.Load(), time.Now()
 	if m.Moving {
@@ -133,8 +133,7 @@ func (ml *moveLog) end(id string, why error) {
 	}
 }
 
-// recordPace keeps how fast the memory of an instance followed, so that somebody can be told how
-// long the next one takes.
+// recordPace saves the rate of a migration, to estimate the duration of the next one.
 func (ml *moveLog) recordPace(bytes int64, took time.Duration) {
 	if bytes < atOnce || took <= 0 {
 		return

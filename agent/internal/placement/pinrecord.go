@@ -19,40 +19,41 @@ import (
 	"github.com/mooring-dev/mooring/numa"
 )
 
-// pin is one cgroup that was pinned.
+// pin is the saved record of one pinned cgroup.
 type pin struct {
 	Instance string       `json:"instance"`
 	Cgroup   state.Cgroup `json:"cgroup"`
-	// BootID is that of the boot in which the inode numbers mean something.
+	// BootID identifies the boot in which the cgroup IDs (inode numbers) are valid.
 	BootID string    `json:"bootId"`
 	Since  time.Time `json:"since"`
 	Files  []pinFile `json:"files"`
-	// ByHand says that somebody asked for it, and not only a policy.
+	// ByHand is set if a user requested the pin.
 	ByHand bool `json:"byHand,omitempty"`
-	// Cores is how somebody wants it to have its CPU cores, Own those CPUs that it has alone.
+	// Cores is the manually requested core mode, and Own lists the dedicated CPUs.
 	Cores numa.Cores `json:"cores,omitempty"`
 	Own   []int      `json:"own,omitempty"`
-	// Divided says that on a machine with one NUMA node its CPUs were written for cores of somebody's own.
+	// Divided is set on a machine with one NUMA node if the cpuset was restricted because some instance
+	// has dedicated cores.
 	Divided bool `json:"divided,omitempty"`
-	// Unfinished is the node to which its memory has not all followed yet: whichever
-	// agent runs goes on with that.
+	// Unfinished is the target node of an unfinished memory migration. A restarted agent resumes it.
 	Unfinished *int `json:"unfinished,omitempty"`
-	// UnfinishedOn are these nodes where they are several. An agent of an older release does
-	// not know it and leaves such a pin as it is.
+	// UnfinishedOn replaces Unfinished if there are several target nodes. Older agents ignore this field
+	// and leave the pin unchanged.
 	UnfinishedOn []int `json:"unfinishedOn,omitempty"`
-	// Home are the nodes where it is, or was last, if its policy may have it on several. The next
-	// agent leaves it there.
+	// Home lists the last nodes of an instance whose policy allows several. A restarted agent keeps it
+	// there.
 	Home []int `json:"home,omitempty"`
-	// On are the nodes to which its last pin has led: a container that is started again comes back there.
+	// On lists the nodes of the last completed pin. A restarted container returns to them.
 	On []int `json:"on,omitempty"`
-	// Gone is when its container was first missed. It is kept in mind for comesBackWithin.
+	// Gone is when the container was first found missing. The record is kept for comesBackWithin after
+	// that.
 	Gone time.Time `json:"gone,omitzero"`
-	// Before is how much memory it had on each NUMA node when that began, in bytes by the
-	// node's number. A node that becomes full gives back what came since.
+	// Before holds the bytes on each NUMA node at the start of the migration. If the target fills up,
+	// the rollback restores this distribution.
 	Before map[int]int64 `json:"before,omitempty"`
 }
 
-// goal returns the nodes to which its memory has not all followed yet, none where it has.
+// goal returns the target nodes of an unfinished migration, or an empty set.
 func (p *pin) goal() numa.CPUSet {
 	if p.Unfinished != nil {
 		return numa.NewCPUSet(*p.Unfinished)
@@ -71,7 +72,7 @@ func (p *pin) setGoal(nodes numa.CPUSet) {
 	}
 }
 
-// comesTo returns the nodes for its container when that is started again: those that were asked for last.
+// comesTo returns the most recently requested nodes, to which a restarted container returns.
 func (p *pin) comesTo() numa.CPUSet {
 	if goal := p.goal(); goal.Len() > 0 {
 		return goal
@@ -79,23 +80,23 @@ func (p *pin) comesTo() numa.CPUSet {
 	return numa.NewCPUSet(p.On...)
 }
 
-// findOn sets On where no agent has, from what is in force, and says whether it did: older releases did
-// not note it, and a container can have its nodes from its beginning.
+// findOn fills in a missing On from the current cpuset, and reports whether it did. On is missing in
+// records of older releases, and for containers that were created with their placement.
 func (p *pin) findOn() bool {
 	if p.comesTo().Len() > 0 {
 		return false
 	}
 	for _, f := range p.Files {
 		if now, err := f.read(); filepath.Base(f.Path) == "cpuset.mems" && f.exists() && err == nil && host.SameList(now, f.New) {
-			on, _ := numa.ParseCPUSet(now) // SameList has read it
+			on, _ := numa.ParseCPUSet(now) // SameList has validated it
 			p.On = on.List()
 		}
 	}
 	return len(p.On) > 0
 }
 
-// migratesAgain returns the write that switches migrates on again, where it was before the first
-// pin. It is for after all others.
+// migratesAgain returns the write that restores cpuset.memory_migrate to its original value. Apply it
+// after all other writes.
 func (p *pin) migratesAgain() []change.FileChange {
 	for _, f := range p.Files {
 		if now, err := f.read(); filepath.Base(f.Path) == migrates && err == nil && now == f.New {
@@ -105,8 +106,8 @@ func (p *pin) migratesAgain() []change.FileChange {
 	return nil
 }
 
-// add adds one list to be written. Where the last one of ours is in force, what
-// was there before it stays the value to give back.
+// add records a planned write. If the file still has a value that the agent wrote, the original value is
+// kept for unpinning.
 func (p *pin) add(c change.FileChange) error {
 	f := pinFile{Path: c.Path, CgroupID: c.CgroupID, New: c.New}
 	now, err := f.read()
@@ -122,32 +123,31 @@ func (p *pin) add(c change.FileChange) error {
 	if last := &p.Files[i]; last.ours(now) {
 		f.Old, f.Prior = last.Old, now
 		if last.New == f.New && last.widened(now) {
-			f.Prior = last.Prior // that pin goes on
+			f.Prior = last.Prior // this resumes the previous pin
 		}
 	}
 	p.Files[i] = f
 	return nil
 }
 
-// pinFile is one list of a cpuset that was pinned, or migrates.
+// pinFile records the write of one cpuset control file.
 type pinFile struct {
 	Path     string `json:"path"`
 	CgroupID uint64 `json:"cgroupId"`
-	// Old was there before the first pin.
+	// Old is the value before the first pin.
 	Old string `json:"old"`
 	New string `json:"new"`
-	// Prior is the list of the pin before, which is still there when writing
-	// New failed.
+	// Prior is the value of the previous pin, which remains if writing New fails.
 	Prior string `json:"prior,omitempty"`
 }
 
-// ours says whether the list that the file holds is one an agent wrote.
+// ours reports whether the agent wrote the file's current value.
 func (f *pinFile) ours(now string) bool {
 	return host.SameList(now, f.New) || f.Prior != "" && host.SameList(now, f.Prior) || f.widened(now)
 }
 
-// widened says whether a list is that of a pin whose memory is still to follow: the
-// nodes from before, and those to be.
+// widened reports whether now is the temporary cpuset.mems of a migration: the previous nodes plus the
+// target nodes.
 func (f *pinFile) widened(now string) bool {
 	if filepath.Base(f.Path) != "cpuset.mems" {
 		return false
@@ -163,15 +163,15 @@ func (f *pinFile) widened(now string) bool {
 	return false
 }
 
-// without says whether a list is that of a pin without what went offline, which the cgroup above
-// has lost, too: one that somebody wrote lacks what is there still.
+// without reports whether now is the pinned list minus offline CPUs. Those are also missing from the
+// parent cgroup, unlike CPUs that another process removed.
 func (f *pinFile) without(now string, above numa.CPUSet) bool {
 	wrote, err := numa.ParseCPUSet(f.New)
 	left := wrote.Intersect(above)
 	return err == nil && left.Len() > 0 && host.SameList(now, left.String())
 }
 
-// exists says whether the cgroup is there still, and not another of its name.
+// exists reports whether the cgroup still exists and was not recreated.
 func (f *pinFile) exists() bool {
 	fi, err := os.Lstat(filepath.Dir(f.Path))
 	if err != nil {
@@ -181,7 +181,7 @@ func (f *pinFile) exists() bool {
 	return ok && st.Ino == f.CgroupID
 }
 
-// read returns the list that the file holds.
+// read returns the file's current value.
 func (f *pinFile) read() (string, error) {
 	b, err := os.ReadFile(f.Path)
 	if err != nil {
@@ -194,8 +194,8 @@ func isPinOf(p *pin, in *state.Instance) bool {
 	return p.Cgroup.ID == in.Cgroup.ID && p.Cgroup.Path == in.Cgroup.Path
 }
 
-// wasPinOf says that a pin is of the same instance, maybe of a container before this one: each
-// has a cgroup of its own below its pod's.
+// wasPinOf reports whether a pin belongs to the instance's current or an earlier container. It compares
+// pod cgroups, because each container has a new cgroup.
 func wasPinOf(p *pin, in *state.Instance) bool {
 	return p.Instance == in.ID && cgroup.PodPath(pods.Requested(p.Cgroup.Path)) == cgroup.PodPath(pods.Requested(in.Cgroup.Path))
 }

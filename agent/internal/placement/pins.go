@@ -26,8 +26,8 @@ import (
 // file.
 const PinsFile = "pins.json"
 
-// pinStore saves pins, so that the next agent can resume them and Uninstall can revert them. The writer's node lock
-// serializes changes.
+// pinStore saves pins, so that the next agent can resume them and Uninstall can revert them. It has no
+// lock of its own: the shared node lock (package writer) serializes changes.
 type pinStore struct {
 	host        *host.Host
 	kubelet     *kubelet.Monitor
@@ -37,15 +37,15 @@ type pinStore struct {
 	runtime     *cri.Runtime
 }
 
-// maxPins bounds the file.
+// maxPins is the maximum number of records in PinsFile.
 const maxPins = 1024
 
-// comesBackWithin is how long it is known where a container was that has ended: a kubelet waits up to
-// five minutes before it starts one again.
+// comesBackWithin is how long the pin of an exited container is remembered. The kubelet's restart
+// backoff is up to five minutes.
 const comesBackWithin = 15 * time.Minute
 
-// migrates says on cgroup version 1 whether the kernel moves pages when the memory nodes change. An
-// agent moves them itself, and switches that off.
+// migrates is the cgroup v1 file that makes the kernel move pages when cpuset.mems changes. The agent
+// disables it and moves the pages itself.
 const migrates = "cpuset.memory_migrate"
 
 // readPins returns the records of a state directory, the oldest first.
@@ -72,9 +72,8 @@ func (ps *pinStore) save(pins []pin) error {
 	return host.WriteState(filepath.Join(ps.host.StateDir(), PinsFile), b)
 }
 
-// record records, before they are written, the lists that an instance's cgroup
-// is to be pinned to. Who was pinned by hand once counts as that until it is given back. The
-// caller holds the node lock.
+// record saves planned cpuset writes before they are applied. A manual pin stays manual until the
+// instance is unpinned. The caller holds the node lock.
 func (ps *pinStore) record(in *state.Instance, files []change.FileChange, byHand bool) error {
 	if err := ps.recordInitialLocked(in); err != nil {
 		return err
@@ -103,8 +102,8 @@ func (ps *pinStore) record(in *state.Instance, files []change.FileChange, byHand
 	return ps.save(pins)
 }
 
-// recordLists records lists that a container has had from its beginning, and the writes that give
-// it all that there is instead. The caller holds the node lock.
+// recordLists records the cpuset that a container was created with as a pin. back holds the writes that
+// would unpin it. The caller holds the node lock.
 func (ps *pinStore) recordLists(in *state.Instance, back []change.FileChange) error {
 	pins, i, err := ps.pinsWith(in)
 	if err != nil {
@@ -124,9 +123,9 @@ func (ps *pinStore) recordLists(in *state.Instance, back []change.FileChange) er
 	return ps.save(pins)
 }
 
-// recordHome records where an instance is whose policy may have it on several nodes, also where
-// nothing had to be written for that: an agent that did not know would choose anew, and move its
-// memory only because there is other room by now.
+// recordHome saves the nodes of an instance with the MinimalNodes policy, even if no write was needed.
+// Otherwise a restarted agent could choose other nodes and migrate memory only because free capacity has
+// changed.
 func (ps *pinStore) recordHome(in *state.InstanceStatus, on numa.CPUSet) {
 	if host.Declared(in).NUMA != state.NUMAMinimalNodes || on.Equal(ps.assignments.home(in.Cgroup.ID)) {
 		return
@@ -144,8 +143,8 @@ func (ps *pinStore) recordHome(in *state.InstanceStatus, on numa.CPUSet) {
 	ps.assignments.setHome(in.Cgroup.ID, on)
 }
 
-// pinsWith returns the records of pins that are there still, with one for an instance, and its
-// index. Who was pinned by hand before its container was started again counts as that still.
+// pinsWith loads the pins that are still relevant, and returns them with the index of the instance's
+// record. It adds that record if needed. A new record inherits a manual pin from the previous container.
 func (ps *pinStore) pinsWith(in *state.Instance) (pins []pin, i int, err error) {
 	all, err := readPins(ps.host.StateDir())
 	if err != nil {
@@ -178,14 +177,14 @@ func (ps *pinStore) pinsWith(in *state.Instance) (pins []pin, i int, err error) 
 	return append(pins, pin{Instance: in.ID, Cgroup: in.Cgroup, BootID: ps.host.BootID(), Since: time.Now(), ByHand: byHand, Cores: cores}), len(pins), nil
 }
 
-// isGone says whether the cgroup of a record is gone. One of recordHome may have no files.
+// isGone reports whether the cgroup of a record was removed. A record from recordHome may have no files.
 func (ps *pinStore) isGone(p *pin) bool {
 	_, err := ps.host.Open(&state.Instance{Cgroup: p.Cgroup})
 	return err != nil && !slices.ContainsFunc(p.Files, func(f pinFile) bool { return f.exists() })
 }
 
-// recordGoal records the nodes to which an instance's memory is to follow, none once it has
-// or is not to any more. The caller holds the node lock.
+// recordGoal saves the target nodes of an instance's migration. An empty set marks it as finished or
+// canceled. The caller holds the node lock.
 func (ps *pinStore) recordGoal(in *state.Instance, nodes numa.CPUSet) error {
 	pins, err := readPins(ps.host.StateDir())
 	if err != nil {
@@ -221,7 +220,7 @@ func (ps *pinStore) find(in *state.Instance) (*pin, error) {
 	return &pins[i], nil
 }
 
-// load reads which pins an earlier agent did not finish, and where it had instances.
+// load restores the assignments, including unfinished pins, from PinsFile.
 func (ps *pinStore) load() {
 	pins, err := readPins(ps.host.StateDir())
 	if err != nil {
@@ -248,8 +247,7 @@ func (ps *pinStore) load() {
 	}
 }
 
-// forget drops the record of a cgroup that was given back. The caller holds
-// the node lock.
+// forget deletes the record of an unpinned cgroup. The caller holds the node lock.
 func (ps *pinStore) forget(in *state.Instance) error {
 	ps.assignments.setGoal(in.Cgroup.ID, numa.CPUSet{})
 	ps.assignments.setManual(in.Cgroup.ID, false)
@@ -268,7 +266,7 @@ func (ps *pinStore) forget(in *state.Instance) error {
 	return ps.save(pins)
 }
 
-// recordDone records that a pin has led to nodes. The caller holds the node lock.
+// recordDone marks the pin to the given nodes as complete. The caller holds the node lock.
 func (ps *pinStore) recordDone(in *state.Instance, nodes numa.CPUSet) error {
 	pins, err := readPins(ps.host.StateDir())
 	if err != nil {
@@ -285,8 +283,8 @@ func (ps *pinStore) recordDone(in *state.Instance, nodes numa.CPUSet) error {
 	return nil
 }
 
-// recordMigrated notes that a pin is finished whose agent ended after it had confined the
-// instance and before it could note that.
+// recordMigrated marks a pin as complete if the previous agent applied it but stopped before saving
+// that.
 func (ps *pinStore) recordMigrated(in *state.Instance, nodes numa.CPUSet) error {
 	tx := ps.writer.Lock()
 	defer tx.Unlock()
@@ -295,12 +293,12 @@ func (ps *pinStore) recordMigrated(in *state.Instance, nodes numa.CPUSet) error 
 	}
 	now, err := ps.host.Stat(in)
 	if err != nil || !host.SameList(now.MemoryNodes, nodes.String()) {
-		return err // it was placed anew meanwhile, and that is not finished
+		return err // a newer pin has started and is not finished
 	}
 	return ps.recordDone(in, nodes)
 }
 
-// recordCores records how an instance has its cores, before that is written. The caller holds the node lock.
+// recordCores saves an instance's core allocation before it is applied. The caller holds the node lock.
 func (ps *pinStore) recordCores(in *state.Instance, c ownCores) error {
 	if was := ps.assignments.coresOf(in.Cgroup.ID); was.asked == c.asked && was.cpus.Equal(c.cpus) && was.divided == c.divided {
 		ps.assignments.setCores(in.Cgroup.ID, c)
@@ -318,8 +316,8 @@ func (ps *pinStore) recordCores(in *state.Instance, c ownCores) error {
 	return nil
 }
 
-// recordRestart has an instance count as pinned by hand, with its cores, in a container that was started
-// again. That is on the only node already.
+// recordRestart transfers a manual pin and its core request to a restarted container on a machine with
+// one NUMA node. No memory needs to move.
 func (ps *pinStore) recordRestart(in *state.Instance, on numa.CPUSet) error {
 	tx := ps.writer.Lock()
 	defer tx.Unlock()
@@ -331,8 +329,8 @@ func (ps *pinStore) recordRestart(in *state.Instance, on numa.CPUSet) error {
 	return ps.save(pins)
 }
 
-// recordInitial puts a container on record as pinned that was made for its place, so that Uninstall
-// gives it back.
+// recordInitial records a pin for a container that the runtime created with its placement, so that
+// Uninstall can revert it.
 func (ps *pinStore) recordInitial(in *state.InstanceStatus) {
 	c := containerOf(&in.Instance)
 	if !ps.runtime.Born(c) {
@@ -346,8 +344,8 @@ func (ps *pinStore) recordInitial(in *state.InstanceStatus) {
 	}
 }
 
-// recordInitialLocked is recordInitial for a caller that holds the node lock. It also comes before any other pin is
-// noted, which would take the lists that the container was made with for somebody else's.
+// recordInitialLocked is recordInitial for a caller that holds the node lock. It must run before any
+// other pin is recorded, or the initial cpuset would be attributed to another process.
 func (ps *pinStore) recordInitialLocked(in *state.Instance) error {
 	c := containerOf(in)
 	if !ps.runtime.Born(c) {
@@ -368,8 +366,8 @@ func (ps *pinStore) recordInitialLocked(in *state.Instance) error {
 	return nil
 }
 
-// recordOffline keeps a list on record as an agent's from which the kernel took CPUs that went
-// offline, as it does on cgroup version 1.
+// recordOffline updates a pin after cgroup v1 has removed offline CPUs from its cpuset, so that the
+// agent still recognizes the value as its own.
 func (ps *pinStore) recordOffline(in *state.Instance) error {
 	tx := ps.writer.Lock()
 	defer tx.Unlock()
@@ -397,11 +395,11 @@ func (ps *pinStore) recordOffline(in *state.Instance) error {
 	return nil
 }
 
-// formerly returns the nodes to which an instance was pinned before its container was started again,
-// whether by hand, and with which cores then. There are none once this container was pinned, too.
+// formerly returns the pin of an instance's previous container: its nodes, whether it was manual, and
+// its core mode. It returns no nodes once the current container has a pin.
 func (ps *pinStore) formerly(in *state.Instance) (on numa.CPUSet, byHand bool, cores numa.Cores) {
 	pins, err := readPins(ps.host.StateDir())
-	if err != nil { // whoever notes the next pin says so
+	if err != nil { // saving the next pin reports this error
 		return on, false, cores
 	}
 	for _, p := range pins {
@@ -415,9 +413,8 @@ func (ps *pinStore) formerly(in *state.Instance) (on numa.CPUSet, byHand bool, c
 	return on, byHand, cores
 }
 
-// formerNode returns the node to which an instance is to come back after its container was started again,
-// if there is one. Others of its cluster may be there by now, so that with Spread its policy chooses anew,
-// unless it was pinned by hand.
+// formerNode returns the node to which a restarted instance should return, or nil. With the Spread
+// policy only a manual pin returns, because another member of the cluster may be on that node now.
 func (ps *pinStore) formerNode(in *state.InstanceStatus) *int {
 	on, byHand, _ := ps.formerly(&in.Instance)
 	wants := host.Declared(in).NUMA
@@ -427,7 +424,7 @@ func (ps *pinStore) formerNode(in *state.InstanceStatus) *int {
 	return new(on.First())
 }
 
-// wrote says whether an agent wrote the list that a file of an instance's cpuset holds.
+// wrote reports whether the agent wrote the current value of the given cpuset file.
 func (ps *pinStore) wrote(in *state.Instance, file string) bool {
 	noted, err := ps.find(in)
 	return err == nil && slices.ContainsFunc(noted.Files, func(f pinFile) bool {

@@ -35,7 +35,7 @@ type Options struct {
 	// Cores requests dedicated cores (a numa.Cores value), or withdraws that request (CoresShared).
 	// If it is empty, the previous request stays.
 	Cores string
-	// held marks a pin that a policy or an unfinished pin requires, not a user.
+	// held is set if the reconciler requests the pin, and not a user.
 	held bool
 	// rebalance marks a move for the NodePool.
 	rebalance bool
@@ -117,7 +117,7 @@ func (pl *placer) Rebalance(ctx context.Context, ref string, node int, o Options
 	return p.out, nil
 }
 
-// finishPin has the memory of a placement that has begun follow.
+// finishPin migrates the memory of a started pin and then narrows its cpuset.
 func (pl *placer) finishPin(ctx context.Context, p *pinning) (*writer.Outcome, error) {
 	var left int64
 	var err error
@@ -141,26 +141,27 @@ func (pl *placer) finishPin(ctx context.Context, p *pinning) (*writer.Outcome, e
 	return out, nil
 }
 
-// pinning is a placement whose memory is to follow.
+// pinning is the state of a pin in progress.
 type pinning struct {
 	in    *state.InstanceStatus
 	group *cgroup.Group
-	// migration is nil where nothing is to be moved; out is the answer then.
+	// migration is nil if no memory needs to move. out is then the final result.
 	migration *migration
 	out       *writer.Outcome
-	// resumed says that an earlier attempt has begun it.
+	// resumed is set if an earlier attempt started the pin.
 	resumed bool
-	// setManual says that somebody asked for it.
+	// byHand is set if a user requested the pin.
 	byHand bool
-	// cores is how it is to have its CPU cores.
+	// cores is the desired core allocation.
 	cores ownCores
-	// had are the memory nodes from before.
+	// had lists the memory nodes before the pin.
 	had string
-	// widen was written before the memory moves, narrow is to be after it.
+	// widen holds the writes before the migration, and narrow holds those after it.
 	widen, narrow []change.FileChange
 }
 
-// beginPin does all of a placement that comes before the memory moves.
+// beginPin runs the steps before the migration: it validates the pin, chooses the nodes and widens the
+// cpuset.
 func (pl *placer) beginPin(ctx context.Context, ref, policy string, node *int, o Options) (p pinning, err error) {
 	ref = pl.snapshots.ResolveID(ref)
 	tx := pl.writer.LockInstance(ref)
@@ -185,7 +186,7 @@ func (pl *placer) beginPin(ctx context.Context, ref, policy string, node *int, o
 		}
 		policy = placementPolicy(in)
 		if !o.DryRun {
-			// Who cannot be moved is not to be in the way of others.
+			// Record a rejection as a failure, so that this instance does not block the moves of others.
 			defer func() {
 				if err != nil {
 					pl.moves.end(in.ID, err)
@@ -199,7 +200,7 @@ func (pl *placer) beginPin(ctx context.Context, ref, policy string, node *int, o
 	if err := pl.kubelet.CheckPin(&in.Instance); err != nil {
 		return p, err
 	}
-	wants := *in // the snapshot is others', too
+	wants := *in // copy, because the snapshot is shared
 	in, p.in = &wants, &wants
 	if p.group, err = pl.host.Open(&in.Instance); err != nil {
 		return p, reject.Refused(err)
@@ -213,7 +214,7 @@ func (pl *placer) beginPin(ctx context.Context, ref, policy string, node *int, o
 	}
 	p.byHand = !o.held && !o.rebalance
 	choose := pl.scheduler.chooseAnyway
-	if o.Cores != "" || o.rebalance { // else nobody has asked for that just now, or would win by its loss
+	if o.Cores != "" || o.rebalance { // an explicit core request or a rebalancing move must not fall back to shared cores
 		choose = pl.scheduler.choose
 	}
 	p.cores.asked = pl.cpus.asksFor(in, o.Cores)
@@ -245,7 +246,7 @@ func (pl *placer) beginPin(ctx context.Context, ref, policy string, node *int, o
 	p.had = now.MemoryNodes
 	stray := otherThan(where.Mems, now)
 	if !p.resumed {
-		// On version 1 page cache is counted too, which does not move.
+		// On cgroup v1, stray includes page cache, which does not migrate.
 		if err := pl.migrator.hasRoom(p.group, to, min(stray, now.MemoryInUseBytes)); err != nil {
 			return p, reject.Refused(fmt.Errorf("pin %q: %w", in.ID, err))
 		}
@@ -270,27 +271,28 @@ func (pl *placer) beginPin(ctx context.Context, ref, policy string, node *int, o
 	return p, err
 }
 
-// lists are the writes of a placement without the step between.
+// lists returns the writes of a pin, without the temporary widening of cpuset.mems.
 func (p *pinning) lists() []change.FileChange {
 	return slices.Concat(slices.DeleteFunc(slices.Clone(p.widen), func(c change.FileChange) bool {
 		return filepath.Base(c.Path) == "cpuset.mems"
 	}), p.narrow)
 }
 
-// unpin gives an instance the whole machine back. Nothing has to move for that.
+// unpin lets an instance use all CPUs and memory nodes again. No memory moves.
 func (pl *placer) unpin(ctx context.Context, tx *writer.Tx, p *pinning, dryRun bool) (*writer.Outcome, error) {
 	files, err := p.group.PlanPin("", "")
 	if err != nil {
 		return nil, reject.Refused(fmt.Errorf("plan pin of %q: %w", p.in.ID, err))
 	}
-	if noted, err := pl.pins.find(&p.in.Instance); err == nil { // else no agent has pinned it
+	if noted, err := pl.pins.find(&p.in.Instance); err == nil { // there is no record if the agent never pinned it
 		files = append(files, noted.migratesAgain()...)
 	}
 	out, err := pl.pins.write(ctx, tx, p.in, files, dryRun)
 	if err != nil || dryRun {
 		return out, err
 	}
-	// One that was begun since Place ended the last is not to confine the instance again.
+	// Cancel a migration that started after place interrupted the last one. It would confine the
+	// instance again.
 	if m := pl.migrations.of(p.in.Cgroup.ID); m != nil {
 		m.stop(errGivenBack)
 	}
@@ -300,8 +302,8 @@ func (pl *placer) unpin(ctx context.Context, tx *writer.Tx, p *pinning, dryRun b
 	return out, nil
 }
 
-// widen notes a placement durably, for the next agent and for Uninstall, and brings
-// its first part into force.
+// widen saves a pin for the next agent and for Uninstall, and then applies the writes that precede the
+// migration.
 func (pl *placer) widen(ctx context.Context, tx *writer.Tx, p *pinning, to numa.CPUSet, stray int64) (err error) {
 	if p.migration, err = pl.migrations.begin(&p.in.Instance, to); err != nil {
 		return err
@@ -326,19 +328,19 @@ func (pl *placer) widen(ctx context.Context, tx *writer.Tx, p *pinning, to numa.
 	if p.out, err = pl.pins.write(ctx, tx, p.in, p.widen, false); err != nil {
 		err = errors.Join(err, pl.pins.recordCores(&p.in.Instance, ownCores{asked: p.cores.asked, divided: p.cores.divided}))
 		if p.resumed {
-			return err // it was wanted before, and still is
+			return err // keep the target, so that the pin is retried
 		}
 		return errors.Join(err, pl.pins.recordGoal(&p.in.Instance, numa.CPUSet{}))
 	}
 	return nil
 }
 
-// errInUse is of memory that does not move: the kernel leaves pages where a device reads or writes them,
-// which can be for as long as the server runs.
+// errInUse means that pages could not migrate. The kernel cannot move pages that are pinned for device
+// I/O, which can last as long as the server runs.
 var errInUse = errors.New("the pages were busy during every migration attempt")
 
-// endPin takes an instance's former memory nodes away when its memory has left them,
-// and says what is so otherwise.
+// endPin removes the previous nodes from cpuset.mems after a successful migration. Otherwise it returns
+// an error that describes the current state.
 func (pl *placer) endPin(p pinning, left int64, err error) (*writer.Outcome, error) {
 	tx := pl.writer.LockInstance(p.in.ID)
 	defer tx.Unlock()
@@ -366,7 +368,8 @@ func (pl *placer) endPin(p pinning, left int64, err error) (*writer.Outcome, err
 	return out, nil
 }
 
-// setCPUs notes and writes other CPUs for an instance that stays on its nodes. The caller holds the writer's lock of it.
+// setCPUs saves and writes new CPUs for an instance that stays on its nodes. The caller holds the
+// instance lock and the node lock.
 func (pl *placer) setCPUs(ctx context.Context, tx *writer.Tx, in *state.InstanceStatus, g *cgroup.Group, cpus, on numa.CPUSet) error {
 	files, _, err := g.PlanMove(cpus.String(), on.String())
 	if err != nil {

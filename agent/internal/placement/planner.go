@@ -70,8 +70,9 @@ func (pn *planner) Plan(snap *state.Snapshot) ([]*agentpb.PlannedMove, error) {
 	return nil, err
 }
 
-// heedLines returns what notes for all that are placed, wherever a plan has them by then, which NUMA
-// nodes they would bring above a blue line: whoever is moved there might soon have to go on.
+// heedLines returns a function that recomputes each workload's Blue field for the placements planned so
+// far. Blue lists the NUMA nodes that the workload would push above the blue threshold. An instance that
+// moves there might soon have to move again.
 func (pn *planner) heedLines(snap *state.Snapshot, t *numa.Topology, placed []numa.Workload) func() error {
 	if pn.policy.Rules().Class == "" {
 		return func() error { return nil }
@@ -100,23 +101,22 @@ func (pn *planner) heedLines(snap *state.Snapshot, t *numa.Topology, placed []nu
 	}
 }
 
-// whoStays completes what a plan needs to know of the instances, and returns those that are not to
-// move, which to package numa have moved just now: who would be refused a pin, and whose memory is on
-// its way.
+// whoStays completes the workloads for planning, and returns the instances that must not move: those
+// that cannot be pinned or are migrating. The result marks them as just moved, so numa.Plan skips them.
 func (pn *planner) whoStays(snap *state.Snapshot, placed []numa.Workload, t *numa.Topology, kubelet kubelet.Assignments) map[string]time.Duration {
 	stay := map[string]time.Duration{}
 	for i := range placed {
 		w := &placed[i]
 		in, err := snap.Find(w.ID)
 		if err != nil {
-			continue // it is of this snapshot
+			continue // not expected: the ID comes from this snapshot
 		}
 		w.Apart, w.Near = host.Declared(in).NUMA == state.NUMASpread, t.Near(in.DataDevice.String())
 		huge, errHuge := pn.migrator.hugePagesOf(&in.Instance)
 		w.HugePages = huge
 		own, err := pn.kubelet.HasExclusive(kubelet, &in.Instance)
 		if own && kubelet.Static {
-			w.CPUMillicores = 0 // its CPUs are none of those that t has
+			w.CPUMillicores = 0 // its exclusive CPUs are not part of t
 		}
 		if _, unfinished := pn.assignments.unfinished(in.Cgroup.ID); own || errors.Join(err, errHuge) != nil || unfinished {
 			stay[w.ID] = 0
@@ -125,15 +125,16 @@ func (pn *planner) whoStays(snap *state.Snapshot, placed []numa.Workload, t *num
 	return stay
 }
 
-// joinsRelative says whether another member of w's database cluster is on a node: what befalls that
-// would befall both.
+// joinsRelative reports whether another member of w's database cluster is on the node. A problem on that
+// node would affect both.
 func joinsRelative(placed []numa.Workload, w *numa.Workload, node int) bool {
 	return w.Cluster != "" && slices.ContainsFunc(placed, func(o numa.Workload) bool {
 		return o.Cluster == w.Cluster && o.ID != w.ID && o.Nodes.Contains(node)
 	})
 }
 
-// byLines returns the moves for which the node's lines ask, and has those instances be and stay there.
+// byLines returns the moves that the capacity thresholds require. It applies them to placed, and marks
+// the instances as moved.
 func (pn *planner) byLines(snap *state.Snapshot, placed []numa.Workload, moved map[string]time.Duration, heedLines func() error) ([]*agentpb.PlannedMove, error) {
 	var moves []*agentpb.PlannedMove
 	if snap.Pool == nil {
@@ -142,7 +143,7 @@ func (pn *planner) byLines(snap *state.Snapshot, placed []numa.Workload, moved m
 	for _, m := range snap.Pool.Moves {
 		i := slices.IndexFunc(placed, func(w numa.Workload) bool { return w.ID == m.Instance })
 		if i < 0 || !placed[i].Nodes.Equal(numa.NewCPUSet(m.From)) {
-			continue // it was placed anew since the snapshot
+			continue // the instance has moved since the snapshot
 		}
 		w := &placed[i]
 		if _, stays := moved[w.ID]; stays {
@@ -152,7 +153,7 @@ func (pn *planner) byLines(snap *state.Snapshot, placed []numa.Workload, moved m
 			return nil, err
 		}
 		if w.Blue[m.To] > 1 {
-			continue // one before it has that room
+			continue // an earlier move has used that capacity
 		}
 		pb := pn.planned(snap, w.ID, w.Nodes, m.To, m.Gain)
 		if snap.Pool.Rebalance {

@@ -31,8 +31,8 @@ type rebalancer struct {
 // ConcludeMove records the result of the last move if its migration has ended.
 func (rb *rebalancer) ConcludeMove() { rb.conclude(nil, nil) }
 
-// checkMove checks, with figures that are read anew, that a move is still to be carried out,
-// and returns the record of it. The caller holds the node lock.
+// checkMove verifies with current limits that a move is still allowed and useful, and returns its
+// record. The caller holds the node lock.
 func (rb *rebalancer) checkMove(snap *state.Snapshot, in *state.InstanceStatus, node int) (*moveRecord, error) {
 	now := time.Now()
 	if why := rb.whyNotNow(snap.Instances, in, now); why != "" {
@@ -51,9 +51,9 @@ func (rb *rebalancer) checkMove(snap *state.Snapshot, in *state.InstanceStatus, 
 	return &moveRecord{Instance: in.ID, Cgroup: in.Cgroup, From: moves[i].From, To: node, Began: now, Moving: true, Failed: last.Failed, Pace: last.Pace}, nil
 }
 
-// conclude notes what came of the last move once it is over. Whoever moved the memory need
-// not be there any more to say so, so what counts is where the instance is. by is what moves it,
-// which alone knows why it failed; nil for anybody else, who waits for that to end.
+// conclude records the result of the last move after it ends. It derives the result from the cpuset,
+// because the agent may have restarted meanwhile. The goroutine that ran the migration passes the
+// migration and its error. Other callers pass nil, and have no effect while it runs.
 func (rb *rebalancer) conclude(by *migration, why error) {
 	if !rb.moves.last.Load().Moving {
 		return
@@ -79,7 +79,7 @@ func (rb *rebalancer) conclude(by *migration, why error) {
 	rb.moves.end(m.Instance, why)
 }
 
-// whyNotNow says why the agent would not move an instance now for a NodePool, "" where it would.
+// whyNotNow returns why an instance cannot be rebalanced now, or "" if it can.
 func (rb *rebalancer) whyNotNow(all []state.InstanceStatus, in *state.InstanceStatus, now time.Time) string {
 	if !rb.policy.Rules().Rebalance {
 		return "no NodePool enables rebalancing on this node"
@@ -130,7 +130,7 @@ func (rb *rebalancer) ReportMoves(next *state.Snapshot) {
 		m := &p.Moves[i]
 		in, err := next.Find(m.Instance)
 		if err != nil {
-			continue // it is of this snapshot
+			continue // not expected: the ID comes from this snapshot
 		}
 		m.Bytes = otherThan([]int{m.To}, in.Resources)
 		m.QuietFrom, _ = rb.profiles.Book().QuietFrom(in.ID, next.Time)

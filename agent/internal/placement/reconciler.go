@@ -46,7 +46,8 @@ type reconciler struct {
 	pinner pinner
 	// known holds the cgroup ID of each instance at the last pass.
 	known map[string]uint64
-	// division describes how CPUs were divided at the last pass. undecided postpones changes to it.
+	// division is the fingerprint of the CPU allocation at the last pass. undecided postpones allocation
+	// changes while a fault is active.
 	division  string
 	undecided bool
 }
@@ -82,14 +83,14 @@ func (rc *reconciler) Reconcile(ctx context.Context, snap *state.Snapshot) {
 	}
 }
 
-// reconcileOne places an instance if it has to and may, and reports whether it did.
+// reconcileOne places an instance if that is required and allowed, and reports whether it did.
 func (rc *reconciler) reconcileOne(ctx context.Context, snap *state.Snapshot, in *state.InstanceStatus) bool {
 	h := rc.tracker.of(in)
 	if h.work != nil {
 		return h.look(time.Millisecond)
 	}
 	if rc.migrations.of(in.Cgroup.ID) != nil {
-		return false // somebody pins it at the moment
+		return false // another pin is in progress
 	}
 	if on, ok := rc.assignments.inPlace(snap.Nodes, in, in.Resources); ok && in.Err == "" {
 		rc.tracker.settled(h, on)
@@ -108,13 +109,14 @@ func (rc *reconciler) reconcileOne(ctx context.Context, snap *state.Snapshot, in
 		return false
 	}
 	if in.Cgroup.Shared == "" {
-		// The snapshot may be older than what this goroutine did last.
+		// The snapshot can predate the reconciler's last change.
 		if r, err := rc.host.Stat(&in.Instance); err == nil {
 			if on, ok := rc.assignments.inPlace(snap.Nodes, in, r); ok {
 				rc.tracker.settled(h, on)
 				return false
 			}
-			// One that has outgrown its nodes is on them still: nobody has written that.
+			// An instance that has outgrown its nodes is still on them. Do not count that as an
+			// overwrite.
 			on, ok := host.ConfinedTo(snap.Nodes, in, r)
 			if same := ok && on.Equal(h.nodes); !same && !rc.sharedAnew(h, in, r) && rc.tracker.rewritten(h, now, r, rc.watcher.Last(in.ID)) {
 				rc.log.Error("placement suspended", "component", "agent", "instance", in.ID, "policy", h.policy, "err", h.err)
@@ -131,11 +133,11 @@ func (rc *reconciler) reconcileOne(ctx context.Context, snap *state.Snapshot, in
 		return false
 	}
 	if !rc.assignments.wantsPlace(snap.Nodes, in) {
-		return false // it was pinned by hand to a node that is gone
+		return false // it was pinned manually to a node that no longer exists
 	}
 	var node *int
-	// One that may be on several nodes can have outgrown those that it was on. Its policy
-	// keeps it there where it has not.
+	// A MinimalNodes instance may have outgrown its nodes, so let its policy choose. The policy keeps
+	// the current nodes if they are large enough.
 	if to.Len() == 1 && host.Declared(in).NUMA != state.NUMAMinimalNodes {
 		node = new(to.First())
 	}
@@ -146,13 +148,13 @@ func (rc *reconciler) reconcileOne(ctx context.Context, snap *state.Snapshot, in
 	return h.begin(func() func() bool {
 		out, err := rc.pinner.enforce(ctx, in, cmp.Or(node, former))
 		if former != nil && errors.Is(err, reject.ErrRefused) && !errors.Is(err, errMovedBack) {
-			out, err = rc.pinner.enforce(ctx, in, nil) // others have come there since
+			out, err = rc.pinner.enforce(ctx, in, nil) // other instances have filled its previous node
 		}
 		return func() bool { return rc.recordResult(ctx, h, in, out, err) }
 	})
 }
 
-// recordResult notes what became of a placement, and reports whether it came about.
+// recordResult records the result of a placement, and reports whether it succeeded.
 func (rc *reconciler) recordResult(ctx context.Context, h *tracked, in *state.InstanceStatus, out result, err error) bool {
 	if err != nil {
 		first := rc.tracker.refused(h, err, time.Now())
@@ -161,7 +163,7 @@ func (rc *reconciler) recordResult(ctx context.Context, h *tracked, in *state.In
 		}
 		return false
 	}
-	// Not where it is: somebody may have written over that already.
+	// Record the chosen nodes, because another process may already have overwritten the cpuset.
 	rc.pins.recordHome(in, out.nodes)
 	rc.tracker.placed(h, out.nodes)
 	rc.log.Info("instance placed by policy", "component", "agent", "instance", in.ID, "policy", h.policy,
@@ -169,8 +171,8 @@ func (rc *reconciler) recordResult(ctx context.Context, h *tracked, in *state.In
 	return true
 }
 
-// followUp moves what memory an earlier placement left behind, once for each
-// cgroup that is found confined.
+// followUp migrates the memory that an earlier placement left on other nodes, once for each confined
+// cgroup.
 func (rc *reconciler) followUp(ctx context.Context, h *tracked, in *state.InstanceStatus, on numa.CPUSet) bool {
 	if h.followed || in.Cgroup.Shared != "" || time.Now().Before(h.next) {
 		return false
@@ -190,8 +192,8 @@ func (rc *reconciler) followUp(ctx context.Context, h *tracked, in *state.Instan
 	})
 }
 
-// goesTo returns the nodes of a pin that was not finished, or those where an instance was. Where one
-// of them is gone since, or has no CPU online, that ends, and its policy chooses anew.
+// goesTo returns the target nodes of an unfinished pin, or else the instance's last nodes. It discards a
+// target with a node that is missing or has no online CPU, so that the policy can choose again.
 func (rc *reconciler) goesTo(nodes []state.Node, h *tracked, in *state.InstanceStatus) (numa.CPUSet, error) {
 	gone := func(on numa.CPUSet) bool {
 		return slices.ContainsFunc(on.List(), func(id int) bool {
@@ -213,9 +215,9 @@ func (rc *reconciler) goesTo(nodes []state.Node, h *tracked, in *state.InstanceS
 	return h.nodes, nil
 }
 
-// restorePins has pins by hand go on in containers that were started again, where no policy places them.
-// These have hardly any memory yet, so that it costs little. Others may have come there meanwhile: an
-// instance for which there is no room any more is left on all nodes.
+// restorePins reapplies manual pins to restarted containers that no policy places. That is cheap,
+// because they have little memory yet. If other instances have used the capacity meanwhile, the
+// container stays unpinned.
 func (rc *reconciler) restorePins(snap *state.Snapshot) {
 	known := map[string]uint64{}
 	for i := range snap.Instances {
@@ -239,8 +241,8 @@ func (rc *reconciler) restorePins(snap *state.Snapshot) {
 	rc.known = known
 }
 
-// restorePin has an instance that was on some nodes be on the same one again, or where it needs several, on
-// those that are best for it by now. From then on it counts as being there, for whoever looks for room next.
+// restorePin schedules a pin to the instance's previous node, or to the currently best nodes if it had
+// several. Later placements immediately count the instance on those nodes.
 func (rc *reconciler) restorePin(snap *state.Snapshot, in *state.InstanceStatus, on numa.CPUSet) error {
 	if len(snap.Nodes) == 1 {
 		return rc.pins.recordRestart(&in.Instance, numa.NewCPUSet(snap.Nodes[0].ID))
@@ -251,7 +253,8 @@ func (rc *reconciler) restorePin(snap *state.Snapshot, in *state.InstanceStatus,
 	if on.Len() > 1 {
 		policy, node = state.NUMAMinimalNodes, nil
 	}
-	// It had that node's CPUs before, and lines may promise a processor several times.
+	// Skip the CPU check for the same node: the instance ran there before, and the pool may overcommit
+	// CPUs.
 	chosen, err := rc.scheduler.choose(snap, in, policy, node, on.Len() == 1)
 	if err != nil {
 		return err
@@ -272,10 +275,9 @@ func (rc *reconciler) restorePin(snap *state.Snapshot, in *state.InstanceStatus,
 	return nil
 }
 
-// sharedAnew says, of an instance that was confined, whether what it lost by now are its CPUs
-// alone, and to a kubelet with other ones to share than last time: it gave some to a pod alone, or
-// has some back, and wrote the list of all others once. Kubelets up to Kubernetes 1.21 write the
-// same one every ten seconds.
+// sharedAnew reports whether a confined instance's CPUs changed only because the kubelet's shared pool
+// changed. The kubelet then rewrites each shared cpuset once, which is not a conflict. Kubelets up to
+// 1.21 also rewrite an unchanged pool every ten seconds, which is a conflict.
 func (rc *reconciler) sharedAnew(h *tracked, in *state.InstanceStatus, r state.Resources) bool {
 	has, err := numa.ParseCPUSet(r.CPUs)
 	if err != nil || !h.confined || !rc.kubelet.InPod(&in.Instance) || !host.SameList(r.MemoryNodes, h.nodes.String()) {
@@ -291,7 +293,7 @@ func (rc *reconciler) sharedAnew(h *tracked, in *state.InstanceStatus, r state.R
 	return true
 }
 
-// watchCpuset notices from now on who else writes the cpuset of an instance that is in its place.
+// watchCpuset starts to record which processes write the cpuset of a placed instance.
 func (rc *reconciler) watchCpuset(h *tracked, in *state.InstanceStatus) {
 	if !rc.watcher.Enabled() || h.watched {
 		return

@@ -18,10 +18,9 @@ import (
 	"github.com/mooring-dev/mooring/numa"
 )
 
-// retreat moves memory away from each node that is full, to those that the instance had
-// beside it or instead: to each until it has the share that it had before. Where the
-// instance had not been on the full node, the last takes the rest; so these come first.
-// left is how much could not move there.
+// retreat migrates memory from the full target nodes back to the instance's other previous nodes, until
+// each has its original share. Target nodes that are new to the instance come first and are emptied
+// completely: the last destination takes the remainder. It returns the bytes that could not move.
 func (mg *migrator) retreat(p *pinning, before map[int]int64) (left int64, err error) {
 	had, err := numa.ParseCPUSet(p.had)
 	if err != nil {
@@ -43,8 +42,8 @@ func (mg *migrator) retreat(p *pinning, before map[int]int64) (left int64, err e
 	return left, errors.Join(errs...)
 }
 
-// moveBack moves memory from a node that is full to another until that has enough, by
-// what lies on each node, or is full itself. An end of the pin is no error here.
+// moveBack migrates memory from a full node to another node, until enough returns true or that node is
+// full too. Cancellation of the pin is not an error.
 func (mg *migrator) moveBack(p *pinning, full, node int, enough func(now map[int]int64) bool) (left int64, err error) {
 	c := mg.snapshots.Backpressure(p.in.ID, mg.log)
 	var looked time.Time
@@ -83,19 +82,18 @@ func (mg *migrator) moveBack(p *pinning, full, node int, enough func(now map[int
 }
 
 var (
-	// errEnough ends a move back.
+	// errEnough stops moveBack when enough memory has moved.
 	errEnough = errors.New("the node's original share of memory is restored")
-	// errMovedBack marks the end of a pin whose memory moved in vain.
+	// errMovedBack marks the error of a pin whose migration was rolled back.
 	errMovedBack = errors.New("its memory was migrated back")
 )
 
-// rollBack ends a pin whose nodes are full, as why says. The instance gets the CPUs back
-// that it had. Then the memory that came leaves them, a small batch at a time, so that
-// neighbours that are confined there can grow. At last the instance gets its former memory
-// nodes alone, unless much would have to move at once for that.
+// rollBack reverts a pin whose target nodes are full. It first restores the previous CPUs. It then
+// migrates the memory back in small batches, so that other instances on those nodes can grow. Finally it
+// restores the previous cpuset.mems, unless the kernel would have to move too much memory synchronously.
 //
-// The pin counts as unfinished until then: an agent that ends meanwhile leaves the next one
-// to go on with it, which comes here too if there is still no room.
+// The pin stays unfinished until then. If the agent restarts, it resumes the pin, and rolls it back
+// again if the nodes are still full.
 func (pl *placer) rollBack(p *pinning, why error) error {
 	p.migration.back.Store(true)
 	why = fmt.Errorf("pin %q to %s: %w", p.in.ID, format.Nodes(p.migration.nodes), why)
@@ -114,19 +112,18 @@ func (pl *placer) rollBack(p *pinning, why error) error {
 	}
 	err = reject.Refused(errors.Join(why, err))
 	if _, unfinished := pl.assignments.unfinished(p.in.Cgroup.ID); unfinished {
-		return err // whoever goes on with it comes here again
+		return err // the next attempt repeats the rollback
 	}
 	return reject.Mark(errMovedBack, err)
 }
 
-// pinEnded is the end of a pin whose instance ended before.
+// pinEnded cancels the pin of an instance that has stopped, and returns the error to report.
 func (pl *placer) pinEnded(p *pinning, err error) error {
 	pl.assignments.setGoal(p.in.Cgroup.ID, numa.CPUSet{})
 	return reject.Refused(fmt.Errorf("pin %q: the instance stopped during the pin: %w", p.in.ID, err))
 }
 
-// returnCPUs gives an instance the CPUs back that it had, and returns how much memory it
-// had on each node then.
+// returnCPUs restores an instance's previous CPUs, and returns its memory by node from before the pin.
 func (pl *placer) returnCPUs(p *pinning) (before map[int]int64, err error) {
 	tx := pl.writer.LockInstance(p.in.ID)
 	defer tx.Unlock()
@@ -141,13 +138,13 @@ func (pl *placer) returnCPUs(p *pinning) (before map[int]int64, err error) {
 		p.recall(noted)
 	}
 	if _, err = pl.pins.write(context.Background(), tx, p.in, p.former("cpuset.cpus"), false); err == nil {
-		err = pl.pins.recordCores(&p.in.Instance, ownCores{asked: p.cores.asked}) // it is looked again what it can have there
+		err = pl.pins.recordCores(&p.in.Instance, ownCores{asked: p.cores.asked}) // the reconciler reallocates dedicated cores
 	}
 	return noted.Before, err
 }
 
-// returnNodes gives an instance its former memory nodes alone, and ends its pin. left is
-// how much memory could not leave the full nodes.
+// returnNodes restores an instance's previous cpuset.mems and ends the pin. left is the memory that
+// could not leave the full nodes.
 func (pl *placer) returnNodes(p *pinning, left int64) error {
 	tx := pl.writer.LockInstance(p.in.ID)
 	defer tx.Unlock()
@@ -170,8 +167,8 @@ func (pl *placer) returnNodes(p *pinning, left int64) error {
 	return errors.Join(err, pl.pins.recordGoal(&p.in.Instance, numa.CPUSet{}))
 }
 
-// recall takes what an earlier attempt has written from its record: this one found it
-// in place already.
+// recall loads the writes of an earlier attempt from the saved pin, because a resumed attempt does not
+// see the original values.
 func (p *pinning) recall(noted *pin) {
 	p.widen = nil
 	for _, f := range noted.Files {
@@ -183,7 +180,7 @@ func (p *pinning) recall(noted *pin) {
 	}
 }
 
-// former returns the writes that undo those of the first part of a pin to some files.
+// former returns the writes that revert p.widen for the given files.
 func (p *pinning) former(files ...string) []change.FileChange {
 	var back []change.FileChange
 	for _, c := range slices.Backward(p.widen) {
@@ -194,7 +191,7 @@ func (p *pinning) former(files ...string) []change.FileChange {
 	return back
 }
 
-// shareOn is the share of an instance's memory that lies on a node.
+// shareOn returns the fraction of an instance's memory that is on a node.
 func shareOn(node int, bytes map[int]int64) float64 {
 	var all int64
 	for _, n := range bytes {
@@ -203,10 +200,9 @@ func shareOn(node int, bytes map[int]int64) float64 {
 	return float64(bytes[node]) / float64(max(1, all))
 }
 
-// giveNodesBack lets an instance that is left alone use the memory of all nodes, where an agent has
-// confined it to some. Whoever writes its cpuset again and again may write its CPUs alone, as kubelets
-// up to 1.21 do: its server would run everywhere, and run out of memory on one node while others have
-// some. Nothing moves for that.
+// giveNodesBack removes the agent's cpuset.mems restriction while placement is suspended. The competing
+// writer might reset only the CPUs, as kubelets up to 1.21 do. The server would then run on all nodes,
+// but could run out of memory on one. No memory moves.
 func (pl *placer) giveNodesBack(ctx context.Context, in *state.InstanceStatus) {
 	wrote, err := func() (bool, error) {
 		tx := pl.writer.LockInstance(in.ID)

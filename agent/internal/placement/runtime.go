@@ -8,9 +8,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// syncRuntime has the container runtime leave an instance where it is from now on, whatever else
-// it is asked to change. One that knows the former memory nodes alone would take the others away
-// with the next resize: all memory would move at once, for which the whole node waits.
+// syncRuntime sends an instance's current cpuset to the container runtime. Otherwise the runtime would
+// restore the old memory nodes at the next resize. The kernel would then move all memory synchronously,
+// which blocks cgroup changes on the whole machine.
 func (pl *placer) syncRuntime(ctx context.Context, in *state.InstanceStatus) {
 	now := *in
 	var err error
@@ -22,8 +22,8 @@ func (pl *placer) syncRuntime(ctx context.Context, in *state.InstanceStatus) {
 	}
 }
 
-// publishPlaces says where containers are, and are to be when they are started again, if their
-// policy wants them confined to NUMA nodes.
+// publishPlaces passes the cpusets of containers with a placement policy to cri.Runtime, which also
+// applies them to restarted containers.
 func (pl *placer) publishPlaces(nodes []state.Node, instances []state.InstanceStatus) {
 	all := map[cri.Container]cri.Place{}
 	for i := range instances {
@@ -32,13 +32,13 @@ func (pl *placer) publishPlaces(nodes []state.Node, instances []state.InstanceSt
 		if c.PodUID == "" || c.Name == "" {
 			continue
 		}
-		if len(nodes) == 1 || !in.Declared.Placed() { // on one node no memory is lost by beginning on all CPUs
+		if len(nodes) == 1 || !in.Declared.Placed() { // with one NUMA node, starting on all CPUs misplaces no memory
 			all[c] = cri.Place{}
 			continue
 		}
 		p, ok := pl.placeNow(nodes, in, in.Resources)
 		if ok && p != pl.runtime.Now(c) {
-			// That is news, or what was read is older than the last pin.
+			// Read again: either the cpuset has changed, or the snapshot predates the last pin.
 			r, err := pl.host.Stat(&in.Instance)
 			p, ok = pl.placeNow(nodes, in, r)
 			ok = ok && err == nil
@@ -50,8 +50,8 @@ func (pl *placer) publishPlaces(nodes []state.Node, instances []state.InstanceSt
 	pl.runtime.Keep(all, time.Now())
 }
 
-// placeNow is what the container runtime is to leave as it is: the lists in force, unless the
-// instance was never pinned or is gone.
+// placeNow returns the current cpuset, which the container runtime must preserve. ok is false if the
+// instance was never pinned or has exited.
 func (pl *placer) placeNow(nodes []state.Node, in *state.InstanceStatus, r state.Resources) (p cri.Place, ok bool) {
 	_, settled := pl.assignments.inPlace(nodes, in, r)
 	_, unfinished := pl.assignments.unfinished(in.Cgroup.ID)

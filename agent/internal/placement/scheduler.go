@@ -22,8 +22,8 @@ type scheduler struct {
 	migrator    *migrator
 }
 
-// choose runs the placement policy over the instances as they are now. With byLines CPU does
-// not count: the node's lines have allowed it, and may promise a processor several times.
+// choose runs the placement policy against the current state of all instances. With byLines it ignores
+// CPU demand, because the pool's thresholds have admitted the instance and may overcommit CPUs.
 func (sc *scheduler) choose(snap *state.Snapshot, in *state.InstanceStatus, policy string, node *int, byLines bool) (numa.Placement, error) {
 	t, err := sc.cpus.within(&in.Instance)
 	if err != nil {
@@ -48,7 +48,7 @@ func (sc *scheduler) choose(snap *state.Snapshot, in *state.InstanceStatus, poli
 	}
 	home := sc.assignments.stillOn(in, node, fewest)
 	if sc.cpus.divides(snap, in) && (node == nil || *node == snap.Nodes[0].ID) {
-		// Its memory is there, however full that is.
+		// Skip the memory check: the memory is already on the only node.
 		home, r.MemoryBytes, r.InUse, r.HugePages = numa.NewCPUSet(snap.Nodes[0].ID), 0, nil, nil
 	}
 	if p, ok := comesBack(t, &r, home); ok {
@@ -81,7 +81,7 @@ func (sc *scheduler) choose(snap *state.Snapshot, in *state.InstanceStatus, poli
 	return p, nil
 }
 
-// chooseAnyway is choose for an instance that shares its cores rather than to be nowhere.
+// chooseAnyway is like choose, but falls back to shared cores if dedicated ones are unavailable.
 func (sc *scheduler) chooseAnyway(snap *state.Snapshot, in *state.InstanceStatus, policy string, node *int, byLines bool) (numa.Placement, error) {
 	p, err := sc.choose(snap, in, policy, node, byLines)
 	if err != nil && in.Cores != "" {
@@ -92,9 +92,9 @@ func (sc *scheduler) chooseAnyway(snap *state.Snapshot, in *state.InstanceStatus
 	return p, err
 }
 
-// resumed returns the placement of a pin that goes on, nil for a new one. Whether the
-// instance has room there was judged when it began; a part of it is there by now. Who asks
-// by hand means that pin only by the name of its node, and a policy for one node not one to several.
+// resumed returns the placement of an unfinished pin, or nil if the request starts a new one. It does
+// not check capacity again, because some memory has already moved. A manual request resumes a pin only
+// if it names the same node. A single-node policy does not resume a multi-node pin.
 func (sc *scheduler) resumed(snap *state.Snapshot, in *state.InstanceStatus, node *int, held bool) (*numa.Placement, error) {
 	begun, ok := sc.assignments.unfinished(in.Cgroup.ID)
 	if !ok || !held && (node == nil || !begun.Equal(numa.NewCPUSet(*node))) || begun.Len() > 1 && in.Declared.OneNode() {
@@ -115,15 +115,15 @@ func (sc *scheduler) resumed(snap *state.Snapshot, in *state.InstanceStatus, nod
 	return p, nil
 }
 
-// aboveBlue returns the NUMA nodes that an instance would bring above their blue lines if it came
-// there, as numa.Workload has it; none on a machine without lines.
+// aboveBlue returns the NUMA nodes that the instance would push above their blue threshold, for
+// numa.Workload.Blue. It returns nil if the machine has no thresholds.
 func (sc *scheduler) aboveBlue(snap *state.Snapshot, in *state.InstanceStatus) (map[int]int64, error) {
 	if sc.policy.Rules().Class == "" || len(snap.Nodes) < 2 {
 		return nil, nil
 	}
 	now := sc.capacity.Current(snap)
 	for i := range now {
-		// Until its memory has followed, it may use its former nodes too.
+		// Use the target nodes: during a migration, the cpuset also includes the previous ones.
 		if goal, ok := sc.assignments.unfinished(now[i].Cgroup.ID); ok {
 			now[i].Resources.MemoryNodes = goal.String()
 		}
@@ -135,8 +135,8 @@ func (sc *scheduler) aboveBlue(snap *state.Snapshot, in *state.InstanceStatus) (
 	return p.AboveBlue(sc.capacity.Member(in))
 }
 
-// placed returns the instances that are confined to NUMA nodes, as their cgroups say now: the
-// snapshot may be older than the last placement.
+// placed returns the instances that are confined to NUMA nodes. It reads their cgroups again, because
+// the snapshot can predate the last placement.
 func (sc *scheduler) placed(snap *state.Snapshot) []numa.Workload {
 	now := slices.Clone(snap.Instances)
 	for i := range now {
@@ -152,11 +152,11 @@ func (sc *scheduler) placed(snap *state.Snapshot) []numa.Workload {
 	for i := range placed {
 		in, err := snap.Find(placed[i].ID)
 		if err != nil {
-			continue // it is of this snapshot
+			continue // not expected: the ID comes from this snapshot
 		}
-		// Huge pages that are on their way have room that looks free still.
+		// Huge pages that have yet to migrate need capacity that still appears free.
 		if _, unfinished := sc.assignments.unfinished(in.Cgroup.ID); unfinished {
-			if huge, err := sc.migrator.hugePagesOf(&in.Instance); err == nil { // else it has ended
+			if huge, err := sc.migrator.hugePagesOf(&in.Instance); err == nil { // an error means that the instance has exited
 				placed[i].HugePages = huge
 			}
 		}
@@ -164,9 +164,9 @@ func (sc *scheduler) placed(snap *state.Snapshot) []numa.Workload {
 	return placed
 }
 
-// comesBack has a request be for the nodes where the instance was last, and says whether they
-// are large enough for it alone. Who has come there since does not count: whatever has been
-// written to its cpuset, its memory is there.
+// comesBack sets the request's nodes to the instance's last nodes, and reports whether they are large
+// enough. It ignores other instances, because the memory is already there, even if the cpuset was
+// overwritten.
 func comesBack(t *numa.Topology, r *numa.Request, home numa.CPUSet) (numa.Placement, bool) {
 	if home.Len() == 0 {
 		return numa.Placement{}, false
@@ -176,9 +176,8 @@ func comesBack(t *numa.Topology, r *numa.Request, home numa.CPUSet) (numa.Placem
 	return p, err == nil && home.Equal(numa.NewCPUSet(p.Mems...))
 }
 
-// fewest returns how many NUMA nodes an instance takes that has the machine to itself, and more
-// than there are where it is larger than that. It has an equal part on each, as package numa
-// has it.
+// fewest returns the minimum number of NUMA nodes that a workload needs on an empty machine, or
+// len(nodes)+1 if it does not fit. Like package numa, it splits the workload evenly.
 func fewest(nodes []state.Node, w numa.Workload) int {
 	for parts := 1; parts <= len(nodes); parts++ {
 		able := 0
@@ -195,8 +194,8 @@ func fewest(nodes []state.Node, w numa.Workload) int {
 	return len(nodes) + 1
 }
 
-// workload is what an instance asks of a NUMA node: its limits, or what it
-// uses where it has none. Its huge pages are left out, see hugePages.
+// workload returns an instance's resource demand: its limits, or its memory in use if it has no limit.
+// Huge pages are not included; see hugePages.
 func workload(in *state.InstanceStatus) numa.Workload {
 	w := numa.Workload{
 		ID:            in.ID,
@@ -214,8 +213,8 @@ func workload(in *state.InstanceStatus) numa.Workload {
 	return w
 }
 
-// inUseByNode divides what reclaim cannot take back as the memory lies that the kernel
-// counts by node, which on cgroup version 1 is page cache, too.
+// inUseByNode estimates the unreclaimable memory on each node. It splits the total in proportion to the
+// kernel's per-node counters, which include page cache on cgroup v1.
 func inUseByNode(r state.Resources) map[int]int64 {
 	var all int64
 	for _, bytes := range r.NodeBytes {

@@ -34,7 +34,7 @@ func (rp *reporter) Describe(nodes []state.Node, in *state.InstanceStatus) {
 	in.PlacementErr, in.Moving = rp.placementErr(nodes, in), rp.migrations.of(in.Cgroup.ID) != nil
 }
 
-// placementErr says why an instance is not where its policy or a pin wants it.
+// placementErr returns why an instance is not placed as its policy or pin requires, or "".
 func (rp *reporter) placementErr(nodes []state.Node, in *state.InstanceStatus) string {
 	if len(nodes) == 1 {
 		return cmp.Or(rp.tracker.why(in), rp.assignments.whyLost(in.Cgroup.ID))
@@ -63,7 +63,7 @@ func (rp *reporter) ReportHeadroom(next *state.Snapshot, t *numa.Topology) {
 	if len(next.Nodes) == 0 {
 		return
 	}
-	next.Nodes = slices.Clone(next.Nodes) // the snapshot before has them, too
+	next.Nodes = slices.Clone(next.Nodes) // the previous snapshot shares this slice
 	l := numa.NewLedger(t, rp.assignments.confined(next.Instances)...)
 	for i := range next.Nodes {
 		cpu, memory := l.Free(i)
@@ -95,7 +95,7 @@ func (rp *reporter) ReportImpact(next *state.Snapshot) {
 func (rp *reporter) LastMove(id string) *state.LastMove {
 	in, err := rp.snapshots.Latest().Find(id)
 	if err != nil {
-		return nil // it is gone
+		return nil // the instance was removed
 	}
 	rp.migrations.mu.Lock()
 	defer rp.migrations.mu.Unlock()
@@ -119,20 +119,19 @@ func Balancing(h *host.Host) state.Capability {
 	return c
 }
 
-// balancingCosts says what a value of kernel.numa_balancing costs pinned instances and what to do,
-// "" where that is nothing.
+// balancingCosts returns a warning if the given value of kernel.numa_balancing slows down pinned
+// instances, or "".
 //
-// To see who uses which page, balancing takes the access to some away again and again, and whoever
-// needs one next waits for the kernel. Linux 6.16 is the first to spare those whose memory may be on
-// one node alone (task_numa_work in kernel/sched/fair.c). From 6.1 up to 6.5 move_pages does not find
-// such pages, see package pages.
+// Automatic NUMA balancing samples accesses by making pages inaccessible, so the next access takes a
+// page fault. Since Linux 6.16 it skips tasks that are restricted to one memory node (task_numa_work in
+// kernel/sched/fair.c). In 6.1 to 6.5, move_pages misses the sampled pages; see package pages.
 func balancingCosts(mode, release string) string {
 	bits, err := strconv.Atoi(mode)
-	if err != nil || bits&1 == 0 { // the other bit is for tiers of memory
+	if err != nil || bits&1 == 0 { // the other bit enables memory tiering
 		return ""
 	}
 	var major, minor int
-	_, _ = fmt.Sscanf(release, "%d.%d", &major, &minor) // one that cannot be read counts as old
+	_, _ = fmt.Sscanf(release, "%d.%d", &major, &minor) // an unparsable version counts as old
 	moves := ""
 	switch {
 	case major > 6, major == 6 && minor >= 16:

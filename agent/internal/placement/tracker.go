@@ -15,12 +15,11 @@ import (
 )
 
 const (
-	// firstBackoff is how long a placement that was refused waits for its next
-	// attempt; the wait doubles up to lastBackoff.
+	// The delay before a rejected placement is retried doubles from firstBackoff to lastBackoff.
 	firstBackoff = 10 * time.Second
 	lastBackoff  = 5 * time.Minute
-	// patience is how long the others wait for one instance: a large one takes
-	// minutes, and is looked at again after each tick.
+	// patience is how long the reconciler waits for one instance before it continues with the next. A
+	// large migration takes minutes, and is polled after each tick.
 	patience = 3 * time.Second
 )
 
@@ -31,41 +30,42 @@ type tracker struct {
 	held    map[string]*tracked
 }
 
-// tracked is the reconciler's state of one instance. Only the reconciler writes it, under the tracker's lock.
+// tracked is the reconciler's state of one instance. Only the reconciler writes it. The tracker's lock
+// guards the fields that other goroutines read.
 type tracked struct {
 	cgroupID     uint64
 	policy, numa string
-	// nodes are where it was placed or found, none before: once there it stays.
+	// nodes is where the instance was last placed or found. The reconciler keeps it there.
 	nodes numa.CPUSet
-	// confined says that it was there at the last look.
+	// confined is set if the instance was on those nodes at the last check.
 	confined bool
-	// next is when to try again, wait the pause after the next refusal.
+	// next is the time of the next attempt, and wait is the backoff after the next failure.
 	next time.Time
 	wait time.Duration
-	// followed says that its memory was moved after it was confined: an agent
-	// that ended in between leaves that to the next.
+	// followed is set once the memory of the confined instance has migrated. The previous agent may have
+	// stopped before that.
 	followed bool
-	// It is also left alone for a while when its memory moved in vain.
+	// conflict suspends placement after repeated overwrites, or after a migration was rolled back.
 	conflict writer.Conflict
-	// shared are the CPUs that the kubelet shared among pods when it last wrote them.
+	// shared is the kubelet's shared CPU pool when it last rewrote the cpuset.
 	shared numa.CPUSet
-	// grew is when it was last looked whether it is to have other CPUs.
+	// grew is when the instance's CPUs were last checked.
 	grew time.Time
-	// division is how CPUs were divided among all then.
+	// division is the fingerprint of the CPU allocation at that check.
 	division string
-	// lacks is why it could not have all of them then, and cpus are those that it has.
+	// lacks is the error of that check, and cpus is the last observed CPU list.
 	lacks, cpus string
-	// share are the CPUs that it was last given of a machine with one NUMA node.
+	// share holds the CPUs last assigned on a machine with one NUMA node.
 	share numa.CPUSet
 	err   string
-	// watched says that it is noticed who else writes its cpuset.
+	// watched is set if the cpuset files are watched for other writers.
 	watched bool
-	// work is what goes on in the background; it gives what is to be done after it.
+	// work is non-nil while a background task runs. It delivers the task's completion callback.
 	work chan func() (placed bool)
 }
 
-// begin has do go on in the background when it takes long. What that returns is called
-// by the reconciler's goroutine, and reports whether the instance was placed.
+// begin runs a task in the background and waits briefly for it. The task returns a callback, which runs
+// on the reconciler's goroutine and reports whether the instance was placed.
 func (e *tracked) begin(do func() func() bool) bool {
 	work := make(chan func() bool, 1)
 	e.work = work
@@ -73,7 +73,7 @@ func (e *tracked) begin(do func() func() bool) bool {
 	return e.look(patience)
 }
 
-// look waits for what begin has begun.
+// look waits for the background task and returns the result of its callback, or false on timeout.
 func (e *tracked) look(wait time.Duration) bool {
 	select {
 	case done := <-e.work:
@@ -84,8 +84,7 @@ func (e *tracked) look(wait time.Duration) bool {
 	}
 }
 
-// of returns what is held of an instance, anew when its cgroup or what its
-// policy wants is another one than before.
+// of returns the state of an instance. It resets the state if the cgroup or the policy has changed.
 func (h *tracker) of(in *state.InstanceStatus) *tracked {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -103,7 +102,7 @@ func (e *tracked) fits(in *state.InstanceStatus) bool {
 	return e.cgroupID == in.Cgroup.ID && e.policy == d.Policy && e.numa == d.NUMA
 }
 
-// why returns what keeps an instance from its place, "" when nothing is known.
+// why returns the last placement error of an instance, or "".
 func (h *tracker) why(in *state.InstanceStatus) string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -125,7 +124,7 @@ func (h *tracker) forget(wanted map[string]bool) {
 	}
 }
 
-// settled notes that an instance is where it is to be.
+// settled records that an instance is correctly placed.
 func (h *tracker) settled(e *tracked, on numa.CPUSet) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -138,7 +137,7 @@ func (h *tracker) settled(e *tracked, on numa.CPUSet) {
 	}
 }
 
-// followed notes whether the memory of an instance was moved after it.
+// followed records whether an instance's remaining memory has migrated, and backs off if not.
 func (h *tracker) followed(e *tracked, done bool, now time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -149,16 +148,15 @@ func (h *tracker) followed(e *tracked, done bool, now time.Time) {
 	}
 }
 
-// placed notes that the agent has just placed an instance.
+// placed records that the agent has just placed an instance.
 func (h *tracker) placed(e *tracked, on numa.CPUSet) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	e.nodes, e.confined, e.followed, e.wait, e.next, e.err = on, true, true, firstBackoff, time.Time{}, ""
 }
 
-// rewritten notes, of an instance that was confined, that it is not any more,
-// and reports whether that happened too often now. who names the one who wrote last, if that
-// is known.
+// rewritten records that a confined instance's cpuset was overwritten, and reports whether that suspends
+// placement. who names the last writer, if known.
 func (h *tracker) rewritten(e *tracked, now time.Time, r state.Resources, who string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -177,36 +175,36 @@ func (h *tracker) rewritten(e *tracked, now time.Time, r state.Resources, who st
 	return true
 }
 
-// wait notes why an instance is not placed now.
+// wait records why a placement is postponed, and retries it after a second.
 func (h *tracker) wait(e *tracked, why string, now time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	e.err, e.next = why, now.Add(time.Second)
 }
 
-// refused notes why a placement did not come about and reports whether it is
-// the first refusal in a row.
+// refused records a failed placement and backs off. It reports whether this is the first of consecutive
+// failures.
 func (h *tracker) refused(e *tracked, why error, now time.Time) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	first := e.wait == firstBackoff
 	e.err, e.next = format.OneLine(why), now.Add(e.wait)
 	longest := lastBackoff
-	if errors.Is(why, errInUse) { // each time all of its memory is gone over, maybe for nothing
+	if errors.Is(why, errInUse) { // each attempt scans all memory and may fail again
 		longest = writer.MaxSuspension
 	}
 	if e.wait > lastBackoff {
 		e.err = fmt.Sprintf("%s; next attempt at %s", e.err, format.Time(e.next))
 	}
 	e.wait = min(2*e.wait, longest)
-	if errors.Is(why, errMovedBack) { // else its memory would go to and fro
+	if errors.Is(why, errMovedBack) { // avoid migrating the memory back and forth
 		e.conflict.Suspend(now)
 		e.err = fmt.Sprintf("%s; placement is suspended until %s", e.err, format.Time(e.conflict.Until()))
 	}
 	return first
 }
 
-// suspended says whether the cpuset of an instance is left to somebody else at the moment.
+// suspended reports whether the placement of an instance is suspended.
 func (h *tracker) suspended(in *state.InstanceStatus) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -41,9 +41,8 @@ func (rs *restorer) UnpinAll(ctx context.Context, w io.Writer) error {
 	return errors.Join(errs...)
 }
 
-// restore puts back what a cgroup's cpuset held before it was pinned. One
-// that is gone, or was made again since, has nothing of ours, and one that
-// somebody else has set since is theirs.
+// restore restores a cgroup's original cpuset. It skips a cgroup that was removed or recreated, or whose
+// cpuset another process has changed since.
 func (rs *restorer) restore(ctx context.Context, tx *writer.Tx, p pin, w io.Writer) error {
 	in := &state.InstanceStatus{Instance: state.Instance{ID: p.Instance, Cgroup: p.Cgroup}}
 	if p.BootID != rs.host.BootID() {
@@ -58,8 +57,8 @@ func (rs *restorer) restore(ctx context.Context, tx *writer.Tx, p pin, w io.Writ
 		switch {
 		case err != nil:
 			return err
-		case filepath.Base(f.Path) == migrates: // see below
-		case host.SameList(now, f.Old): // the write failed, or it was given back
+		case filepath.Base(f.Path) == migrates: // restored last, below
+		case host.SameList(now, f.Old): // the pin's write failed or was already reverted
 		case f.ours(now):
 			back = append(back, f)
 		default:
@@ -99,9 +98,8 @@ func (rs *restorer) restore(ctx context.Context, tx *writer.Tx, p pin, w io.Writ
 	return rs.pins.forget(&in.Instance)
 }
 
-// planBack returns the writes that put old lists back. Where there was none,
-// which a cgroup with processes cannot be given, it is that of the cgroup above;
-// so it is where nothing of the old one is left there.
+// planBack returns the writes that restore the original lists. It uses the parent's list if the original
+// was empty, which the kernel rejects for a cgroup with processes, or if none of it is still available.
 func (rs *restorer) planBack(in *state.Instance, back []pinFile) ([]change.FileChange, error) {
 	if len(back) == 0 {
 		return nil, nil
@@ -138,9 +136,9 @@ func (rs *restorer) planBack(in *state.Instance, back []pinFile) ([]change.FileC
 	return files, nil
 }
 
-// leaveMemory has the memory nodes that an instance gets back be beside those that it has, where much
-// of its memory would have to leave these, and returns how much that is: the kernel would move it in
-// one go, see atOnce.
+// leaveMemory keeps the pinned nodes in the restored cpuset.mems if more than atOnce bytes would have to
+// leave them, because the kernel would move those synchronously. It returns the adjusted writes and the
+// bytes that stay.
 func (rs *restorer) leaveMemory(in *state.Instance, files []change.FileChange) ([]change.FileChange, int64, error) {
 	i := slices.IndexFunc(files, func(c change.FileChange) bool { return filepath.Base(c.Path) == "cpuset.mems" && c.New != "" })
 	if i < 0 {
@@ -165,8 +163,8 @@ func (rs *restorer) leaveMemory(in *state.Instance, files []change.FileChange) (
 	return files, stray, nil
 }
 
-// stillThere returns an old list without what the cgroup above has lost since, as CPUs that went
-// offline: the kernel would not take it.
+// stillThere removes from an original list what the parent cgroup no longer allows, such as offline
+// CPUs. The kernel would reject the list otherwise.
 func stillThere(old, allowed string) string {
 	was, errWas := numa.ParseCPUSet(old)
 	is, errIs := numa.ParseCPUSet(allowed)

@@ -15,17 +15,17 @@ import (
 	"github.com/mooring-dev/mooring/agent/pods"
 )
 
-// keptVersion is the form of both files below. A file of another form counts as
-// damaged: what a newer agent meant by it is not known here.
+// keptVersion is the format version of policy.json and seen.json. A file with another version counts as
+// corrupted, because this agent cannot interpret it.
 const keptVersion = 1
 
-// retrySeen is how long a write of seenFile that failed is not tried again.
+// retrySeen is the delay before a failed write of seen.json is retried.
 const retrySeen = 30 * time.Second
 
-// keptPolicy is what policy.json holds.
+// keptPolicy is the content of policy.json.
 type keptPolicy struct {
 	Version int `json:"version"`
-	// Sum is the SHA-256 of Policy as it stands there: a flipped bit may make
+	// Sum is the SHA-256 of the raw Policy. Validation alone could miss a flipped bit that produces
 	// another valid name.
 	Sum    string          `json:"sum"`
 	Policy json.RawMessage `json:"policy"`
@@ -36,7 +36,7 @@ func sumOf(data []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// write keeps a policy durably.
+// write saves a policy durably.
 func (p *document) write(path string) error {
 	content, err := json.Marshal(p)
 	if err != nil {
@@ -49,8 +49,8 @@ func (p *document) write(path string) error {
 	return host.WriteState(path, append(data, '\n'))
 }
 
-// readPolicy returns the policy kept at path, nil without an error where none
-// is. A damaged file is renamed, so that a person can look at it later.
+// readPolicy returns the policy saved at path, or nil if there is none. It renames a corrupted file for
+// later inspection.
 func readPolicy(path string) (*document, error) {
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -66,8 +66,8 @@ func readPolicy(path string) (*document, error) {
 	return nil, host.SetAside("the saved policy", path, err)
 }
 
-// parsePolicy checks everything that was checked when the policy came. What an
-// agent of another version took and this one cannot follow is left out.
+// parsePolicy decodes a saved policy and validates it again. It ignores declarations that another agent
+// version accepted but this one does not support.
 func parsePolicy(data []byte) (*document, error) {
 	var kept keptPolicy
 	if err := json.Unmarshal(data, &kept); err != nil {
@@ -90,22 +90,22 @@ func parsePolicy(data []byte) (*document, error) {
 	return p, nil
 }
 
-// seenFile keeps where the servers of declared pods were found. It is written
-// only when that changed. It is used by one goroutine.
+// seenFile saves where the servers of declared pods were found. It writes only after a change, and is
+// not safe for concurrent use.
 type seenFile struct {
 	saved map[string]pods.Seen
-	// failed is when the last write failed; zero when it did not.
+	// failed is when the last write failed, or zero if it succeeded.
 	failed time.Time
 }
 
-// keptSeen is what seen.json holds.
+// keptSeen is the content of seen.json.
 type keptSeen struct {
 	Version int                  `json:"version"`
 	Seen    map[string]pods.Seen `json:"seen"`
 }
 
-// read returns what is kept at path, nothing where that is not readable: all of
-// it can be found out again once the API server is there.
+// read returns the locations saved at path. An error is not fatal: the agent rediscovers them when the
+// API server is reachable.
 func (f *seenFile) read(path string) (map[string]pods.Seen, error) {
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -126,7 +126,8 @@ func (f *seenFile) read(path string) (map[string]pods.Seen, error) {
 	return kept.Seen, nil
 }
 
-// save keeps seen at path, and returns an error at most every retrySeen.
+// save writes seen to path if it has changed. After a failure, it does nothing until retrySeen has
+// passed.
 func (f *seenFile) save(path string, seen map[string]pods.Seen) error {
 	if maps.Equal(f.saved, seen) || !f.failed.IsZero() && time.Since(f.failed) < retrySeen {
 		return nil

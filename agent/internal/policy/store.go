@@ -24,8 +24,8 @@ const (
 	maxDeclared = 4096
 	// maxCluster bounds the name of a cluster, in bytes.
 	maxCluster = 253
-	// maxLeftOutText bounds what is said of one declaration that was left out, in
-	// bytes, and maxLeftOutNotes how many are named in the snapshot.
+	// Limits for the messages about ignored declarations: the bytes per message, and the messages per
+	// snapshot.
 	maxLeftOutText  = 1024
 	maxLeftOutNotes = 128
 )
@@ -128,8 +128,8 @@ func (st *Store) Set(ctx context.Context, all Declarations, dryRun bool) error {
 	return nil
 }
 
-// activate puts a policy into force. Its digest is there to be seen last: it says that
-// the rest was done.
+// activate applies a policy. It publishes the digest last, because the digest signals that the policy is
+// applied.
 func (st *Store) activate(p *document) {
 	if len(p.LeftOut) > 0 {
 		st.log.Warn("invalid declarations in the policy were ignored", "component", "agent", "digest", p.Digest, "err", strings.Join(p.notes(), "; "))
@@ -141,9 +141,8 @@ func (st *Store) activate(p *document) {
 	st.active.Store(p)
 }
 
-// load puts into force what an earlier agent kept. What cannot be read is
-// set aside and reported, and then no policy is in force: nothing on the node
-// is changed for that.
+// load activates the saved policy. If the file is unreadable, load reports that and continues without a
+// policy, which changes nothing on the node.
 func (st *Store) load() {
 	if st.pods != nil {
 		seen, err := st.seen.read(st.seenPath())

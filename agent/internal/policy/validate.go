@@ -23,17 +23,17 @@ import (
 
 // document is one policy, with its declarations sorted by pod UID.
 type document struct {
-	// Digest is the one it came with, and agentpb.Partial behind it where
-	// declarations were left out.
+	// Digest is the digest that the controller sent, followed by agentpb.Partial if declarations were
+	// ignored.
 	Digest   string           `json:"digest"`
 	Declared []state.Declared `json:"declared"`
-	// LeftOut says of each declaration that was left out what is wrong with it.
+	// LeftOut has one error message for each ignored declaration.
 	LeftOut []string `json:"leftOut,omitempty"`
-	// Lines are those of the node's pool, nil where the agent's own hold.
+	// Lines are the thresholds of the node's NodePool. If nil, the agent's defaults apply.
 	Lines *pool.Rules `json:"lines,omitempty"`
 }
 
-// coresValues are the ways in which a policy can want them.
+// coresValues lists the core allocation modes that a policy can request.
 var coresValues = []string{string(numa.SharedCores), string(numa.OwnCores), string(numa.OneThread)}
 
 // CoresValues returns the valid values of a declaration's Cores.
@@ -48,7 +48,7 @@ func (p *document) equal(o *document) bool {
 	return p != nil && p.Digest == o.Digest && slices.Equal(p.Declared, o.Declared) && slices.Equal(p.LeftOut, o.LeftOut) && reflect.DeepEqual(p.Lines, o.Lines)
 }
 
-// notes names what was left out, or the first of it.
+// notes returns up to maxLeftOutNotes messages about ignored declarations, and a count of the rest.
 func (p *document) notes() []string {
 	if more := len(p.LeftOut) - maxLeftOutNotes; more > 0 {
 		return append(slices.Clone(p.LeftOut[:maxLeftOutNotes]), fmt.Sprintf("%d more declarations are ignored", more))
@@ -56,7 +56,7 @@ func (p *document) notes() []string {
 	return p.LeftOut
 }
 
-// check returns what is wrong with a policy as a whole.
+// check validates the digest and the size of a policy.
 func (p *document) check() error {
 	if !madeOf(strings.TrimSuffix(p.Digest, agentpb.Partial), 128, "._:+=-") {
 		return errors.New("the digest must be 1 to 128 letters, digits or ._:+=-")
@@ -67,9 +67,8 @@ func (p *document) check() error {
 	return nil
 }
 
-// sift moves the declarations that cannot be followed from Declared to LeftOut:
-// what one tenant wrote must not keep the declarations of others from a node. So it
-// does with lines.
+// sift moves invalid declarations from Declared to LeftOut, so that one tenant's mistake does not block
+// other tenants. It drops invalid thresholds in the same way.
 func (p *document) sift() {
 	uids, names := map[string]int{}, map[string]int{}
 	for _, d := range p.Declared {
@@ -101,8 +100,8 @@ func (p *document) sift() {
 	}
 }
 
-// checkDeclared returns what is wrong with one declaration. Its names become parts
-// of paths and of ids.
+// checkDeclared validates one declaration. Names are checked strictly, because they become parts of
+// paths and IDs.
 func checkDeclared(d state.Declared) error {
 	namespace, resource, ok := strings.Cut(d.Policy, "/")
 	switch {
@@ -137,13 +136,13 @@ func checkDeclared(d state.Declared) error {
 	return nil
 }
 
-// isName reports whether s is a name as Kubernetes has them: a DNS subdomain.
+// isName reports whether s is a Kubernetes object name (a DNS subdomain).
 func isName(s string) bool {
 	return madeOf(s, 253, ".-") && s == strings.ToLower(s) && !strings.ContainsAny(s[:1]+s[len(s)-1:], ".-")
 }
 
-// madeOf reports whether s is 1 to longest ASCII letters, digits and bytes of
-// more.
+// madeOf reports whether s is non-empty, within the length limit, and contains only ASCII letters,
+// digits and the given extra characters.
 func madeOf(s string, longest int, more string) bool {
 	return s != "" && len(s) <= longest && !strings.ContainsFunc(s, func(r rune) bool {
 		return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune(more, r))

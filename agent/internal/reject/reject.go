@@ -1,5 +1,5 @@
-// Package reject classifies the errors with which the agent's components turn down a request. The gRPC server maps
-// each class to a status code. A class adds no text to the message.
+// Package reject classifies the errors with which the agent's components reject a request. The gRPC
+// server maps each class to a status code. A class adds no text to the message.
 package reject
 
 import (
@@ -63,7 +63,7 @@ func Conflict(err error) error {
 	}
 	what := held.Target
 	if filepath.IsAbs(what) {
-		what = filepath.Base(what) // a control file, of the instance that is named
+		what = filepath.Base(what) // a control file; the message already names the instance
 	}
 	if kind, ok := strings.CutPrefix(held.Kind, "fault/"); ok {
 		return Refused(fmt.Errorf("%s of %q is controlled by fault %q (%s), which will restore the previous value: wait for it to end, or stop it with `mooringctl fault stop %s`",

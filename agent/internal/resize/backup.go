@@ -11,22 +11,21 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// MySQL and MongoDB have others take their backups. Such a program is seen where it runs in the
-// server's pod, and elsewhere by the statements that dumps and backups of MySQL begin with. What
-// mongodump asks for from afar looks like anybody's reads, and what a server sends to one that
-// clones itself from it like replication: neither is told.
+// MySQL and MongoDB are backed up by external programs. The agent detects these by process name in the
+// server's pod. It detects remote MySQL backups by their statements. It cannot detect a remote
+// mongodump, which looks like normal reads, or a remote clone, which looks like replication.
 
-// backupPrograms are the names that the kernel has for programs which copy or dump the data of a
-// server.
+// backupPrograms lists the process names of backup and dump tools.
 var backupPrograms = map[state.Wire][]string{
 	state.WireMySQL:   {"mariabackup", "mariadb-backup", "xtrabackup", "mysqlbackup", "mysqldump", "mariadb-dump", "mysqlpump", "mydumper"},
 	state.WireMongoDB: {"mongodump"},
 }
 
-// backupPause is how far apart the statements of one backup are at most, where none takes longer.
+// backupPause is the longest expected idle time between the statements of one backup.
 const backupPause = time.Minute
 
-// backedUp says who backs a server up, "" where nobody is seen to. own are the processes of its cgroup.
+// backedUp describes a running backup of a server, or returns "" if none is detected. own lists the
+// processes in the server's cgroup.
 func (si *serverInspector) backedUp(in *state.Instance, own []int) string {
 	programs := backupPrograms[in.Engine.Wire()]
 	if programs == nil {
@@ -48,8 +47,8 @@ func (si *serverInspector) backedUp(in *state.Instance, own []int) string {
 	return fmt.Sprintf("a backup is running (%v ago a client sent: %s)", ago.Round(time.Second), state.Truncate(text, 80, "…"))
 }
 
-// podProcesses are those of an instance's pod, its other containers among them. Where it has none,
-// or they cannot be listed, there are none.
+// podProcesses returns the processes in all containers of an instance's pod. It returns nil outside a
+// pod or on error.
 func (si *serverInspector) podProcesses(in *state.Instance) []int {
 	if in.PodUID == "" || host.OutsidePodCgroup(in) {
 		return nil
@@ -69,8 +68,8 @@ func (si *serverInspector) podProcesses(in *state.Instance) []int {
 	return pids
 }
 
-// begunByBackup says that a normalised text is one of those with which programs of MySQL and MariaDB
-// dump a table, or keep a server still for a backup.
+// begunByBackup reports whether a normalized statement is one that MySQL and MariaDB backup tools use to
+// dump a table or lock the server.
 func begunByBackup(text string) bool {
 	if rest, ok := strings.CutPrefix(text, "select sql_no_cache "); ok {
 		// mysqldump and mydumper read whole tables, and quote all names.
@@ -87,8 +86,9 @@ func begunByBackup(text string) bool {
 	return false
 }
 
-// openSince says that the oldest request or transaction of an instance began about so long ago: what
-// somebody began then goes on. An older one of somebody else hides it.
+// openSince reports whether the age of an instance's oldest open request or transaction is close to ago.
+// That suggests that a backup which started then is still running. An older request or transaction of
+// another client hides it.
 func (si *serverInspector) openSince(in *state.Instance, ago time.Duration) bool {
 	snap := si.snapshots.Latest()
 	if snap == nil {

@@ -100,16 +100,16 @@ func (en *enforcer) enforceBurst(ctx context.Context, in *state.InstanceStatus) 
 	return en.sizes.save()
 }
 
-// kubeletWrites says that a kubelet has begun to write the limits of what this agent had sized.
+// kubeletWrites reports whether the kubelet now manages the limits of a pod that the agent has resized.
 func (en *enforcer) kubeletWrites(s *savedSize) bool {
 	return s.Service == "" && en.kubelet.LimitsWriter() == kubelet.WriterKubelet
 }
 
-// burstAgain is the least time between two writes of a burst that others have taken away.
+// burstAgain is the minimum interval between attempts to restore a CPU burst.
 const burstAgain = 20 * time.Second
 
-// setBurst writes a burst, or with lost only what has been taken away: any other is somebody's will.
-// The caller holds the writer's lock of the instance.
+// setBurst writes a CPU burst. If lost is set, it restores only bursts that were cleared, and preserves
+// values that another process set. The caller holds the instance lock and the node lock.
 func (rz *resizer) setBurst(ctx context.Context, tx *writer.Tx, in *state.InstanceStatus, percent int64, lost, dryRun bool) (*writer.Outcome, error) {
 	g, err := rz.host.Open(&in.Instance)
 	if err != nil {
@@ -128,8 +128,8 @@ func (rz *resizer) setBurst(ctx context.Context, tx *writer.Tx, in *state.Instan
 	return tx.Apply(ctx, "burst", in, files, dryRun)
 }
 
-// liftBurst takes away the burst that this agent has given to an instance whose CPU limit is about to
-// change. EnforceBursts gives it again, also where this agent ends first. The caller holds the writer's lock of it.
+// liftBurst clears the configured burst before a CPU limit changes. EnforceBursts restores it, even
+// after an agent restart. The caller holds the instance lock and the node lock.
 func (rz *resizer) liftBurst(ctx context.Context, tx *writer.Tx, in *state.InstanceStatus) error {
 	s := rz.sizes.of(&in.Instance)
 	if s == nil || s.BurstPercent == 0 {

@@ -22,26 +22,27 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// A limit outlives the server that it was given to, and the size of that server's cache does not: the
-// next one has that of its configuration, fills it, and is killed. So what a resize has ended with is
-// kept, and given to each server that is started again.
+// A memory limit survives a server restart, but a cache size that was set at run time does not. The
+// restarted server would fill its configured cache and be OOM-killed. The agent therefore saves the
+// final cache size of a resize, and reapplies it after each restart.
 
 // CachesFile is the state file of cache sizes.
 const CachesFile = "caches.json"
 
 // savedCache is the cache size that an instance's server must have.
 type savedCache struct {
-	// Was is what it had before its first resize, and so is taken for that of its configuration.
+	// Was is the cache size before the first resize, which is assumed to be the configured size.
 	Was   int64 `json:"was"`
 	Bytes int64 `json:"bytes"`
-	// Limit is the memory limit that it went with.
+	// Limit is the memory limit for which Bytes was chosen.
 	Limit int64 `json:"limit"`
-	// Server has it, see serverOf.
+	// Server identifies the server process that already has this size. See serverOf.
 	Server string `json:"server"`
-	// Service says that it is in no pod, and comes back under its name.
+	// Service is set for an instance outside a pod, which keeps its ID across restarts.
 	Service bool `json:"service,omitempty"`
 
-	// seen is when the instance was there last. The next try is at next, after a pause of wait.
+	// seen is when the instance was last discovered. next is the time of the next attempt, and wait is
+	// the current backoff.
 	seen, next time.Time
 	wait       time.Duration
 }
@@ -110,7 +111,7 @@ func (ck *cacheKeeper) RestoreCaches(ctx context.Context, snap *state.Snapshot) 
 		keep, done, err := ck.restore(ctx, in, c)
 		switch {
 		case err != nil:
-			// A server that starts fills its cache as soon as it serves: the first pauses are short.
+			// A restarted server fills its cache as soon as it is ready, so retry quickly at first.
 			next.wait = min(max(c.wait+c.wait/4, time.Second), lastBackoff)
 			next.next = time.Now().Add(next.wait)
 			if next.wait >= firstBackoff {
@@ -126,7 +127,8 @@ func (ck *cacheKeeper) RestoreCaches(ctx context.Context, snap *state.Snapshot) 
 	}
 }
 
-// pending says that a server was started again, and may not have the cache that it is to have.
+// pending returns the saved cache size, and reports whether the server has restarted since it was
+// applied.
 func (ck *cacheKeeper) pending(in *state.Instance) (savedCache, bool) {
 	ck.mu.Lock()
 	defer ck.mu.Unlock()
@@ -140,7 +142,7 @@ func (ck *cacheKeeper) CachePending(in *state.Instance) bool {
 	return pending
 }
 
-// savedMemory is the limit that an instance gets back when it is started again, 0 for none.
+// savedMemory returns the memory limit to reapply after an instance restarts, or 0 if there is none.
 func (ss *sizeStore) savedMemory(in *state.Instance) int64 {
 	tx := ss.writer.Lock()
 	defer tx.Unlock()
@@ -150,7 +152,8 @@ func (ss *sizeStore) savedMemory(in *state.Instance) int64 {
 	return 0
 }
 
-// cacheKey names an instance through its restarts. A pod that is made anew has its template's size.
+// cacheKey identifies an instance across restarts. A recreated pod gets a new key, because it has the
+// size from its template.
 func cacheKey(in *state.Instance) string {
 	if in.PodUID == "" {
 		return in.ID
@@ -158,7 +161,7 @@ func cacheKey(in *state.Instance) string {
 	return in.PodUID + "/" + in.Container
 }
 
-// serverOf tells one server of an instance from the next.
+// serverOf identifies the current server process of an instance. The result changes with each restart.
 func (ck *cacheKeeper) serverOf(in *state.Instance) string {
 	return fmt.Sprintf("%s/%d/%d", ck.host.BootID(), in.Cgroup.ID, in.MainPID)
 }
@@ -177,12 +180,12 @@ func (ck *cacheKeeper) load() {
 	}
 	ck.by = map[string]savedCache{}
 	for key, c := range all {
-		c.seen = time.Now() // nobody has looked since
+		c.seen = time.Now() // agent downtime does not count as absence
 		ck.by[key] = c
 	}
 }
 
-// save is for who holds caches.mu.
+// save writes the cache sizes to their state file. The caller holds mu.
 func (ck *cacheKeeper) save() error {
 	b, err := json.Marshal(ck.by)
 	if err != nil {
@@ -191,8 +194,8 @@ func (ck *cacheKeeper) save() error {
 	return host.WriteState(ck.path(), b)
 }
 
-// replaceCache has what was found of a cache take the place of what was known, unless it was given
-// another size meanwhile.
+// replaceCache replaces an entry, or deletes it if keep is false. It does nothing if the entry has
+// changed meanwhile.
 func (ck *cacheKeeper) replaceCache(key string, was, is savedCache, keep bool) {
 	ck.mu.Lock()
 	defer ck.mu.Unlock()
@@ -209,16 +212,16 @@ func (ck *cacheKeeper) replaceCache(key string, was, is savedCache, keep bool) {
 	}
 }
 
-// restore brings the cache of a server that was started again further towards its size. Any other
-// size than the former one is somebody's will, and so is any other limit: then its cache stays, unless the
-// limit does not hold that.
+// restore takes the next step to reapply the saved cache size to a restarted server. If the configured
+// cache size or the memory limit has changed, the user intended that. The cache then stays unchanged,
+// unless it does not fit the limit.
 func (ck *cacheKeeper) restore(ctx context.Context, in *state.InstanceStatus, kept savedCache) (keep, done bool, err error) {
 	fit := func(want Fit) (keep, done bool, err error) {
 		f, err := ck.fitter.Fit(ctx, in.ID, want, FitOptions{PodUID: in.PodUID})
 		return true, err == nil && f.Done, err
 	}
 	if want, ok := ck.fitter.running(in.Cgroup.ID); ok && want.CacheBytes == kept.Bytes {
-		return fit(want) // which ends unless it is asked for
+		return fit(want) // repeating the request keeps the attempt alive
 	} else if ok {
 		return true, false, nil
 	}
@@ -243,15 +246,15 @@ func (ck *cacheKeeper) restore(ctx context.Context, in *state.InstanceStatus, ke
 	if limit == 0 || !asBefore && (outgrows == nil || kept.Bytes > c.Bytes) {
 		return false, false, nil
 	}
-	// A cache shrinks before the limit that it is to get back, and grows after it.
+	// Shrink the cache before the saved limit is restored, but grow it only afterwards.
 	if kept.Bytes > c.Bytes && !host.SameMemory(has.MemoryLimitBytes, limit) {
 		return false, false, fmt.Errorf("the cache can grow only after the memory limit of %s is restored", format.Memory(limit))
 	}
-	ck.fitter.drop(in.Cgroup.ID) // what the last attempt has found is of another server
+	ck.fitter.drop(in.Cgroup.ID) // the last attempt's result applies to the previous server process
 	return fit(Fit{MemoryBytes: limit, CacheBytes: kept.Bytes, Sized: true})
 }
 
-// forgetCaches forgets those of instances that have not been there for long.
+// forgetCaches deletes the entries of instances that have been absent for a long time.
 func (ck *cacheKeeper) forgetCaches(snap *state.Snapshot, now time.Time) {
 	ck.mu.Lock()
 	defer ck.mu.Unlock()

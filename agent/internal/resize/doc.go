@@ -6,6 +6,9 @@
 //   - enforcer reapplies the sizes and bursts that sizeStore saves in sizes.json. unitSync passes them to systemd.
 //   - cacheKeeper restores cache sizes after a server restart, from caches.json.
 //
+// The shared node lock (package writer) guards sizeStore. The other parts with mutable state synchronize
+// it themselves.
+//
 // # Design decisions
 //
 //   - A database cache shrinks before its limit and grows after it. The agent reapplies the cache size after

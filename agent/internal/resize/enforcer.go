@@ -66,8 +66,7 @@ func (en *enforcer) EnforceSizes(ctx context.Context, snap *state.Snapshot) {
 	}
 }
 
-// sizesDue lists what has lost its size, with the limits that it is to get back, and forgets what
-// has not been there for long.
+// sizesDue returns the saved sizes that must be reapplied now, and deletes obsolete ones.
 func (en *enforcer) sizesDue(snap *state.Snapshot, now time.Time) (due []savedSize) {
 	tx := en.writer.Lock()
 	defer tx.Unlock()
@@ -89,10 +88,10 @@ func (en *enforcer) sizesDue(snap *state.Snapshot, now time.Time) (due []savedSi
 		}
 		s.Seen = now
 		if en.operations.of(in.ID).open() {
-			continue // it is not known yet which size it is to have
+			continue // the final size is not known yet
 		}
 		if s.Service == "" && en.kubelet.LimitsWriter() != kubelet.WriterAgent {
-			continue // its kubelet may write limits by now
+			continue // the kubelet might manage the limits now
 		}
 		var again savedSize
 		switch {
@@ -106,7 +105,7 @@ func (en *enforcer) sizesDue(snap *state.Snapshot, now time.Time) (due []savedSi
 			again = en.reverted(s, in, now)
 		}
 		if _, owed := en.caches.pending(&in.Instance); owed && shrinks(value(again.MemoryBytes), in.Resources.MemoryLimitBytes) {
-			again.MemoryBytes, s.MemoryOwed = nil, true // its cache goes first
+			again.MemoryBytes, s.MemoryOwed = nil, true // the cache must shrink first
 		}
 		if (again.CPUMillicores != nil || again.MemoryBytes != nil) && now.After(s.next) {
 			s.wait = min(max(2*s.wait, firstBackoff), lastBackoff)
@@ -123,20 +122,20 @@ func (en *enforcer) sizesDue(snap *state.Snapshot, now time.Time) (due []savedSi
 	return due
 }
 
-// obsolete says whether a size is nobody's any more. in is nil where the instance is not there.
+// obsolete reports whether a saved size can be deleted. in is nil if the instance is absent.
 func (en *enforcer) obsolete(s *savedSize, in *state.InstanceStatus, now time.Time) bool {
 	if s.Service == "" {
-		// Where kubelets change sizes by now, they keep them as well. A burst is taken away before.
-		// A kubelet of unknown version may be older than its API server.
+		// A kubelet that resizes pods also preserves their size, but the burst must be cleared first. A
+		// kubelet of unknown version may be older than its API server.
 		return now.Sub(s.Seen) > podGone || en.kubelet.LimitsWriter() == kubelet.WriterKubelet && en.kubelet.MinorVersion() > 0 && s.BurstPercent == 0
 	}
 	return now.Sub(s.Seen) > serviceGone || in != nil && in.Cgroup.ID != s.CgroupID && in.Err == "" && s.changed(&in.Resources, en.host.BootID())
 }
 
-// reverted returns s with those of its limits alone in whose place the instance has the former ones
-// again, as after `systemctl daemon-reload`. Any other limit, and whatever another process than
-// systemd has set, is somebody's will. So may be what this agent finds when it begins. The caller
-// holds the node lock.
+// reverted returns a copy of s with only the limits that were reset to their original values, for
+// example by `systemctl daemon-reload`. It treats these as intentional and ignores them: other values,
+// writes by a process other than systemd, and values found at agent startup. The caller holds the node
+// lock.
 func (en *enforcer) reverted(s *savedSize, in *state.InstanceStatus, now time.Time) savedSize {
 	none := savedSize{}
 	en.watchLimits(s, in)
@@ -187,7 +186,7 @@ func (en *enforcer) publishNotes() {
 	en.suspended.Store(&notes)
 }
 
-// watchLimits notices from now on who else writes the limits of an instance.
+// watchLimits starts to record which processes write the limits of an instance.
 func (en *enforcer) watchLimits(s *savedSize, in *state.InstanceStatus) {
 	if !en.watcher.Enabled() || s.watched == in.Cgroup.ID {
 		return

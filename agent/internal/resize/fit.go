@@ -58,7 +58,7 @@ type fitter struct {
 	operations *operationStore
 	log        *slog.Logger
 
-	// reclaim takes page cache from an instance; see cgroup.Group.
+	// reclaim reclaims page cache from an instance. See cgroup.Group.Reclaim.
 	reclaim func(g *cgroup.Group, bytes int64, limit time.Duration) error
 
 	mu     sync.Mutex
@@ -72,16 +72,16 @@ type fitAttempt struct {
 	want   Fit
 	cancel context.CancelFunc
 	ended  chan struct{}
-	// dropped says that nobody asks for it any more; fittings.mu guards it.
+	// dropped is set if the attempt was abandoned. fitter.mu guards it.
 	dropped bool
-	// unasked drops it.
+	// unasked cancels the attempt unless the request is repeated in time.
 	unasked *time.Timer
 
 	mu    sync.Mutex
 	now   Fitting
-	sized time.Time // when the server's cache had its size
+	sized time.Time // when the server's cache reached the requested size
 	err   error
-	told  bool // of err
+	told  bool // whether err was returned to a caller
 }
 
 // Fit resizes the server's cache if requested, and reclaims page cache in small steps. See Agent.Fit.
@@ -93,7 +93,7 @@ func (ft *fitter) Fit(ctx context.Context, ref string, want Fit, o FitOptions) (
 	if err := snapshot.Require("resize", snap); err != nil {
 		return nil, err
 	}
-	// Of two attempts each would end the other's again and again.
+	// Two concurrent resizes would keep canceling each other's attempts.
 	if r := ft.operations.of(in.ID); r.open() && !o.step {
 		return nil, reject.Later(fmt.Errorf("prepare to shrink %q: `mooringctl resize` is already resizing it to %s", in.ID, format.Size(r.Asked.Size)))
 	}
@@ -143,14 +143,14 @@ func (ft *fitter) Close() {
 }
 
 const (
-	// fitWithin bounds one attempt: a server that withdraws a large buffer pool takes
-	// minutes. fitAnswer is how long a caller waits for it before it is told how far it is.
+	// fitWithin is the timeout of one attempt; shrinking a large buffer pool takes minutes. fitAnswer is
+	// how long Fit waits before it returns the progress.
 	fitWithin = 15 * time.Minute
 	fitAnswer = 2 * time.Second
-	// fitUnasked is how long an attempt goes on that nobody asks for any more. Whoever has given a
-	// resize up may not be there to say so.
+	// fitUnasked is how long an attempt continues without a repeated request. A caller might disappear
+	// without canceling it.
 	fitUnasked = 30 * time.Second
-	// cachedFor is how long a cache that was sized is not asked again for the same size.
+	// cachedFor is how long a repeated request skips a cache resize that has already succeeded.
 	cachedFor = time.Minute
 )
 
@@ -160,7 +160,7 @@ func (f *fitAttempt) update(change func(*Fitting)) {
 	change(&f.now)
 }
 
-// step says what goes on in a cgroup, "" where nothing does.
+// step describes the current activity of a cgroup's attempt, or returns "" if none is running.
 func (ft *fitter) step(cgroupID uint64) string {
 	ft.mu.Lock()
 	f := ft.by[cgroupID]
@@ -173,7 +173,7 @@ func (ft *fitter) step(cgroupID uint64) string {
 	return f.now.Step
 }
 
-// running returns what the attempt under way in a cgroup is for.
+// running returns the target of the attempt in progress for a cgroup.
 func (ft *fitter) running(cgroupID uint64) (Fit, bool) {
 	ft.mu.Lock()
 	defer ft.mu.Unlock()
@@ -183,8 +183,7 @@ func (ft *fitter) running(cgroupID uint64) (Fit, bool) {
 	return Fit{}, false
 }
 
-// drop ends the attempt in a cgroup, and hands its error on to nobody. The next one still waits for
-// its end.
+// drop cancels a cgroup's attempt and discards its error. The next attempt still waits for it to end.
 func (ft *fitter) drop(cgroupID uint64) {
 	ft.mu.Lock()
 	defer ft.mu.Unlock()
@@ -209,7 +208,7 @@ func (f *fitAttempt) end(err error) {
 	f.err, f.now.Done = err, err == nil
 }
 
-// dryRun says what the instance has, and refuses what cannot become.
+// dryRun returns the instance's current memory usage, and rejects a target that it cannot reach.
 func (ft *fitter) dryRun(ctx context.Context, in *state.Instance, g *cgroup.Group, want Fit) (*Fitting, error) {
 	s, err := g.Stat()
 	if err != nil {
@@ -219,7 +218,7 @@ func (ft *fitter) dryRun(ctx context.Context, in *state.Instance, g *cgroup.Grou
 	if shrinks(want.MemoryBytes, s.MemoryLimitBytes) {
 		limit := want.MemoryBytes
 		if want.Sized {
-			limit = 0 // its cache becomes smaller, too
+			limit = 0 // skip the cache check, because the cache shrinks too
 		}
 		if full, err = ft.servers.checkServer(ctx, in, s, limit); err != nil {
 			return nil, fmt.Errorf("prepare to shrink %q: %w", in.ID, err)
@@ -243,7 +242,7 @@ func (ft *fitter) dryRun(ctx context.Context, in *state.Instance, g *cgroup.Grou
 		}
 		now.CacheBytes = c.Bytes
 		if want.CacheBytes > 0 {
-			// What the cache gives up is gone when the limit comes, and what it has not taken yet comes later.
+			// Estimate the usage with a full cache of the new size.
 			has := s.MemoryInUseBytes + s.SwappedBytes
 			more := c.Full(has, want.CacheBytes) - has
 			s.MemoryInUseBytes, s.MemoryUsageBytes = s.MemoryInUseBytes+more, s.MemoryUsageBytes+min(0, more)
@@ -274,7 +273,7 @@ func (ft *fitter) dryRun(ctx context.Context, in *state.Instance, g *cgroup.Grou
 	return now, nil
 }
 
-// startAttempt returns the attempt under way for the same wish, or begins one.
+// startAttempt returns the running attempt if it has the same target, and otherwise starts a new one.
 func (ft *fitter) startAttempt(in *state.Instance, g *cgroup.Group, want Fit) (*fitAttempt, error) {
 	ft.mu.Lock()
 	defer ft.mu.Unlock()
@@ -317,11 +316,11 @@ func (ft *fitter) startAttempt(in *state.Instance, g *cgroup.Group, want Fit) (*
 		defer cancel()
 		defer f.unasked.Stop()
 		if was != nil {
-			<-was.ended // it was told to, and ends at its next step
+			<-was.ended // the previous attempt is finished or canceled
 		}
 		err := errors.New("the database driver failed on the server's response")
 		defer func() {
-			_ = recover() // what a server sends must not end the agent
+			_ = recover() // a malformed server response must not crash the agent
 			f.end(err)
 			if err != nil {
 				ft.log.Warn("cannot reclaim enough memory for the new limit", "component", "agent", "instance", in.ID, "err", err)
@@ -332,7 +331,8 @@ func (ft *fitter) startAttempt(in *state.Instance, g *cgroup.Group, want Fit) (*
 	return f, nil
 }
 
-// runAttempt is one attempt.
+// runAttempt waits until a shrink is safe, resizes the server's cache if requested, and reclaims page
+// cache.
 func (ft *fitter) runAttempt(ctx context.Context, f *fitAttempt, in *state.Instance, g *cgroup.Group) error {
 	if err := ft.awaitIdle(ctx, f, in, g); err != nil {
 		return err
@@ -352,8 +352,7 @@ func (ft *fitter) runAttempt(ctx context.Context, f *fitAttempt, in *state.Insta
 	return ft.reclaimPageCache(ctx, f, in, g)
 }
 
-// awaitIdle waits before an instance gets less memory until its server does nothing that may
-// take more.
+// awaitIdle delays a shrink while the server might need extra memory, for example during a backup.
 func (ft *fitter) awaitIdle(ctx context.Context, f *fitAttempt, in *state.Instance, g *cgroup.Group) error {
 	s, err := g.Stat()
 	if err != nil {
@@ -374,7 +373,7 @@ func (ft *fitter) awaitIdle(ctx context.Context, f *fitAttempt, in *state.Instan
 	return nil
 }
 
-// sizeCache gives the server's cache its size.
+// sizeCache resizes the server's cache.
 func (ft *fitter) sizeCache(ctx context.Context, f *fitAttempt, in *state.Instance) error {
 	server, err := ft.servers.login(ctx, in)
 	if err != nil {

@@ -25,7 +25,7 @@ type Faults interface {
 	LastEnded(instance string) time.Time
 }
 
-// Logins lends the credentials of active probes. active.Prober implements it.
+// Logins provides the credentials of active probes. active.Prober implements it.
 type Logins interface {
 	Asks(pid int) bool
 	Lend(ctx context.Context, pid int) (*active.Loan, error)

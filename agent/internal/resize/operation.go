@@ -30,39 +30,39 @@ type Operation struct {
 	UID     string  `json:"uid"`
 	Asked   Spec    `json:"asked"`
 	Options Options `json:"options"`
-	// Instance is its id. The cgroup is that of its container: the next one has other limits.
+	// These fields identify the instance. CgroupID detects a restarted container, which has different
+	// limits.
 	Instance  string `json:"instance"`
 	PodUID    string `json:"podUid,omitempty"`
 	Container string `json:"container,omitempty"`
 	CgroupID  uint64 `json:"cgroupId"`
 	BootID    string `json:"bootId"`
-	// Was is the size that it had, see sizeIn, Has the last one that came about, and Next the one
-	// that it is being given. Limits it had none of are in NoCPU and NoMemory.
+	// Was is the original size (see sizeIn), Has is the last applied size, and Next is the size being
+	// applied. NoCPU and NoMemory are set if the resource was originally unlimited.
 	Was      cgroup.Size `json:"was"`
 	Has      cgroup.Size `json:"has"`
 	Next     cgroup.Size `json:"next"`
 	NoCPU    bool        `json:"noCpu,omitempty"`
 	NoMemory bool        `json:"noMemory,omitempty"`
-	// CacheWas is the size that the server's own cache had, 0 where it stays as it is.
+	// CacheWas is the original size of the server's cache, or 0 if the cache is not resized.
 	CacheWas int64                  `json:"cacheWas,omitempty"`
 	Limits   []v1alpha1.GuardStatus `json:"limits,omitempty"`
-	// State is one of those that the target of an InstanceResize has, since Since.
+	// State uses the same values as the target of an InstanceResize. Since is when it was entered.
 	State v1alpha1.ResizeState `json:"state"`
 	Since time.Time            `json:"since"`
 	Began time.Time            `json:"began"`
 	Ended time.Time            `json:"ended,omitzero"`
-	// Why is for what it is taken back.
+	// Why is the reason for the rollback.
 	Why     string `json:"why,omitempty"`
 	Percent int    `json:"percent,omitempty"`
-	// Step says what is going on, or what came of it; Done are the steps that are over.
+	// Step describes the current activity or the result. Done lists the completed steps.
 	Step string   `json:"step,omitempty"`
 	Done []string `json:"done,omitempty"`
 
-	// heard is when this agent began to watch it, seen when the instance was there last, and
-	// again when to try again what was refused.
+	// When this agent started to track the resize, when the instance was last discovered, and when to
+	// retry a failed rollback.
 	heard, seen, again time.Time
-	// charged is how much memory the instance had at first, and gone the share of what it is
-	// to give up that it has given up.
+	// The initial memory usage, and the fraction of the excess memory that has been reclaimed.
 	charged int64
 	gone    float64
 }
@@ -79,23 +79,23 @@ func (r *Operation) Former() cgroup.Size {
 	return s
 }
 
-// open says that it is not over.
+// open reports whether the resize is in progress. r can be nil.
 func (r *Operation) open() bool { return r != nil && r.Ended.IsZero() }
 
-// copy is one that can be changed.
+// copy returns a copy that is safe to modify.
 func (r *Operation) copy() *Operation {
 	c := *r
 	c.Limits, c.Done = slices.Clone(r.Limits), slices.Clip(r.Done)
 	return &c
 }
 
-// lowers says that CPU is taken away in steps.
+// lowers reports whether the CPU limit is lowered in steps.
 func (r *Operation) lowers() bool {
 	want := r.Asked.Size.CPUMillicores
 	return !r.Asked.AtOnce && want != nil && *want < value(r.Was.CPUMillicores)
 }
 
-// lowersMemory says that memory is taken away, page cache before the limit.
+// lowersMemory reports whether the memory limit is lowered, with page cache reclaimed first.
 func (r *Operation) lowersMemory() bool {
 	return !r.Asked.AtOnce && less(r.Asked.Size.MemoryBytes, r.Was.MemoryBytes)
 }
@@ -105,7 +105,7 @@ func (r *Operation) plan() soak.Plan {
 	return soak.Plan{Soak: r.Asked.Soak, LowersCPU: r.lowers(), LowersMemory: r.lowersMemory()}
 }
 
-// after is the size that comes after another on the way.
+// after returns the size of the step that follows the given size.
 func (r *Operation) after(has cgroup.Size) cgroup.Size {
 	next := r.Asked.Size
 	if r.lowers() {
@@ -114,16 +114,16 @@ func (r *Operation) after(has cgroup.Size) cgroup.Size {
 	return next
 }
 
-// cacheFor is the size of the server's cache that goes with a memory limit: the share that it had.
+// cacheFor returns the cache size for a memory limit, keeping the original ratio.
 func (r *Operation) cacheFor(limit int64) int64 {
 	return int64(float64(r.CacheWas) * (float64(limit) / float64(max(1, value(r.Was.MemoryBytes)))))
 }
 
-// knows says that an instance has a size that this resize has given it, or was about to. Where it
-// may have the former one that goes by its limits: without any its size is what it is pinned to, and
-// it can be pinned anew meanwhile.
+// knows reports whether the instance's current size is one that this resize has applied or was about to
+// apply. The original size is compared by its limits, because the effective size of an unlimited
+// instance changes when it is pinned.
 func (r *Operation) knows(has, limits cgroup.Size) bool {
-	cpu, memory := false, false // one can be given back before the other
+	cpu, memory := false, false // a rollback restores CPU and memory separately
 	known := func(has, s cgroup.Size) {
 		cpu = cpu || hasSize(has, cgroup.Size{CPUMillicores: s.CPUMillicores})
 		memory = memory || hasSize(has, cgroup.Size{MemoryBytes: s.MemoryBytes})
@@ -136,13 +136,13 @@ func (r *Operation) knows(has, limits cgroup.Size) bool {
 	return cpu && memory
 }
 
-// soak is how long an instance is watched at its new size, at the least.
+// soak returns the minimum time for which the instance is monitored at its new size.
 func (r *Operation) soak() time.Duration {
-	length, _ := r.plan().Duration() // wantedOf has validated it
+	length, _ := r.plan().Duration() // validated when the request arrived
 	return length
 }
 
-// worst is the worst that was measured of each limit so far.
+// worst describes the worst measurement of each guard so far.
 func (r *Operation) worst() string {
 	var all []string
 	for _, l := range r.Limits {
@@ -156,7 +156,7 @@ func (r *Operation) worst() string {
 	return ": " + strings.Join(all, ", ")
 }
 
-// gaveUp notes how much of the memory that an instance is to give up it has given up.
+// gaveUp updates the reclaim progress from the current memory usage.
 func (r *Operation) gaveUp(charged int64) {
 	if r.charged == 0 {
 		r.charged = charged
@@ -166,8 +166,8 @@ func (r *Operation) gaveUp(charged int64) {
 	}
 }
 
-// percent is how much of the way is behind it, by the time that its steps take. What is taken
-// back counts until it is.
+// percent estimates the progress from the expected duration of each step. During a rollback the value
+// stays unchanged, and afterwards it is 0.
 func (r *Operation) percent(now time.Time) int {
 	switch r.State {
 	case v1alpha1.TargetVerified:

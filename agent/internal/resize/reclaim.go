@@ -15,27 +15,26 @@ type reclaimer struct {
 	group   *cgroup.Group
 	reclaim func(g *cgroup.Group, bytes int64, limit time.Duration) error
 	step    int64
-	// least is what was charged to it at the least so far, and headway when.
+	// The lowest memory usage so far, and when it was reached.
 	least   int64
 	headway time.Time
-	// taken is what the last step came to, and readBack all that the server had read back
-	// from disk until then.
+	// The bytes reclaimed by the last step, and the total bytes refaulted from disk before that step.
 	taken, readBack int64
 }
 
 const (
-	// givesBackWithin is how long a server may keep memory after its cache shrank.
+	// givesBackWithin is how long a server may take to release memory after its cache shrinks.
 	givesBackWithin = time.Minute
-	// mostTaken and leastTaken are how much page cache is taken at a time.
+	// Bounds for the bytes of page cache that one step reclaims.
 	mostTaken  = 64 << 20
 	leastTaken = 4 << 20
-	// noHeadway is how long the server may read back as much as is taken.
+	// noHeadway is how long reclaim continues if the server refills the page cache equally fast.
 	noHeadway = 30 * time.Second
 )
 
-// reclaimPageCache takes page cache back until what is charged to the instance fits the limit
-// with something to spare. The server's own wish for memory comes first: it goes more slowly
-// while that waits for memory, answers late, or reads back what was taken.
+// reclaimPageCache reclaims page cache until the instance's usage is slightly below the new limit. The
+// server has priority: reclaim slows down if the server stalls on memory, responds slowly or refaults
+// the reclaimed pages.
 func (ft *fitter) reclaimPageCache(ctx context.Context, f *fitAttempt, in *state.Instance, g *cgroup.Group) error {
 	limit := f.want.MemoryBytes
 	spare := max(limit/32, 2<<20)
@@ -53,7 +52,7 @@ func (ft *fitter) reclaimPageCache(ctx context.Context, f *fitAttempt, in *state
 		}
 		rest := 500 * time.Millisecond
 		if err := cgroup.CheckMemory(s, limit, false); err != nil {
-			// A server gives memory back some time after its cache shrank.
+			// A server releases memory with some delay after its cache shrinks.
 			if !f.want.Sized || time.Since(began) > givesBackWithin {
 				return err
 			}
@@ -85,8 +84,8 @@ func (ft *fitter) reclaimPageCache(ctx context.Context, f *fitAttempt, in *state
 	}
 }
 
-// take takes one step of those over, from an instance to which so much is charged, and says
-// how long to leave it alone then.
+// take reclaims one step of the excess bytes, given the current usage. It returns how long to pause
+// before the next step.
 func (t *reclaimer) take(over, charged int64) (rest time.Duration, err error) {
 	if t.least == 0 || charged < t.least {
 		t.least, t.headway = charged, time.Now()
@@ -118,7 +117,8 @@ func (t *reclaimer) take(over, charged int64) (rest time.Duration, err error) {
 	return rest, nil
 }
 
-// reclaimStep says how long a step took, and how long the instance waited for memory meanwhile.
+// reclaimStep reclaims bytes. It returns how long that took, and how long the instance stalled on memory
+// meanwhile.
 func (t *reclaimer) reclaimStep(bytes int64) (took, stalled time.Duration, err error) {
 	before, err := t.group.MemoryStalled()
 	if err != nil {

@@ -110,7 +110,7 @@ func (rz *resizer) apply(ctx context.Context, ref string, want cgroup.Size, o Op
 		return nil, err
 	}
 	if m := want.MemoryBytes; m != nil {
-		want.MemoryBytes = new(*m / pageSize * pageSize) // as the kernel keeps it: asked for again, the rest would be growth
+		want.MemoryBytes = new(*m / pageSize * pageSize) // round down like the kernel, or a repeated request would look like growth
 	}
 	if c := want.CPUMillicores; c != nil && *c != in.Resources.CPUMillicores && rz.writer.Units().Manages(&in.Instance) {
 		want.CPUMillicores = new(cgroup.RoundCPU(*c))
@@ -182,9 +182,9 @@ func (rz *resizer) apply(ctx context.Context, ref string, want cgroup.Size, o Op
 	return out, nil
 }
 
-// checkOwner refuses to write a pod's limits beside its kubelet: two writers
-// would correct each other, and the kubelet's view of the pod be wrong. What a pod had before a
-// resize it gets back all the same: its kubelet may have begun to write limits since.
+// checkOwner rejects a resize of a pod whose limits the kubelet manages. The two would overwrite each
+// other, and the pod status would be incorrect. Restoring previous limits is allowed, because the
+// kubelet may have taken over since the resize.
 func (rz *resizer) checkOwner(in *state.Instance, o Options) error {
 	if !rz.kubelet.InPod(in) || o.Raw || o.GivesBack {
 		return nil
@@ -202,7 +202,8 @@ func (rz *resizer) checkOwner(in *state.Instance, o Options) error {
 	return reject.Refused(fmt.Errorf("the kubelet might manage the limits of pod %q (the API server has not responded yet): use `kubectl mooring resize`, or --raw in an emergency (the kubelet overwrites the limits at the next resize or restart)", pod))
 }
 
-// ownsParent says that the cgroup above is a pod's, which belongs to the instance as much as the container's.
+// ownsParent reports whether the parent cgroup is that of the instance's pod, and must be resized with
+// the container.
 func ownsParent(in *state.Instance) bool {
 	return in.Source == "kubernetes" && !host.OutsidePodCgroup(in)
 }

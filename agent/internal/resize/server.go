@@ -33,14 +33,13 @@ type serverInspector struct {
 	logins     Logins
 }
 
-// What an instance has in use says what it needs, but not while its server starts, saves or
-// is backed up, and not where the machine has swap. All this file asks is whether it may have
-// less memory than now.
+// Memory in use normally shows how much a server needs. The checks in this file cover the exceptions:
+// startup, snapshots, backups and swap. They apply only to shrinks.
 
-// shrinks says that a limit is smaller than the one there is, 0 for none.
+// shrinks reports whether limit is lower than the current limit. 0 means unlimited.
 func shrinks(limit, has int64) bool { return limit > 0 && (has == 0 || limit < has) }
 
-// checkShrink refuses a smaller limit that what is in use does not speak against.
+// checkShrink rejects a lower limit during a backup or snapshot, or if it would cause swapping.
 func (si *serverInspector) checkShrink(in *state.Instance, g *cgroup.Group, s cgroup.Stat, limit int64, dryRun bool) error {
 	if !shrinks(limit, s.MemoryLimitBytes) {
 		return nil
@@ -59,8 +58,8 @@ func whileBusy(why string, inUse int64) error {
 	return reject.Later(fmt.Errorf("%s, so the server might need more than the %dMi in use: retry later, or use --force", why, inUse>>20))
 }
 
-// activity says what a server does until the end of which it may need more memory than it has
-// in use; "" for nothing. It shows in the server's processes and files, without a login.
+// activity describes a server activity that might need extra memory, or returns "". It inspects
+// processes and files, and needs no login.
 func (si *serverInspector) activity(in *state.Instance, g *cgroup.Group) (string, error) {
 	if why := si.starts(in); why != "" {
 		return why, nil
@@ -68,7 +67,7 @@ func (si *serverInspector) activity(in *state.Instance, g *cgroup.Group) (string
 	return si.forked(in, g)
 }
 
-// forked is activity as far as the server's processes tell.
+// forked describes a running backup or snapshot, or returns "".
 func (si *serverInspector) forked(in *state.Instance, g *cgroup.Group) (string, error) {
 	pids, err := g.Procs()
 	if err != nil {
@@ -82,8 +81,8 @@ func (si *serverInspector) forked(in *state.Instance, g *cgroup.Group) (string, 
 		p := si.process(pid)
 		switch in.Engine.Wire() {
 		case state.WireRedis:
-			// A copy of the server: each page that changes meanwhile is there twice. Others whose
-			// parent is gone are its children, too, where it is the first process of a container.
+			// Redis forks to save a snapshot, and copy-on-write duplicates each modified page. Compare
+			// the name too, because PID 1 of a container also adopts orphaned processes.
 			if p.parent == in.MainPID && p.name == server.name {
 				return fmt.Sprintf("a snapshot is being saved (process %d, %.100q)", pid, p.title), nil
 			}
@@ -97,7 +96,7 @@ func (si *serverInspector) forked(in *state.Instance, g *cgroup.Group) (string, 
 	return "", nil
 }
 
-// process is what /proc says of one; nothing once it has ended.
+// process describes a process in procfs. It is empty if the process has exited.
 type process struct {
 	name, title string
 	parent      int
@@ -116,8 +115,8 @@ func (si *serverInspector) process(pid int) (p process) {
 	return p
 }
 
-// starts says whether a server starts or stops. One of MySQL's or MongoDB's is no instance before
-// it has recovered: it listens only then.
+// starts describes a server startup or shutdown in progress, or returns "". MySQL and MongoDB need no
+// check: they listen, and are discovered, only after recovery.
 func (si *serverInspector) starts(in *state.Instance) string {
 	if in.Engine.Wire() == state.WireRedis {
 		return si.loads(in)
@@ -125,8 +124,8 @@ func (si *serverInspector) starts(in *state.Instance) string {
 	return si.postmaster(in)
 }
 
-// loads says whether Redis reads its data, which it does when it starts, and for a replica. At other
-// times it has no file there open for that.
+// loads returns a message if Redis is loading its data, at startup or during a replica sync. Only then
+// does it have a read-only file open in its data directory.
 func (si *serverInspector) loads(in *state.Instance) string {
 	if in.DataDir == "" {
 		return ""
@@ -148,9 +147,9 @@ func (si *serverInspector) loads(in *state.Instance) string {
 	return ""
 }
 
-// postmaster says whether PostgreSQL starts or stops, by the eighth line of its lock file
-// (AddToDataDirLockFile in src/backend/utils/init/miscinit.c); "" where that is not known, and
-// for other servers.
+// postmaster returns a message if PostgreSQL is starting or stopping, according to line 8 of
+// postmaster.pid (AddToDataDirLockFile in src/backend/utils/init/miscinit.c). It returns "" if that is
+// unknown, and for other engines.
 func (si *serverInspector) postmaster(in *state.Instance) string {
 	if in.Engine != state.PostgreSQL {
 		return ""
@@ -169,8 +168,8 @@ func (si *serverInspector) postmaster(in *state.Instance) string {
 	return ""
 }
 
-// checkServerNow is answers ahead of a limit. It reads the cgroup anew: a cache may have become smaller
-// since the last snapshot.
+// checkServerNow calls checkServer if limit is a shrink. It reads the cgroup again, because the cache
+// may have shrunk since the last snapshot.
 func (si *serverInspector) checkServerNow(ctx context.Context, in *state.Instance, limit int64, o Options) (least string, err error) {
 	g, err := si.host.Open(in)
 	if err != nil {
@@ -189,18 +188,19 @@ func (si *serverInspector) checkServerNow(ctx context.Context, in *state.Instanc
 	return si.checkServer(ctx, in, s, limit)
 }
 
-// checkServer refuses less memory for a server that starts or stops, or that may be asked and does
-// not answer, and a limit that its cache outgrows, or may outgrow as its login is refused; 0 is
-// none. It says what the least limit is for that cache, where it is known. It waits for the server
-// and its volume, and so is for one who holds no lock.
+// checkServer rejects a shrink if the server is starting, stopping or unresponsive. Unless limit is 0,
+// it also rejects it if the full cache would not fit, or if a rejected login hides the cache size. The
+// result describes the minimum limit for the cache, if known.
+//
+// It can block on the server and its volume, so the caller must hold no lock.
 func (si *serverInspector) checkServer(ctx context.Context, in *state.Instance, s cgroup.Stat, limit int64) (least string, err error) {
 	if why := si.starts(in); why != "" {
 		return "", whileBusy(why, s.MemoryInUseBytes)
 	}
-	inUse := s.MemoryInUseBytes + s.SwappedBytes // which comes back
-	var cache, full int64                        // as far as that is known
+	inUse := s.MemoryInUseBytes + s.SwappedBytes // swapped pages will be needed again
+	var cache, full int64                        // 0 if unknown
 	if in.Engine.Wire() == state.WirePostgreSQL {
-		var used int64 // as far as that can be told
+		var used int64 // 0 if unknown
 		cache, used, _ = pages.SharedSize(si.host.ProcRoot(), in.MainPID)
 		full = inUse + max(0, cache-used)
 	}
@@ -208,9 +208,9 @@ func (si *serverInspector) checkServer(ctx context.Context, in *state.Instance, 
 		return mayFill(limit, cache, full)
 	}
 	server, err := si.session(ctx, in)
-	unread := err // why its cache is not known
+	unread := err // why the cache size is unknown
 	if err == nil {
-		if in.Engine.Wire() == state.WireRedis { // which lets anybody in while it loads
+		if in.Engine.Wire() == state.WireRedis { // Redis accepts logins while it is still loading
 			_, err = server.Ask("PING")
 		}
 		if err == nil && limit > 0 {
@@ -219,7 +219,7 @@ func (si *serverInspector) checkServer(ctx context.Context, in *state.Instance, 
 			}
 			var c servercache.Cache
 			if c, unread = servercache.Read(server, in.Engine); unread == nil {
-				if huge, _ := si.host.ProcessBytes(in.MainPID, "HugetlbPages:"); huge == 0 { // which no memory limit counts
+				if huge, _ := si.host.ProcessBytes(in.MainPID, "HugetlbPages:"); huge == 0 { // huge pages do not count toward the memory limit
 					cache, full = c.Bytes, c.Full(inUse, c.Bytes)
 				}
 			}
@@ -228,7 +228,7 @@ func (si *serverInspector) checkServer(ctx context.Context, in *state.Instance, 
 	}
 	var f *active.Failure
 	switch {
-	case !errors.As(err, &f): // it has answered, or cannot be asked
+	case !errors.As(err, &f): // the server responded, or the agent cannot query it
 	case slices.Contains([]string{active.ReasonStarting, active.ReasonTimeout, active.ReasonGone}, f.Reason):
 		return "", reject.Refused(fmt.Errorf("the server is not serving requests and might need all its memory to become ready: %w", err))
 	case f.Reason == active.ReasonAuth && limit > 0 && servercache.Able(in.Engine) == nil:
@@ -240,9 +240,8 @@ func (si *serverInspector) checkServer(ctx context.Context, in *state.Instance, 
 	return mayFill(limit, cache, full)
 }
 
-// mayFill refuses a limit that does not hold all that a server has in use once its cache is full.
-// That may be almost empty, as after a start: the kernel would kill the server when it is not any
-// more.
+// mayFill rejects a limit that is too low for the server with a full cache. The cache can be almost
+// empty now, for example after a start, and the server would be OOM-killed when it fills.
 func mayFill(limit, cache, full int64) (text string, err error) {
 	least := cgroup.MemoryFloor(cgroup.Stat{MemoryInUseBytes: full})
 	switch {
@@ -255,11 +254,11 @@ func mayFill(limit, cache, full int64) (text string, err error) {
 		"shrink the cache first, shrink it with the limit (--cache, or cache: Follow), or use --force", cache>>20, (least+1<<20-1)>>20, limit>>20))
 }
 
-// cacheUnknown says beside the least memory limit that the server's own cache is not in it, as far
-// as that has still to be filled; "" where its size is known.
+// cacheUnknown returns a warning to append to a reported minimum limit, if that cannot account for
+// future cache growth. It returns "" if the cache size is known.
 func (si *serverInspector) cacheUnknown(in *state.Instance) string {
 	if in.Engine.Wire() == state.WirePostgreSQL {
-		return "" // it shows in its shared memory
+		return "" // the size is known from its shared memory segment
 	}
 	err := servercache.Able(in.Engine)
 	if err == nil && !si.canLogIn(in) {
@@ -275,12 +274,12 @@ func notKnown(why error) string {
 	return fmt.Sprintf("the maximum size of the server's cache is unknown: %v", why)
 }
 
-// reclaimWithin is how long the kernel may look for page cache ahead of a limit.
+// reclaimWithin is the timeout for reclaiming page cache before a limit is lowered.
 const reclaimWithin = 10 * time.Second
 
-// avoidSwap has a server stay in memory where the machine has swap: the kernel would swap it out
-// to get below a limit, even where it finds page cache as well. That is taken before, where the
-// kernel can do that alone, or the limit is refused.
+// avoidSwap prevents a shrink from swapping the server out. To meet a lower limit, the kernel swaps even
+// if it could drop page cache. avoidSwap therefore reclaims page cache first, and rejects the limit if
+// that is unsupported or not enough.
 func (si *serverInspector) avoidSwap(g *cgroup.Group, s cgroup.Stat, limit int64, dryRun bool) error {
 	over := s.MemoryUsageBytes - limit
 	if over <= 0 {
@@ -293,9 +292,9 @@ func (si *serverInspector) avoidSwap(g *cgroup.Group, s cgroup.Stat, limit int64
 	if err != nil || !swaps {
 		return err
 	}
-	over += limit / 32 // some of it comes back at once
+	over += limit / 32 // margin for pages that are refaulted immediately
 	if dryRun {
-		over = 0 // which tells whether it can
+		over = 0 // only test whether reclaim is supported
 	}
 	err = g.Reclaim(over, reclaimWithin)
 	if err == nil && !dryRun {
@@ -311,22 +310,22 @@ func (si *serverInspector) avoidSwap(g *cgroup.Group, s cgroup.Stat, limit int64
 		"set memory.swap.max of its cgroup to 0 (memory.swappiness on cgroup v1), or use --force", s.MemoryUsageBytes>>20, limit>>20))
 }
 
-// swapOn says whether the machine swaps out to get a cgroup below its limit.
+// swapOn reports whether the kernel can swap to enforce a cgroup's memory limit.
 func (si *serverInspector) swapOn() (bool, error) {
 	if v, err := os.ReadFile(filepath.Join(si.host.ProcRoot(), "sys/vm/swappiness")); err == nil && si.host.Cgroups().Version() == 2 && strings.TrimSpace(string(v)) == "0" {
 		return false, nil
 	}
 	b, err := os.ReadFile(filepath.Join(si.host.ProcRoot(), "swaps"))
 	if errors.Is(err, os.ErrNotExist) {
-		return false, nil // a kernel without
+		return false, nil // the kernel has no swap support
 	}
 	if err != nil {
 		return false, fmt.Errorf("read the swap status: %w", err)
 	}
-	return strings.Count(strings.TrimSpace(string(b)), "\n") > 0, nil // below the head of the table
+	return strings.Count(strings.TrimSpace(string(b)), "\n") > 0, nil // the first line is the header
 }
 
-// login logs in to an instance whose cache can be sized.
+// login opens a session with an instance whose engine supports cache resizing.
 func (si *serverInspector) login(ctx context.Context, in *state.Instance) (*active.Session, error) {
 	if err := servercache.Able(in.Engine); err != nil {
 		return nil, err
@@ -334,7 +333,7 @@ func (si *serverInspector) login(ctx context.Context, in *state.Instance) (*acti
 	return si.session(ctx, in)
 }
 
-// canLogIn says whether there is a way to a session with an instance.
+// canLogIn reports whether the agent has credentials or a status port for an instance.
 func (si *serverInspector) canLogIn(in *state.Instance) bool {
 	return active.HasStatusPort(in.Engine) || si.logins.Asks(in.MainPID)
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/mooring-dev/mooring/numa"
 )
 
-// sizeIn is what an instance has of the resources that a size names. Without a limit that is the
-// machine, or as much of it as the instance is pinned to.
+// sizeIn returns an instance's effective size for the requested resources. Without a limit, that is the
+// capacity of the machine, or of the part that the instance is pinned to.
 func sizeIn(nodes []state.Node, has *state.Resources, of cgroup.Size) (s cgroup.Size, err error) {
 	may, errCPUs := numa.ParseCPUSet(has.CPUs)
 	on, errNodes := numa.ParseCPUSet(has.MemoryNodes)
@@ -43,7 +43,7 @@ func sizeIn(nodes []state.Node, has *state.Resources, of cgroup.Size) (s cgroup.
 	return s, nil
 }
 
-// limitsIn are the limits that an instance has of the resources that a size names, 0 for none.
+// limitsIn returns an instance's limits for the requested resources. 0 means unlimited.
 func limitsIn(has *state.Resources, of cgroup.Size) (s cgroup.Size) {
 	if of.CPUMillicores != nil {
 		s.CPUMillicores = new(has.CPUMillicores)
@@ -54,7 +54,7 @@ func limitsIn(has *state.Resources, of cgroup.Size) (s cgroup.Size) {
 	return s
 }
 
-// hasSize says that an instance has what a size names, but for rounding.
+// hasSize reports whether the current size matches the requested limits, ignoring rounding.
 func hasSize(has, asked cgroup.Size) bool {
 	return (asked.CPUMillicores == nil || soak.SameCPU(value(has.CPUMillicores), *asked.CPUMillicores)) &&
 		(asked.MemoryBytes == nil || value(has.MemoryBytes)/pageSize == *asked.MemoryBytes/pageSize)
@@ -63,7 +63,7 @@ func hasSize(has, asked cgroup.Size) bool {
 // pageSize is the smallest unit of a memory limit in the kernel. Some arm64 kernels use 64 KiB.
 var pageSize = int64(os.Getpagesize())
 
-// value is 0 for nil.
+// value returns *v, or 0 if v is nil.
 func value(v *int64) int64 {
 	if v == nil {
 		return 0

@@ -20,13 +20,13 @@ import (
 )
 
 const (
-	// SizesFile names what agents of this node have sized.
+	// SizesFile is the state file of the sizes that the agent has set.
 	SizesFile = "sizes.json"
-	// maxSizes bounds it.
+	// maxSizes is the maximum number of entries in SizesFile and in CachesFile.
 	maxSizes = 1024
-	// podGone is how long a container is not there before its size is forgotten.
+	// podGone is how long a container can be absent before its saved size is deleted.
 	podGone = time.Hour
-	// serviceGone is the same for a service outside Kubernetes, which comes back under its name.
+	// serviceGone is the same for a service outside Kubernetes, which keeps its ID when it returns.
 	serviceGone = 30 * 24 * time.Hour
 )
 
@@ -35,49 +35,51 @@ const (
 type savedSize struct {
 	PodUID    string `json:"podUid,omitempty"`
 	Container string `json:"container,omitempty"`
-	// Service is the id of an instance that is in no pod. WasCPU and WasMemory are the limits of
-	// its unit: whoever changes those means them.
+	// Service is the ID of an instance outside a pod. WasCPU and WasMemory are the original limits. If
+	// the user changes those in the systemd unit, the saved size no longer applies.
 	Service   string `json:"service,omitempty"`
 	WasCPU    int64  `json:"wasCpu,omitempty"`
 	WasMemory int64  `json:"wasMemory,omitempty"`
-	// Unit is what its unit has since systemd was told, nil before.
+	// Unit holds the limits that the agent has stored in systemd, or nil.
 	Unit          *unitLimits `json:"unit,omitempty"`
 	CgroupID      uint64      `json:"cgroupId"`
 	CPUMillicores *int64      `json:"cpuMillicores,omitempty"`
 	MemoryBytes   *int64      `json:"memoryBytes,omitempty"`
 	// Sidecars is what the pod's limits allow beyond the container's. It is nil until it has been measured.
 	Sidecars *cgroup.Amount `json:"sidecars,omitempty"`
-	// MemoryOwed says that it was started again, and has its CPU back and not yet its memory.
+	// MemoryOwed is set if the CPU limit was reapplied after a restart, but the memory limit is still
+	// pending.
 	MemoryOwed bool `json:"memoryOwed,omitempty"`
-	// BurstPercent is the share of its CPU limit that it may save up.
+	// BurstPercent is the CPU burst as a percentage of the CPU limit.
 	BurstPercent int64 `json:"burstPercent,omitempty"`
-	// AboveRed says that it was given above the red line of its node.
+	// AboveRed is set if the size was allowed to exceed the node's red threshold.
 	AboveRed bool `json:"aboveRed,omitempty"`
-	// Seen is when it was there last.
+	// Seen is when the instance was last discovered.
 	Seen time.Time `json:"seen"`
 
 	next time.Time
 	wait time.Duration
-	// inForce says that its size was in force at the last look, and lost that it has had its former
-	// limits again since. conflict is with whoever puts them back, and why is what people are told
-	// when that was given up.
+	// inForce is set if the size was active at the last check, and lost if the original limits have
+	// returned since. conflict counts such overwrites, and why is the message while enforcement is
+	// suspended.
 	inForce, lost bool
 	conflict      writer.Conflict
 	why           string
-	// watched is the cgroup of which it is noticed who else writes the limits.
+	// watched is the ID of the cgroup whose limit files are watched for other writers.
 	watched uint64
-	// tell is when systemd is to be told, and untold why it could not be.
+	// The earliest time of the next systemd update, and the error of the last one.
 	tell   time.Time
 	untold string
-	// burst is when that may be written again.
+	// burst is the earliest time at which the CPU burst can be written again.
 	burst time.Time
-	// adopted reports that this agent has had systemd's record of the pod checked. podRetry is the earliest time at
-	// which the pod's cgroup is raised again.
+	// adopted is set once this agent has scheduled a check of systemd's record of the pod. podRetry is
+	// the earliest time at which the pod's limits are raised again.
 	adopted  bool
 	podRetry time.Time
 }
 
-// sizeStore holds the saved sizes. The writer's node lock guards it.
+// sizeStore holds the saved sizes. It has no lock of its own: the shared node lock (package writer)
+// guards it.
 type sizeStore struct {
 	host    *host.Host
 	kubelet *kubelet.Monitor
@@ -94,7 +96,7 @@ func (s *savedSize) is(in *state.Instance) bool {
 	return s.PodUID == in.PodUID && s.Container == in.Container
 }
 
-// find is the instance in a snapshot, nil where it is not there.
+// find returns the matching instance in a snapshot, or nil.
 func (s *savedSize) find(snap *state.Snapshot) *state.InstanceStatus {
 	i := slices.IndexFunc(snap.Instances, func(in state.InstanceStatus) bool { return s.is(&in.Instance) })
 	if i < 0 {
@@ -103,8 +105,8 @@ func (s *savedSize) find(snap *state.Snapshot) *state.InstanceStatus {
 	return &snap.Instances[i]
 }
 
-// unitHas returns the limits that its unit has, or without Kubernetes its container. A start
-// brings them, and so does systemd whenever it reads its units again.
+// unitHas returns the configured limits of the systemd unit or container. A restart or a systemd reload
+// applies them.
 func (s *savedSize) unitHas(bootID string) (cpu, memory int64) {
 	if s.Unit != nil && s.Unit.BootID == bootID {
 		return s.Unit.CPUMillicores, s.Unit.MemoryBytes
@@ -112,13 +114,13 @@ func (s *savedSize) unitHas(bootID string) (cpu, memory int64) {
 	return s.WasCPU, s.WasMemory
 }
 
-// changed says that the unit of a service has other limits than when it was sized.
+// changed reports whether the limits of a service's unit have changed since the resize.
 func (s *savedSize) changed(has *state.Resources, bootID string) bool {
 	cpu, memory := s.unitHas(bootID)
 	return s.Service != "" && (s.CPUMillicores != nil && !host.SameCPU(has.CPUMillicores, cpu) || s.MemoryBytes != nil && !host.SameMemory(has.MemoryLimitBytes, memory))
 }
 
-// of is what is noted of an instance, nil for nothing. The caller holds the node lock.
+// of returns the saved size of an instance, or nil. The caller holds the node lock.
 func (ss *sizeStore) of(in *state.Instance) *savedSize {
 	if i := slices.IndexFunc(ss.all, func(s savedSize) bool { return s.is(in) }); i >= 0 {
 		return &ss.all[i]
@@ -128,8 +130,8 @@ func (ss *sizeStore) of(in *state.Instance) *savedSize {
 
 func (ss *sizeStore) path() string { return filepath.Join(ss.host.StateDir(), SizesFile) }
 
-// load reads the saved sizes. A file that cannot be read costs containers their size when they are
-// started again, and nothing else.
+// load reads the saved sizes. If the file is unreadable, the only effect is that restarted instances
+// lose their resize.
 func (ss *sizeStore) load() {
 	b, err := os.ReadFile(ss.path())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -139,19 +141,19 @@ func (ss *sizeStore) load() {
 		err = json.Unmarshal(b, &ss.all)
 	}
 	for i := range ss.all {
-		ss.all[i].Seen = time.Now() // nobody has looked since
+		ss.all[i].Seen = time.Now() // agent downtime does not count as absence
 	}
 	if err != nil {
 		ss.log.Warn("cannot load the saved sizes; restarted instances might lose their resize", "component", "agent", "err", err)
 	}
 }
 
-// record remembers what an instance was given, in the place of what it had. The caller holds
-// the node lock.
+// record saves the new and the original limits of an instance. The caller holds the node lock.
 func (ss *sizeStore) record(in *state.Instance, was cgroup.Stat, want cgroup.Size, aboveRed bool) error {
 	one := savedSize{PodUID: in.PodUID, Container: in.Container}
 	if !ss.kubelet.InPod(in) {
-		// An agent that knows no services would take one without a container for any of them.
+		// Older agents ignore Service, and would match an entry without a container name to every
+		// service.
 		one = savedSize{Service: in.ID, Container: "-"}
 	} else if in.PodUID == "" || in.Container == "" || ss.kubelet.LimitsWriter() != kubelet.WriterAgent {
 		return nil
@@ -164,7 +166,8 @@ func (ss *sizeStore) record(in *state.Instance, was cgroup.Stat, want cgroup.Siz
 		i, ss.all = len(ss.all), append(ss.all, one)
 	}
 	s := &ss.all[i]
-	// A unit that has its size from us is started with that.
+	// If the agent stored the size in systemd, a restarted unit already has it. Keep the original limits
+	// then.
 	if has := host.ResourcesOf(was); s.CgroupID != in.Cgroup.ID && (s.Unit == nil || s.changed(&has, ss.host.BootID())) {
 		s.WasCPU, s.WasMemory, s.Unit = was.CPUMillicores, was.MemoryLimitBytes, nil
 	}
@@ -179,8 +182,8 @@ func (ss *sizeStore) record(in *state.Instance, was cgroup.Stat, want cgroup.Siz
 	return ss.save()
 }
 
-// correct notes a size of an instance whose resize has ended on the way, in the place of that
-// of the last step, which nobody wants it to get back. Where none is noted, its pod or unit has one.
+// correct replaces the saved size after an interrupted resize, so that an intermediate step is not
+// reapplied. Without a saved size it does nothing, because the pod or unit defines the size.
 func (ss *sizeStore) correct(r *Operation, size cgroup.Size) error {
 	tx := ss.writer.Lock()
 	defer tx.Unlock()
@@ -201,12 +204,13 @@ func (ss *sizeStore) save() error {
 	return host.WriteState(ss.path(), b)
 }
 
-// given says whether these limits are the ones that s was given.
+// given reports whether the limits match the saved size.
 func (s *savedSize) given(cpu, memory int64) bool {
 	return (s.CPUMillicores == nil || host.SameCPU(cpu, *s.CPUMillicores)) && (s.MemoryBytes == nil || host.SameMemory(memory, *s.MemoryBytes))
 }
 
-// lostIn returns s with the limits that are those of its unit again, if there are any.
+// lostIn returns a copy of s with only the limits that were reset to their configured values, and
+// reports whether there are any.
 func (s *savedSize) lostIn(has *state.Resources, bootID string) (lost savedSize, ok bool) {
 	cpu, memory := s.unitHas(bootID)
 	lost = *s

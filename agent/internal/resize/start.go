@@ -67,11 +67,11 @@ func (sp *stepper) Start(ctx context.Context, uid, ref string, want Spec, o Opti
 	return &writer.Outcome{Instance: in.ID, Resources: out.Resources}, r, nil
 }
 
-// dryRunSteps checks all that is to be done, and notes in r how it begins.
+// dryRunSteps validates the whole resize and sets its first step in r.
 func (sp *stepper) dryRunSteps(ctx context.Context, r *Operation) (*writer.Outcome, error) {
 	o := r.Options
 	o.DryRun = true
-	o.Force = o.Force || r.Asked.Cache // what its cache gives up still counts as in use
+	o.Force = o.Force || r.Asked.Cache // memory that the cache will release still counts as in use
 	out, err := sp.resizer.Resize(ctx, r.Instance, r.Asked.Size, o)
 	if err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func (sp *stepper) dryRunSteps(ctx context.Context, r *Operation) (*writer.Outco
 	return out, err
 }
 
-// dryRunCache notes how large the server's cache is, and adds to out what becomes of it.
+// dryRunCache records the server's current cache size in r, and adds the planned cache change to out.
 func (sp *stepper) dryRunCache(ctx context.Context, r *Operation, out *writer.Outcome) error {
 	want := r.Asked.Size.MemoryBytes
 	if want == nil {
@@ -111,7 +111,7 @@ func (sp *stepper) dryRunCache(ctx context.Context, r *Operation, out *writer.Ou
 	return nil
 }
 
-// setGuards sets what an instance has to bear, by what it did in the minute before.
+// setGuards computes the guard limits from the instance's measurements of the last minute.
 func (sp *stepper) setGuards(r *Operation) error {
 	now := sp.operations.now()
 	guards, err := r.plan().Guards(sp.history.Measured(r.Instance, now.Add(-soak.Baseline), now), now)

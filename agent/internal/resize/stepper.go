@@ -75,15 +75,16 @@ func (sp *stepper) Advance(ctx context.Context, id string) {
 const (
 	// cacheTakes is about how long it takes to resize a server's cache.
 	cacheTakes = 15 * time.Second
-	// keepRoom is for how long room is kept for the former size after each look.
+	// keepRoom is the duration of the capacity reservation for a rollback. Each check renews it.
 	keepRoom = 10 * time.Minute
-	// resizeWithin is how long one may take beside its soak, unless it says otherwise.
+	// resizeWithin is the default timeout of a resize, excluding its soak.
 	resizeWithin = 30 * time.Minute
-	// backWithin is how long it is tried to give an instance its former size.
+	// backWithin is how long a failed rollback is retried.
 	backWithin = 15 * time.Minute
 )
 
-// advanceOnce is one look at a resize, and what follows from it. It says whether more does.
+// advanceOnce checks a resize and takes its next action. It reports whether another action can follow
+// immediately.
 func (sp *stepper) advanceOnce(ctx context.Context, snap *state.Snapshot, r *Operation) (more bool) {
 	now := sp.operations.now()
 	forward, within := r.State != v1alpha1.TargetRollingBack, cmp.Or(r.Asked.Timeout, resizeWithin)
@@ -104,11 +105,11 @@ func (sp *stepper) advanceOnce(ctx context.Context, snap *state.Snapshot, r *Ope
 		return sp.endAfterRestart(r, "the instance restarted")
 	}
 	r.seen = now
-	sp.reserveFormer(r) // also while a fault is waited for, which may take an hour
+	sp.reserveFormer(r) // also while waiting for a fault, which can last an hour
 	fault, faulted := sp.faults.ActiveOn(in.ID)
 	has, err := sp.host.Stat(&in.Instance)
 	if err != nil {
-		return false // it has ended since, which the next snapshot tells
+		return false // the instance has exited; the next snapshot will show that
 	}
 	size, err := sizeIn(snap.Nodes, &has, r.Asked.Size)
 	if err != nil {
@@ -118,10 +119,10 @@ func (sp *stepper) advanceOnce(ctx context.Context, snap *state.Snapshot, r *Ope
 	limits := limitsIn(&has, r.Asked.Size)
 	known := r.knows(size, limits)
 	if !known && !faulted {
-		fault, faulted = sp.faults.ActiveOn(in.ID) // it may have begun since
+		fault, faulted = sp.faults.ActiveOn(in.ID) // a fault may have started meanwhile
 	}
 	switch {
-	case faulted && (forward || !known): // which says nothing of what it bears, and may have lowered a limit
+	case faulted && (forward || !known): // a fault distorts the measurements and may have lowered a limit
 		r.Since, r.Step = now, fmt.Sprintf("waiting for fault %q to end", fault)
 		return false
 	case forward && sp.kubelet.InPod(&in.Instance) && !r.Options.Raw && sp.kubelet.LimitsWriter() == "":
@@ -146,33 +147,33 @@ func (sp *stepper) advanceOnce(ctx context.Context, snap *state.Snapshot, r *Ope
 	return false
 }
 
-// reserveFormer has nobody else get what the instance may come back to.
+// reserveFormer reserves the capacity that a rollback would need.
 func (sp *stepper) reserveFormer(r *Operation) {
 	room := r.Was
-	if r.NoCPU { // it counted for what it needs at its busiest hour, see member
+	if r.NoCPU { // without a limit, its peak CPU usage counted; see capacity.Ledger.Member
 		room.CPUMillicores = new(max(10, sp.profiles.Book().CPUPeak(r.Instance)))
 	}
-	if r.NoMemory { // and for what it has in use, which any limit holds
+	if r.NoMemory { // without a limit, its memory in use counted, which any new limit covers
 		room.MemoryBytes = nil
 	}
 	if less(r.Asked.Size.CPUMillicores, room.CPUMillicores) || less(r.Asked.Size.MemoryBytes, room.MemoryBytes) {
-		_, _ = sp.capacity.Reserve(r.Instance, room, keepRoom, capacity.ReserveOptions{}) // it had that much here
+		_, _ = sp.capacity.Reserve(r.Instance, room, keepRoom, capacity.ReserveOptions{}) // the instance already had this size on this node
 	}
 }
 
 func less(want, had *int64) bool { return want != nil && *want < value(had) }
 
-// applyNext gives an instance the size that is on record as its next one.
+// applyNext applies r.Next, which has already been saved.
 func (sp *stepper) applyNext(ctx context.Context, r *Operation, has cgroup.Size) (more bool) {
 	cache := int64(0)
 	if r.CacheWas > 0 && value(r.Has.MemoryBytes) != value(r.Next.MemoryBytes) {
 		cache = r.cacheFor(value(r.Next.MemoryBytes))
 	}
 	done, err := sp.bring(ctx, r, has, r.Next, cache, r.Options)
-	_, faulted := sp.faults.ActiveOn(r.Instance) // one that has begun since is waited for, too
+	_, faulted := sp.faults.ActiveOn(r.Instance) // also wait for a fault that has started meanwhile
 	switch {
 	case ctx.Err() != nil || errors.Is(err, reject.ErrClosing):
-		return false // the next agent goes on
+		return false // the next agent resumes the resize
 	case errors.Is(err, reject.ErrLater), err != nil && faulted:
 		r.Step = "waiting: " + format.OneLine(err)
 		return false
@@ -192,14 +193,15 @@ func (sp *stepper) applyNext(ctx context.Context, r *Operation, has cgroup.Size)
 	return false
 }
 
-// bring has an instance come to a size, and says whether it has it. The server's cache shrinks
-// before its limit and grows after it; 0 leaves it as it is. Page cache is taken back before the
-// limit, too: the limit would take it all at once, and have every other resize of the node wait.
+// bring moves an instance toward a size, and reports whether it has reached it. The server's cache
+// shrinks before the limit and grows after it; a cache size of 0 leaves it unchanged. Page cache is also
+// reclaimed first. Otherwise the limit write would reclaim everything in one step, and block all other
+// resizes on the node.
 func (sp *stepper) bring(ctx context.Context, r *Operation, has, to cgroup.Size, cache int64, o Options) (done bool, err error) {
 	before := shrinks(value(to.MemoryBytes), value(has.MemoryBytes))
 	if before && (cache > 0 || !r.Asked.AtOnce && !o.Force) {
 		done, err := sp.fitStep(ctx, r, *to.MemoryBytes, cache)
-		// What it had before it is given back although its server reads all of it again.
+		// A rollback continues even if page cache reclaim fails.
 		if (!done || err != nil) && (err == nil || cache > 0 || !o.GivesBack) {
 			return false, err
 		}
@@ -232,7 +234,7 @@ func (sp *stepper) fitStep(ctx context.Context, r *Operation, memory, cache int6
 	return f.Done, nil
 }
 
-// soakStep looks whether an instance bears the size that it has, and puts the next one on record.
+// soakStep checks the guards at the current size. If the soak has passed, it saves the next step.
 func (sp *stepper) soakStep(r *Operation, now time.Time) (more bool) {
 	o := &soak.Observation{
 		Plan: r.plan(), Guards: r.Limits, Since: r.Since, HistoryStart: r.heard, FaultEnded: sp.faults.LastEnded(r.Instance),
@@ -262,7 +264,7 @@ func (sp *stepper) soakStep(r *Operation, now time.Time) (more bool) {
 	}
 	next.State, next.Since, next.Next = v1alpha1.TargetResizing, now, r.after(r.Has)
 	next.Step = "applying " + format.Size(next.Next)
-	if err := sp.operations.save(next); err != nil { // what is not on record is not done
+	if err := sp.operations.save(next); err != nil { // never apply a step that is not saved
 		r.Step = "waiting: " + format.OneLine(err)
 		return false
 	}
@@ -270,17 +272,17 @@ func (sp *stepper) soakStep(r *Operation, now time.Time) (more bool) {
 	return true
 }
 
-// startRollback has an instance get its former size. That is done even where it cannot be put on
-// record: the record that there is has the size.
+// startRollback starts to restore the original size. It continues even if the new state cannot be saved,
+// because the existing record has that size.
 func (sp *stepper) startRollback(r *Operation, why string) {
-	sp.fitter.drop(r.CgroupID) // it goes on by itself, and would take page cache for nothing
+	sp.fitter.drop(r.CgroupID) // stop the background reclaim, which is no longer needed
 	r.State, r.Since, r.Why, r.again = v1alpha1.TargetRollingBack, sp.operations.now(), why, time.Time{}
 	r.Step = "rolling back to " + format.Size(r.Former()) + ": " + why
 	sp.log.Warn("rolling back resize", "component", "agent", "uid", r.UID, "instance", r.Instance, "reason", why)
 	sp.operations.trySave(r)
 }
 
-// rollBack gives an instance the size that it had: CPU first, as memory may be in use by now.
+// rollBack restores the original size. CPU comes first, because added memory may already be in use.
 func (sp *stepper) rollBack(ctx context.Context, r *Operation, has cgroup.Size, now time.Time) {
 	if now.Before(r.again) {
 		return
@@ -293,7 +295,7 @@ func (sp *stepper) rollBack(ctx context.Context, r *Operation, has cgroup.Size, 
 		done, err = sp.bring(ctx, r, has, cgroup.Size{MemoryBytes: was.MemoryBytes}, r.CacheWas, o)
 	}
 	switch {
-	case ctx.Err() != nil || errors.Is(err, reject.ErrClosing): // the next agent goes on
+	case ctx.Err() != nil || errors.Is(err, reject.ErrClosing): // the next agent resumes the rollback
 	case done && err == nil:
 		sp.finish(r, v1alpha1.TargetRolledBack, fmt.Sprintf("%s; rolled back to %s", r.Why, format.Size(was)))
 	case err != nil && now.Sub(r.Since) > backWithin:
@@ -303,8 +305,8 @@ func (sp *stepper) rollBack(ctx context.Context, r *Operation, has cgroup.Size, 
 	}
 }
 
-// endAfterRestart ends the resize of an instance whose container is another one, or gone. That is
-// given the last size that is noted of it, see sizes.go: the former one from here on.
+// endAfterRestart ends the resize of an instance that has restarted or disappeared. It resets the saved
+// size, so that the enforcer applies the original size to the new container.
 func (sp *stepper) endAfterRestart(r *Operation, why string) (more bool) {
 	if err := sp.sizes.correct(r, r.Former()); err != nil {
 		r.Step = "waiting: " + format.OneLine(err)
@@ -331,7 +333,7 @@ func (sp *stepper) finish(r *Operation, how v1alpha1.ResizeState, says string) {
 	r.Percent = r.percent(r.Ended)
 	sp.operations.count(state.ResizeEnd{Phase: string(how)}, r.Ended.Sub(r.Began))
 	sp.operations.trySave(r)
-	_, _ = sp.capacity.Reserve(r.Instance, cgroup.Size{}, 0, capacity.ReserveOptions{}) // of one that is gone it runs out
+	_, _ = sp.capacity.Reserve(r.Instance, cgroup.Size{}, 0, capacity.ReserveOptions{}) // if the instance is gone, the reservation expires
 	sp.log.Info("resize finished", "component", "agent", "uid", r.UID, "instance", r.Instance, "phase", string(how), "reason", says)
 }
 

@@ -35,8 +35,8 @@ type operationStore struct {
 	host *host.Host
 	log  *slog.Logger
 
-	// steps are held while one begins or is taken further: that may take as long as the server
-	// answers. file is held while all are put on record.
+	// steps locks an instance while its resize starts or advances, which can block on the server. file
+	// serializes writes of the state file.
 	steps writer.KeyedMutex
 	file  sync.Mutex
 	// now and write are replaced in tests.
@@ -46,11 +46,11 @@ type operationStore struct {
 	mu    sync.Mutex
 	by    map[string]*Operation
 	tally tally
-	// interrupts end what the step that goes on with an instance waits for.
+	// interrupts holds the cancel function of each instance's running step.
 	interrupts map[string]context.CancelFunc
 }
 
-// of is nil where there was none lately.
+// of returns an instance's last resize, or nil if there is no recent one.
 func (st *operationStore) of(id string) *Operation {
 	st.mu.Lock()
 	defer st.mu.Unlock()
@@ -63,7 +63,7 @@ func (st *operationStore) put(r *Operation) {
 	st.by[r.Instance] = r
 }
 
-// interruptible is for a step of an instance that may take long.
+// interruptible returns a context for a long step, which interrupt can cancel.
 func (st *operationStore) interruptible(ctx context.Context, id string) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	st.mu.Lock()
@@ -80,7 +80,7 @@ func (st *operationStore) interruptible(ctx context.Context, id string) (context
 	}
 }
 
-// interrupt has the step that goes on with an instance end, unless that gives it its former size.
+// interrupt cancels an instance's running step, unless it is a rollback.
 func (st *operationStore) interrupt(id string) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
@@ -89,7 +89,7 @@ func (st *operationStore) interrupt(id string) {
 	}
 }
 
-// inProgress are the instances whose resize is not over.
+// inProgress lists the instances with an unfinished resize.
 func (st *operationStore) inProgress() []string {
 	st.mu.Lock()
 	defer st.mu.Unlock()
@@ -130,8 +130,8 @@ func (st *operationStore) load() {
 	}
 }
 
-// save has r take the place of the instance's last one, on disk first. The caller holds
-// the instance's lock of resizings.steps.
+// save stores r as the instance's last resize, first on disk and then in memory. The caller holds the
+// instance's lock in steps.
 func (st *operationStore) save(r *Operation) error {
 	st.file.Lock()
 	defer st.file.Unlock()
@@ -158,8 +158,8 @@ func (st *operationStore) save(r *Operation) error {
 	return nil
 }
 
-// trySave is save for what needs no record: from the one before, the next agent would
-// come to the same.
+// trySave is like save, but only logs a write error. Use it for state that the next agent can derive
+// from the previous record.
 func (st *operationStore) trySave(r *Operation) {
 	if err := st.save(r); err != nil {
 		st.log.Warn("cannot save resize progress", "component", "agent", "instance", r.Instance, "err", err)
@@ -167,8 +167,8 @@ func (st *operationStore) trySave(r *Operation) {
 	}
 }
 
-// checkIdle refuses another size while an instance is on its way to one. What it had before a
-// controller's resize it gets all the same: that is then seen, and nothing more is changed.
+// checkIdle rejects a resize while a stepwise resize of the instance is in progress. A rollback by the
+// controller is allowed; the stepwise resize then detects the change and stops.
 func (st *operationStore) checkIdle(in *state.Instance, o Options) error {
 	r := st.of(in.ID)
 	if !r.open() || o.step || o.GivesBack {
@@ -178,16 +178,16 @@ func (st *operationStore) checkIdle(in *state.Instance, o Options) error {
 		in.ID, format.Size(r.Former()), format.Size(r.Asked.Size), r.Percent, in.ID))
 }
 
-// stillKnown says that an instance has a size that its resize under way knows: to make its cache
-// smaller, or to ask its server, took some time since that was looked at.
+// stillKnown reports whether the instance still has a size that its resize expects. The last check can
+// be stale, because shrinking the cache or querying the server takes time.
 func (st *operationStore) stillKnown(nodes []state.Node, id string, now cgroup.Stat) bool {
 	r, has := st.of(id), host.ResourcesOf(now)
 	size, err := sizeIn(nodes, &has, r.Asked.Size)
 	return err == nil && r.knows(size, limitsIn(&has, r.Asked.Size))
 }
 
-// tally counts resizes by how they ended. Those that begin are in it from the start: a
-// Prometheus that first sees a 1 has seen no increase.
+// tally counts resizes by result. The main results start at 0, because Prometheus detects no increase in
+// a series that first appears with the value 1.
 type tally map[state.ResizeEnd]state.ResizeCount
 
 func newTally() tally {
@@ -205,7 +205,7 @@ func (st *operationStore) count(how state.ResizeEnd, took time.Duration) {
 	st.tally[how] = state.ResizeCount{Count: c.Count + 1, Took: c.Took + took}
 }
 
-// countRequest counts a request for another size that was over with its answer.
+// countRequest counts a resize that was complete or rejected when its request returned.
 func (st *operationStore) countRequest(began time.Time, err error) {
 	how := state.ResizeEnd{Phase: string(v1alpha1.TargetRefused)}
 	switch {
@@ -217,7 +217,7 @@ func (st *operationStore) countRequest(began time.Time, err error) {
 		how.Reason = "no_room"
 	case errors.Is(err, reject.ErrRefused):
 		how.Reason = "not_allowed"
-	case errors.Is(err, reject.ErrLater), errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded): // see begun
+	case errors.Is(err, reject.ErrLater), errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded): // see reject.IfCanceled
 		how.Reason = "later"
 	default:
 		how.Phase = string(v1alpha1.TargetFailed)
@@ -225,7 +225,7 @@ func (st *operationStore) countRequest(began time.Time, err error) {
 	st.count(how, time.Since(began))
 }
 
-// stats is what a snapshot has of resizes.
+// stats returns the resize counters and the resizes in progress.
 func (st *operationStore) stats() state.Resizes {
 	st.mu.Lock()
 	defer st.mu.Unlock()

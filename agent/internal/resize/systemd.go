@@ -24,15 +24,15 @@ type unitSync struct {
 	systemd Systemd
 }
 
-// unitLimits are what systemd was told to give a unit. It forgets them when the node restarts.
+// unitLimits are the limits that the agent stored in a systemd unit. They last until the node reboots.
 type unitLimits struct {
 	BootID        string `json:"bootId"`
 	CPUMillicores int64  `json:"cpuMillicores"`
 	MemoryBytes   int64  `json:"memoryBytes"`
 }
 
-// syncUnits has systemd keep the sizes of services. It would write the former limits whenever it
-// reads its units again, and the kernel would kill a server that has more in use by then.
+// syncUnits stores the sizes of services in systemd. Otherwise a reload would restore the original
+// limits, and a server that uses more memory by then would be OOM-killed.
 func (us *unitSync) syncUnits(ctx context.Context, snap *state.Snapshot) {
 	for _, s := range us.unsynced(snap, time.Now()) {
 		if ctx.Err() != nil {
@@ -44,10 +44,10 @@ func (us *unitSync) syncUnits(ctx context.Context, snap *state.Snapshot) {
 	}
 }
 
-// unsynced lists the services whose unit has another size than they were given.
+// unsynced lists the services whose unit does not have their saved size.
 func (us *unitSync) unsynced(snap *state.Snapshot, now time.Time) (all []savedSize) {
 	if !snap.Capability("service-stop").OK {
-		return nil // nobody answers there
+		return nil // systemd is not reachable
 	}
 	tx := us.writer.Lock()
 	defer tx.Unlock()
@@ -67,15 +67,15 @@ func (us *unitSync) unsynced(snap *state.Snapshot, now time.Time) (all []savedSi
 	return all
 }
 
-// syncUnit has systemd keep one, and returns what its unit has then.
+// syncUnit stores one size in systemd, and returns the unit's resulting limits.
 func (us *unitSync) syncUnit(in *state.InstanceStatus, s *savedSize) (*unitLimits, error) {
-	// Nobody changes these limits meanwhile.
+	// Block other changes to this instance meanwhile.
 	defer us.writer.Hold(in.ID)()
 	before, err := us.host.Stat(&in.Instance)
 	if err != nil {
 		return nil, err
 	}
-	if uid, ok := us.faults.ActiveOn(in.ID); ok { // systemd would write over what it does
+	if uid, ok := us.faults.ActiveOn(in.ID); ok { // systemd would overwrite the fault's limits
 		return nil, fmt.Errorf("waiting for fault %q to end", uid)
 	}
 	if !s.given(before.CPUMillicores, before.MemoryLimitBytes) {
@@ -95,7 +95,7 @@ func (us *unitSync) syncUnit(in *state.InstanceStatus, s *savedSize) (*unitLimit
 	return &unitLimits{BootID: us.host.BootID(), CPUMillicores: now.CPUMillicores, MemoryBytes: now.MemoryLimitBytes}, err
 }
 
-// recordSync notes what became of one, unless it was given another size meanwhile.
+// recordSync saves the result of syncUnit, unless the instance was resized meanwhile.
 func (us *unitSync) recordSync(in *state.InstanceStatus, was *savedSize, limits *unitLimits, err error) {
 	tx := us.writer.Lock()
 	defer tx.Unlock()
@@ -105,7 +105,7 @@ func (us *unitSync) recordSync(in *state.InstanceStatus, was *savedSize, limits 
 	}
 	unit := service.UnitOf(in.Cgroup.Path)
 	if err != nil {
-		if s.untold != err.Error() { // once
+		if s.untold != err.Error() { // log each error once
 			s.untold = err.Error()
 			us.log.Warn("cannot update the systemd unit; `systemctl daemon-reload` will restore the previous limits until the agent reapplies them", "component", "agent", "instance", in.ID, "unit", unit, "err", err)
 		}

@@ -8,14 +8,14 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// signs are what shows in an instance's counters when it suffers: how long it waited,
-// and over what. Their quotient is a sign when it is above least and times as large as
-// it was before.
+// signs lists the indicators of pressure on an instance. Each is a wait time divided by the elapsed time
+// or by the number of statements. It triggers when it exceeds both an absolute minimum and a multiple of
+// its baseline.
 var signs = []struct {
 	name string
 	of   func(in *state.InstanceStatus, at time.Time) (waited time.Duration, over float64)
-	// least is a share of time for the first and a duration for the second: quick statements
-	// vary by themselves.
+	// The minimum is a fraction of time for memory pressure, and a duration for latency. It filters out
+	// the normal variation of fast statements.
 	least, times float64
 }{
 	{"memory pressure", func(in *state.InstanceStatus, at time.Time) (time.Duration, float64) {
@@ -39,7 +39,7 @@ type Backpressure struct {
 	log       *slog.Logger
 	id        string
 	last      *state.Snapshot
-	// shown are the quotients of signs over the last turn, usual those that are none.
+	// The value of each indicator during the last tick, and its baseline.
 	shown, usual []float64
 }
 
@@ -86,12 +86,13 @@ func (c *Backpressure) find(s *state.Snapshot) *state.InstanceStatus {
 	}
 	in, err := s.Find(c.id)
 	if err != nil {
-		return nil // it is gone, or not found at the moment
+		return nil // the instance was removed or is not discovered at the moment
 	}
 	return in
 }
 
-// check compares the newest snapshot with the one before and names the first sign.
+// check compares the latest snapshot with the previous one. It returns the name of the first indicator
+// that triggers, or "".
 func (c *Backpressure) check() string {
 	before, now := c.last, c.snapshots.Latest()
 	c.last = now

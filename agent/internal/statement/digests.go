@@ -10,7 +10,7 @@ import (
 	"github.com/mooring-dev/mooring/bpf"
 )
 
-// dialect reads the texts of one engine for package digest.
+// dialect implements digest.Lexer for one SQL dialect.
 type dialect sqltext.Dialect
 
 func (d dialect) Key(text []byte) uint64 { return sqltext.Key(sqltext.Dialect(d), d.whole(text)) }
@@ -44,8 +44,8 @@ func (d dialect) Holds(text []byte) state.Audit {
 // complete is the dialect for texts that the kernel did not truncate.
 func (d dialect) complete() dialect { return d | dialect(sqltext.Complete) }
 
-// whole drops what is not of the text: PostgreSQL's ends in a zero byte, and in a
-// Parse the types of its parameters follow.
+// whole removes the protocol bytes after a PostgreSQL statement: the terminating zero byte and, in a
+// Parse message, the parameter types.
 func (d dialect) whole(text []byte) []byte {
 	if sqltext.Dialect(d).Engine() != sqltext.PostgreSQL {
 		return text
@@ -54,10 +54,9 @@ func (d dialect) whole(text []byte) []byte {
 	return text
 }
 
-// dialectOf returns how an engine's texts are read. PostgreSQL's relatives have
-// modes of MySQL, in which ".." is a string. Which one a database is in cannot be
-// told from here, so no such text is kept of any: an identifier in quotes is lost
-// with them.
+// dialectOf returns the SQL dialect of an engine. Some PostgreSQL-compatible engines have a MySQL mode
+// in which double quotes delimit strings. The agent cannot detect the mode, so it redacts all
+// double-quoted text for them, including identifiers.
 func dialectOf(e state.Engine) dialect {
 	if e.Traits().QuotedStrings {
 		return dialect(sqltext.PostgreSQL | sqltext.QuotedStrings)
@@ -73,7 +72,7 @@ func dialectOf(e state.Engine) dialect {
 	return dialect(sqltext.PostgreSQL)
 }
 
-// kernelDigests is the statement timer as package digest wants it.
+// kernelDigests adapts bpf.Statements to digest.Kernel.
 type kernelDigests struct{ *bpf.Statements }
 
 // MapText implements digest.Kernel.

@@ -20,13 +20,13 @@ type eventHealth struct {
 	log *slog.Logger
 
 	mu sync.Mutex
-	// err is why nothing is read; nil while it is.
+	// err is why the event reader has stopped, or nil while it runs.
 	err error
-	// bugs counts events that met a bug, told those that tell has told of.
+	// The number of events that caused a panic, and its value at the last call to report.
 	bugs, told uint64
 }
 
-// events hands what the kernel tells to the digests and the records.
+// events passes kernel events to the digest table and the recorder.
 type events struct {
 	digests   *digest.Table
 	records   *record.Recorder
@@ -61,7 +61,7 @@ func (e events) Record(r *bpf.Record) {
 	audited, class := r.Audited, classOf(known.Holds)
 	holds, found := false, false
 	if r.Uncounted {
-		// The kernel did not know yet what the text holds.
+		// The kernel did not have the audit classes of this text yet.
 		holds, found = e.digests.Audited(r.ID, r.Hash)
 	}
 	switch {
@@ -89,8 +89,8 @@ func (e events) Record(r *bpf.Record) {
 	})
 }
 
-// classOf returns the class in records of a statement whose text holds these, ""
-// where its operation tells.
+// classOf returns the record class for a statement with the given audit classes, or "" if its operation
+// determines the class.
 func classOf(holds state.Audit) string {
 	switch {
 	case holds&state.AuditDDL != 0:
@@ -125,16 +125,14 @@ func (e events) Session(s *bpf.Session) {
 	})
 }
 
-// How long reading events rests after it failed: longer each time it fails soon
-// again.
+// Bounds of the exponential backoff after the event reader fails.
 const (
 	firstRest   = time.Second
 	longestRest = 5 * time.Minute
 )
 
-// caught is deferred where bytes that a client chose are read: one that finds a bug
-// there must not end the agent, and all faults and pins that it holds. The first
-// is logged, without the bytes.
+// caught must be deferred by handlers that parse client-supplied bytes. A panic there must not crash the
+// agent, which also manages faults and pins. Only the first panic is logged, without the input.
 func (h *eventHealth) caught() {
 	v := recover()
 	if v == nil {
@@ -150,15 +148,15 @@ func (h *eventHealth) caught() {
 	}
 }
 
-// setError says whether events are being read.
+// setError records why the event reader has stopped, or nil while it runs.
 func (h *eventHealth) setError(err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.err = err
 }
 
-// report returns how many events met a bug, and what is wrong now: that nothing is
-// read, or that more events met one since tell was last called.
+// report returns the number of events that caused a panic. It also returns an error if the reader has
+// stopped, or if there were new panics since the last call.
 func (h *eventHealth) report() (bugs uint64, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -173,8 +171,8 @@ func (h *eventHealth) report() (bugs uint64, err error) {
 	return h.bugs, nil
 }
 
-// keepReading calls read, which blocks, until ctx ends, and again after a rest
-// where it failed.
+// keepReading runs the blocking function read until ctx ends, and restarts it with backoff after a
+// failure.
 func (h *eventHealth) keepReading(ctx context.Context, read func(context.Context) error) {
 	for rest := firstRest; ; rest = min(2*rest, longestRest) {
 		began := time.Now()
@@ -196,7 +194,7 @@ func (h *eventHealth) keepReading(ctx context.Context, read func(context.Context
 	}
 }
 
-// unpanicked turns a panic of read, and an end without reason, into an error.
+// unpanicked calls read, and converts a panic or an unexpected nil result to an error.
 func unpanicked(ctx context.Context, read func(context.Context) error) (err error) {
 	defer func() {
 		if v := recover(); v != nil {

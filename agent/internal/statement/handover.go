@@ -22,10 +22,10 @@ import (
 const (
 	// HandoverFile exists from the shutdown of one agent to the start of the next.
 	HandoverFile = "prepared.json"
-	// maxHandover bounds it, in bytes: what is larger goes without texts, and then without
-	// sessions.
+	// maxHandover limits the file's size in bytes. To meet it, statement texts are dropped first, and
+	// then sessions.
 	maxHandover = 8 << 20
-	// foundBy is how long after a start all instances are found that there are.
+	// foundBy is the time after startup by which all instances are assumed to be discovered.
 	foundBy = 10 * time.Minute
 )
 
@@ -87,16 +87,15 @@ func (mo *Monitor) TakeOver() error {
 	return nil
 }
 
-// handover is what was prepared on the databases' connections, and whose these are. Pools keep
-// them open for long, so that the next agent would know none of their statements, of which it
-// sees the numbers, and none of their users.
+// handover holds the prepared statements and users of open connections. Pooled connections outlive an
+// agent restart. Without this state, the next agent would see only statement IDs and no user names.
 type handover struct {
-	// Boot is the start of the machine that it is of.
+	// Boot is the boot ID for which the state is valid.
 	Boot     string       `json:"boot"`
 	Prepared bpf.Handover `json:"prepared"`
-	// Digests are by instance. What may not be exported is not here either.
+	// Digests is indexed by instance ID. It omits text that must not be exported.
 	Digests map[string][]digest.Kept `json:"digests"`
-	// Sessions are by instance, too.
+	// Sessions is indexed by instance ID.
 	Sessions map[string][]record.Kept `json:"sessions,omitempty"`
 }
 
@@ -119,7 +118,7 @@ func (h *handover) encode(most int) ([]byte, error) {
 
 func (mo *Monitor) handoverPath() string { return filepath.Join(mo.host.StateDir(), HandoverFile) }
 
-// resumeDigests gives instances their digests back that the last agent knew, once each.
+// resumeDigests restores the digests from the previous agent, once per instance.
 func (mo *Monitor) resumeDigests(servers []digest.Server) {
 	for _, s := range servers {
 		if kept, ok := mo.inherited[s.ID]; ok {
@@ -129,8 +128,8 @@ func (mo *Monitor) resumeDigests(servers []digest.Server) {
 	}
 }
 
-// keepSessions returns whose the open connections are, also of instances that the last agent
-// knew and this one has had no time to find.
+// keepSessions returns the sessions of open connections. It includes inherited sessions of instances
+// that this agent has not discovered yet.
 func (mo *Monitor) keepSessions() map[string][]record.Kept {
 	all := map[string][]record.Kept{}
 	if time.Since(mo.tookOver) < foundBy {
@@ -145,8 +144,7 @@ func (mo *Monitor) keepSessions() map[string][]record.Kept {
 	return all
 }
 
-// resumeSessions tells the records whose connections are that the last agent knew, once for
-// each instance.
+// resumeSessions passes the sessions from the previous agent to the recorder, once per instance.
 func (mo *Monitor) resumeSessions(instances []state.Instance) {
 	for i := range instances {
 		in := &instances[i]
@@ -157,7 +155,7 @@ func (mo *Monitor) resumeSessions(instances []state.Instance) {
 	}
 }
 
-// socketsOf returns the open connections of an instance by where they come from.
+// socketsOf returns the open connections of an instance, by client address.
 func (mo *Monitor) socketsOf(in *state.Instance) map[netip.AddrPort]uint64 {
 	sockets, err := resource.Sockets(mo.host.ProcRoot(), in)
 	if err != nil {

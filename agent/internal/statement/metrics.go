@@ -44,7 +44,7 @@ func (mo *Monitor) Report(next *state.Snapshot) error {
 		if err := mo.readInstance(in, s); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", in.ID, err))
 			unread[in.ID] = mo.unread[in.ID]
-			in.Operations = nil // nothing is told rather than a part
+			in.Operations = nil // do not report partial data
 			continue
 		}
 		s.EncryptedConnections, s.RemotePlainConnections = open[in.ID].Encrypted, open[in.ID].RemotePlain
@@ -70,8 +70,7 @@ func (mo *Monitor) Report(next *state.Snapshot) error {
 	return errors.Join(append(errs, err)...)
 }
 
-// maxErrorCodes is how many error codes of an instance are told apart; the rest
-// are "other".
+// maxErrorCodes is the number of distinct error codes reported per instance. The rest count as "other".
 const maxErrorCodes = 40
 
 // readInstance copies the counters of one instance.
@@ -115,9 +114,9 @@ func distribution(d bpf.Distribution) state.Distribution {
 	return state.Distribution{Count: d.Count, Sum: time.Duration(d.SumNanoseconds), Native: d.Native}
 }
 
-// errorCounts bounds the codes of an instance, which come from outside: those that
-// came first are told apart, the rest are one. A code that has been shown stays, so
-// that no count ever falls.
+// errorCounts limits the cardinality of an instance's error codes, which are untrusted input. The first
+// maxErrorCodes codes are reported separately, and the rest are summed. A reported code stays, so that
+// no counter decreases.
 func (mo *Monitor) errorCounts(id string, codes []bpf.ErrorCount) []state.ErrorCount {
 	shown := mo.codes[id]
 	if shown == nil {

@@ -31,12 +31,14 @@ type Monitor struct {
 	untimed     map[string]bool
 	untimedNote []string
 	tls         map[string]*tlsStatus
-	// timesDiskWaits is set once the first instance has caused those probes to be attached.
+	// timesDiskWaits is set once the disk wait probes are attached, which happens for the first
+	// instance.
 	timesDiskWaits bool
 	// unrecorded is set while auditing is enabled without a sink.
 	unrecorded bool
 
-	// inherited and sessions come from the previous agent, by instance, and wait for its discovery.
+	// inherited and sessions hold state from the previous agent, by instance ID, until the instance is
+	// discovered.
 	inherited map[string][]digest.Kept
 	sessions  map[string][]record.Kept
 	tookOver  time.Time
@@ -74,8 +76,7 @@ func (mo *Monitor) Watch(instances []state.Instance) error {
 		w = append(w, watched(in, mo.policyOf(in)))
 	}
 	w = mo.together(w)
-	// The digests before the kernel, so that no event comes of a server that they
-	// do not know.
+	// Update the digest table before the kernel, so that no event arrives for an unknown server.
 	if err := mo.watchDigests(instances); err != nil {
 		return fmt.Errorf("set digests: %w", err)
 	}
@@ -91,7 +92,7 @@ func (mo *Monitor) Watch(instances []state.Instance) error {
 	return nil
 }
 
-// watchDigests tells the digests and the records which instances there are.
+// watchDigests passes the current instances to the digest table and the recorder.
 func (mo *Monitor) watchDigests(instances []state.Instance) error {
 	var servers []digest.Server
 	origins := map[string]record.Origin{}
@@ -130,9 +131,9 @@ func (mo *Monitor) forgetCodes(instances []state.Instance) {
 	mo.codes = kept
 }
 
-// byClaim has the instances first that somebody declared, then other pods that are databases by
-// what is written on them, then who has run for longest: any pod can start programs that are
-// called like a server.
+// byClaim sorts instances by priority: declared pods, then pods recognized by their metadata, then the
+// rest, each oldest first. Process names rank last, because any pod can run a program named like a
+// database server.
 func byClaim(instances []state.Instance) []*state.Instance {
 	claim := func(in *state.Instance) int {
 		switch {
@@ -153,7 +154,7 @@ func byClaim(instances []state.Instance) []*state.Instance {
 	return all
 }
 
-// together leaves out whose statements cannot be timed beside those of who comes first.
+// together drops the servers that the probe cannot time together with those earlier in the list.
 func (mo *Monitor) together(w []bpf.Watched) []bpf.Watched {
 	timed, refused := bpf.Together(w)
 	mo.untimed, mo.untimedNote = map[string]bool{}, nil
@@ -170,8 +171,7 @@ func (mo *Monitor) together(w []bpf.Watched) []bpf.Watched {
 	return timed
 }
 
-// protocolOf returns what the statement probe calls an engine's protocol, 0
-// where it knows none.
+// protocolOf returns the probe's protocol for an engine, or 0 if it is unsupported.
 func protocolOf(e state.Engine) bpf.Protocol {
 	switch e.Wire() {
 	case state.WirePostgreSQL:
@@ -186,9 +186,9 @@ func protocolOf(e state.Engine) bpf.Protocol {
 	return 0
 }
 
-// clientPorts returns the ports on which a server speaks its engine's own protocol. The others
-// are told by their numbers, as they are unless somebody chose others: MySQL's X protocol and
-// its groups have 33060 and 33061, and the bus of a Redis cluster is 10000 above the clients'.
+// clientPorts returns the ports on which a server uses its client protocol. It excludes other protocols
+// by their default ports: 33060 (MySQL X Protocol), 33061 (Group Replication), and the client port plus
+// 10000 (Redis Cluster bus).
 func clientPorts(in *state.Instance) []uint16 {
 	ports := slices.DeleteFunc(slices.Clone(in.Ports), func(p uint16) bool {
 		switch in.Engine.Wire() {
@@ -200,12 +200,12 @@ func clientPorts(in *state.Instance) []uint16 {
 		return false
 	})
 	if len(ports) == 0 {
-		return in.Ports // somebody did choose them
+		return in.Ports // the user has configured these as client ports
 	}
 	return ports
 }
 
-// watched translates an instance for package bpf, which knows none.
+// watched converts an instance and its policy to the probe's configuration.
 func watched(in *state.Instance, p state.StatementsPolicy) bpf.Watched {
 	w := bpf.Watched{
 		ID: in.ID, PIDs: in.PIDs, Ports: clientPorts(in), Protocol: protocolOf(in.Engine),
@@ -232,7 +232,7 @@ func auditClass(a state.Audit) bpf.AuditClass {
 	return c
 }
 
-// checkAudit says in the log when an audit begins to be wanted that nothing keeps.
+// checkAudit logs one warning when auditing is enabled but records are not stored.
 func (mo *Monitor) checkAudit(instances []state.InstanceStatus) {
 	wanted := slices.IndexFunc(instances, func(in state.InstanceStatus) bool { return mo.policyOf(&in.Instance).Audit != 0 })
 	unkept := mo.records.sink == nil && wanted >= 0

@@ -70,7 +70,7 @@ func (pr *Probe) Open(ctx context.Context, mode string) []state.Capability {
 	for _, m := range modes {
 		name := "statements-" + string(m)
 		if pr.timer != nil {
-			break // a better one is at work; the others are not attached beside it
+			break // a better mode is already attached
 		}
 		s, err := openVerified(ctx, m)
 		if err != nil {

@@ -54,15 +54,15 @@ func (re *Records) Run(ctx context.Context) {
 	reader.Go(func() {
 		defer end()
 		re.readEvents(ctx)
-		<-ctx.Done() // without a probe there are other records all the same
+		<-ctx.Done() // keep the recorder running even if the probe is off
 	})
 	if err := re.recorder.Run(writing); err != nil {
 		re.log.Error("statement recording stopped", "component", "records", "err", err)
 	}
 }
 
-// readEvents hands on the kernel's events until ctx ends. Without it statements
-// are counted all the same, their digests as "unsampled", and nothing is recorded.
+// readEvents processes kernel events until ctx ends. While it is not running, statements are still
+// counted, but under the digest "unsampled" and without records.
 func (re *Records) readEvents(ctx context.Context) {
 	if re.probe.timer == nil {
 		return
@@ -72,18 +72,17 @@ func (re *Records) readEvents(ctx context.Context) {
 	})
 }
 
-// sinkQuiet is how long no record must have been lost before the sink is said to
-// work again.
+// sinkQuiet is how long the sink must lose no record before it counts as recovered.
 const sinkQuiet = time.Minute
 
-// sinkWatch tells a sink's turn from right to wrong and back.
+// sinkWatch detects when the sink starts and stops losing records.
 type sinkWatch struct {
 	lost    uint64
 	last    time.Time
 	failing bool
 }
 
-// update compares with what was counted before. began and ended are each true once.
+// update reports whether a period of lost records has started or ended since the last call.
 func (w *sinkWatch) update(s record.Stats, now time.Time) (began, ended bool) {
 	lost := s.SinkFailed + s.SinkFull
 	switch {

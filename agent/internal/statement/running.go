@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	// A statement is listed as running from the age runningAfter. An instance lists at most maxRunning.
+	// A statement is listed as running once it is older than runningAfter. An instance lists at most
+	// maxRunning.
 	runningAfter = time.Second
 	maxRunning   = 5
 )

@@ -64,7 +64,7 @@ func tlsText(found bpf.TLSText) *state.TLSText {
 	case !found.On:
 		return &state.TLSText{State: state.TLSTextUnsupported, Detail: strings.ReplaceAll(found.Detail, "\n", "; ")}
 	case found.Share > 0:
-		// The share is not in the detail, which would change conditions and logs with every slice.
+		// Omit the share from the detail, or conditions and logs would change with every time slice.
 		return &state.TLSText{State: state.TLSTextSampled, Share: found.Share, Detail: fmt.Sprintf(
 			"the probes on %s need more than %v%% of a CPU, so they read text only in time slices", found.Detail, 100*bpf.TLSBudget)}
 	}

@@ -20,9 +20,9 @@ const (
 // Conflict counts how often another process overwrites a value, and suspends enforcement if that keeps happening. The
 // zero value is ready to use.
 type Conflict struct {
-	// times are the moments at which something else was found.
+	// times holds the times of recent overwrites.
 	times []time.Time
-	// until is until when that is left alone, and pause how long that is.
+	// until is the end of the last suspension, and pause is its length.
 	until time.Time
 	pause time.Duration
 }
@@ -41,7 +41,7 @@ func (f *Conflict) Record(now time.Time) bool {
 // Suspend suspends enforcement. The pause doubles if the previous one ended less than a day ago.
 func (f *Conflict) Suspend(now time.Time) {
 	f.pause = min(2*f.pause, MaxSuspension)
-	if now.Sub(f.until) >= MaxSuspension { // also where it never has
+	if now.Sub(f.until) >= MaxSuspension { // also true for the first suspension
 		f.pause = MinSuspension
 	}
 	f.until = now.Add(f.pause)

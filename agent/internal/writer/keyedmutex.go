@@ -12,7 +12,7 @@ type KeyedMutex struct {
 
 type keyedLock struct {
 	sync.Mutex
-	users int // who hold it or wait for it
+	users int // number of goroutines that hold or wait for the lock
 }
 
 // Lock blocks until the lock of id is free.

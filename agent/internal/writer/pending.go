@@ -21,21 +21,22 @@ const PendingFile = "untold.json"
 type pendingUpdates struct {
 	path string
 	mu   sync.Mutex
-	by   map[string]pendingUpdate // by instance; nil until it is read
+	by   map[string]pendingUpdate // by instance ID; nil until the file is loaded
 }
 
 // pendingUpdate is one queued update.
 type pendingUpdate struct {
 	Cgroup state.Cgroup `json:"cgroup"`
-	// Placed says that the runtime is to know the place, too.
+	// Placed is set if the update includes the cpuset.
 	Placed bool `json:"placed,omitempty"`
-	// why it could not be told, if no fault was on it, and when to try again.
+	// The error of the last attempt and the time of the next. Both are zero if the update was only
+	// postponed.
 	why   string
 	again time.Time
 }
 
-// add keeps in mind, for the next agent as well, that the runtime has to be told. Where it was tried
-// and err is why that failed, it says whether this is news.
+// add queues an update and saves the queue, so that it survives a restart. err is the error of a failed
+// attempt, or nil. add reports whether that error differs from the previous one.
 func (t *pendingUpdates) add(in *state.Instance, placed bool, err error) (news bool, _ error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -51,7 +52,7 @@ func (t *pendingUpdates) add(in *state.Instance, placed bool, err error) (news b
 	return now.why != was.why, errors.Join(unread, t.write())
 }
 
-// remove forgets what the runtime knows by now.
+// remove drops a queued update that the runtime has received.
 func (t *pendingUpdates) remove(in *state.Instance, placed bool) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -63,7 +64,7 @@ func (t *pendingUpdates) remove(in *state.Instance, placed bool) error {
 	return errors.Join(err, t.write())
 }
 
-// due returns those that may be told now.
+// due returns the updates that are ready for a retry.
 func (t *pendingUpdates) due(now time.Time) (map[string]pendingUpdate, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -73,7 +74,7 @@ func (t *pendingUpdates) due(now time.Time) (map[string]pendingUpdate, error) {
 	return all, err
 }
 
-// read is for one who holds mu.
+// read loads the queue on first use. The caller holds mu.
 func (t *pendingUpdates) read() error {
 	if t.by != nil {
 		return nil
@@ -94,7 +95,7 @@ func (t *pendingUpdates) read() error {
 	return nil
 }
 
-// write is for one who holds mu.
+// write saves the queue. The caller holds mu.
 func (t *pendingUpdates) write() error {
 	b, err := json.Marshal(t.by)
 	if err != nil {

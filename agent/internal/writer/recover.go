@@ -18,9 +18,9 @@ import (
 // retryUndo is the delay before a failed rollback is retried.
 const retryUndo = 5 * time.Second
 
-// yielding puts back a limit only while it is what the killed agent wrote: since then nobody
-// was here, and whoever has set another one wants that. Cpusets are put back in any case, as
-// an empty one reads as a list once it is written.
+// yielding reverts a limit only if it still has the value that the agent wrote. A different value was
+// set on purpose by another process. Cpusets are always reverted, because they cannot be compared: after
+// an empty list is written, the file reads back as a non-empty list.
 type yielding struct{ cgroup.Files }
 
 func (y yielding) Revert(c change.Change) error {
@@ -32,12 +32,12 @@ func (y yielding) Revert(c change.Change) error {
 // stays, because the database may already use it. A reclaim step is always rolled back.
 func (wr *Writer) Recover(records [][]byte) error {
 	var halves [][]byte
-	var replaced []string // by one that was complete
+	var replaced []string // IDs of operations that a completed one superseded
 	var errs []error
 	for _, r := range slices.Backward(records) {
 		op, err := change.Decode(r)
 		if err != nil {
-			return err // recover has decoded it before
+			return err // not expected: recovery has already decoded this record once
 		}
 		wr.units.Invalidate(op.Instance)
 		done := op.BootID == wr.host.BootID() && op.Kind != kindReclaim && complete(op)
@@ -65,7 +65,7 @@ func (wr *Writer) Recover(records [][]byte) error {
 	return errors.Join(append(errs, err)...)
 }
 
-// complete says whether every file of op reads as it was to be written.
+// complete reports whether every file of op already has its new value.
 func complete(op *change.Operation) bool {
 	for _, c := range op.Changes {
 		if c.File == nil {
@@ -79,8 +79,8 @@ func complete(op *change.Operation) bool {
 	return true
 }
 
-// superseded lists the interrupted settings of which a new one sets all that is still to be put
-// back: that one is wanted by now. The caller holds the node lock.
+// superseded returns the interrupted operations that no longer need a rollback, because the new
+// operation overwrites all of their remaining files. The caller holds the node lock.
 func (wr *Writer) superseded(by *change.Operation) (ids []string) {
 	for id, op := range wr.interrupted {
 		rest := slices.DeleteFunc(slices.Clone(op.Changes), func(c change.Change) bool { return !owed(c.File) })
@@ -93,7 +93,8 @@ func (wr *Writer) superseded(by *change.Operation) (ids []string) {
 	return ids
 }
 
-// owed says whether an interrupted write is still to be taken back, as yielding does.
+// owed reports whether an interrupted write still needs a rollback. It uses the same rules as the type
+// yielding.
 func owed(f *change.FileChange) bool {
 	now, err := cgroup.Read(*f)
 	if err != nil {
@@ -105,7 +106,7 @@ func owed(f *change.FileChange) bool {
 
 func isCpuset(path string) bool { return strings.HasPrefix(filepath.Base(path), "cpuset.") }
 
-// abandon ends the attempts to undo interrupted settings. The caller holds the node lock.
+// abandon stops retrying the rollback of the given operations. The caller holds the node lock.
 func (wr *Writer) abandon(ids []string) error {
 	var errs []error
 	for _, id := range ids {
@@ -122,8 +123,8 @@ func (wr *Writer) forgetInterrupted(id string) {
 	delete(wr.notes, id)
 }
 
-// retryRollback notes why an interrupted placement or size could not be undone
-// and tries again later. The caller holds the node lock, or is Recover.
+// retryRollback records why the rollback of an interrupted operation failed, and schedules a retry.
+// Except during Recover, the caller holds the node lock.
 func (wr *Writer) retryRollback(op *change.Operation, why error) {
 	wr.interrupted[op.ID] = op
 	wr.notesMu.Lock()

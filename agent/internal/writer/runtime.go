@@ -46,13 +46,14 @@ func NewRuntimeSync(w *Writer, runtime *cri.Runtime, faults Faults) *RuntimeSync
 	}
 }
 
-// Sync updates systemd, and passes the current limits of a container to tell, and its cpuset too if placed is set. If that fails or a fault
-// is active, the update is queued for Retry. An error means that the runtime wrote different limits.
+// Sync updates systemd and then calls send with the container's current limits, including its cpuset if
+// placed is set. If that fails or a fault is active, the update is queued for Retry. An error means that
+// the runtime wrote different limits.
 func (rs *RuntimeSync) Sync(ctx context.Context, in *state.Instance, placed bool, tell func(context.Context, string, cri.Place, cri.Limits) error) error {
 	rs.syncUnits(in)
 	id := pods.ContainerID(in.Cgroup.Path)
-	// Docker writes what it is asked to change and nothing else. Whoever else answers, such as its
-	// containerd, does not know the container.
+	// Docker needs no update, because it writes only the values that a request changes. Any other CRI
+	// endpoint on the node, such as Docker's containerd, does not know the container.
 	if id == "" || strings.HasPrefix(in.ContainerID, "docker://") {
 		return nil
 	}
@@ -81,7 +82,7 @@ func (rs *RuntimeSync) Sync(ctx context.Context, in *state.Instance, placed bool
 		if own.MemoryBytes == 0 {
 			l.MemoryBytes, l.MemorySwapBytes = rs.memoryWithSwap(ctx, id, now.MemoryLimitBytes)
 		}
-		if _, ok := rs.faults.ActiveOn(in.ID); ok { // one that has begun meanwhile
+		if _, ok := rs.faults.ActiveOn(in.ID); ok { // a fault has started meanwhile
 			_, err := rs.pending.add(in, placed, nil)
 			return err
 		}
@@ -91,7 +92,7 @@ func (rs *RuntimeSync) Sync(ctx context.Context, in *state.Instance, placed bool
 		}
 		err = tell(context.WithoutCancel(ctx), id, at, l)
 		rewritten = rs.checkUnchanged(in, g, now)
-		if _, ok := rs.runtime.How(); err == nil && ok { // else nobody was there to be told
+		if _, ok := rs.runtime.How(); err == nil && ok { // without a connection, nothing was sent
 			err = rs.pending.remove(in, placed)
 		}
 		return err
@@ -99,7 +100,7 @@ func (rs *RuntimeSync) Sync(ctx context.Context, in *state.Instance, placed bool
 	switch {
 	case errors.Is(err, cgroup.ErrGone):
 		err = rs.pending.remove(in, true)
-	case errors.Is(err, cri.ErrAway): // it is told as soon as it is back
+	case errors.Is(err, cri.ErrAway): // retried as soon as the runtime reconnects
 		_, err = rs.pending.add(in, placed, nil)
 	}
 	if err != nil {
@@ -128,12 +129,12 @@ func (rs *RuntimeSync) memoryWithSwap(ctx context.Context, id string, limit int6
 	return limit, spec.SwapBytes
 }
 
-// checkUnchanged says that an instance has other limits than before the container runtime was told of
-// them, unless a fault has begun that lowers some.
+// checkUnchanged returns an error if the container runtime changed the instance's limits during the
+// update. It ignores differences while a fault is active, because faults can lower limits.
 func (rs *RuntimeSync) checkUnchanged(in *state.Instance, g *cgroup.Group, before state.Resources) error {
 	now, err := host.ReadCgroup(g)
 	if err != nil || host.SameCPU(now.CPUMillicores, before.CPUMillicores) && host.SameMemory(now.MemoryLimitBytes, before.MemoryLimitBytes) {
-		return nil // or it has ended since
+		return nil // unchanged, or the container has exited
 	}
 	if _, ok := rs.faults.ActiveOn(in.ID); ok {
 		return nil

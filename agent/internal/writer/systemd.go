@@ -43,7 +43,7 @@ type Units struct {
 	mu sync.Mutex
 	// stale holds the instances whose record can differ from the kernel, by ID.
 	stale map[string]staleRecord
-	// capabilities is the result of the Probe at probed.
+	// capabilities is the result of the last Probe, and probed is its time.
 	capabilities []state.Capability
 	probed       time.Time
 }
@@ -183,7 +183,7 @@ func (h growFirst) Apply(c change.Change) error {
 	if err == nil && growth != nil && h.units.isUnit(growth.Path) {
 		err = h.units.systemd.Update(path.Base(growth.Path), func() (service.Resources, error) {
 			r, err := h.units.resources(growth.Path, growth.Size)
-			r.KeepHigher = true // the other limit may be a fault's
+			r.KeepHigher = true // a fault may have lowered the other limit
 			return r, err
 		})
 	}
@@ -222,7 +222,7 @@ func (rs *RuntimeSync) copyToSystemd(id, unit string) error {
 	}
 	err := rs.writer.units.systemd.Update(path.Base(unit), func() (service.Resources, error) {
 		r, err := rs.writer.units.resources(unit, cgroup.Size{})
-		if _, ok := rs.faults.ActiveOn(id); ok { // it has started meanwhile
+		if _, ok := rs.faults.ActiveOn(id); ok { // a fault has started meanwhile
 			return r, errFaultActive
 		}
 		return r, err

@@ -31,7 +31,8 @@ type Writer struct {
 	executor, rollback *change.Executor
 	instances          KeyedMutex
 
-	// mu is the node lock. It guards closed and interrupted.
+	// mu is the node lock. It guards closed and interrupted, and also state in the packages placement,
+	// resize and capacity.
 	mu     sync.Mutex
 	closed bool
 	// interrupted holds the operations whose rollback is being retried, by ID.
@@ -85,7 +86,7 @@ func (wr *Writer) Hold(id string) (release func()) { return wr.instances.Lock(id
 // Tx represents the node lock while it is held.
 type Tx struct {
 	writer  *Writer
-	release func() // of the instance lock; nil without one
+	release func() // releases the instance lock; nil if none is held
 }
 
 // Unlock releases the locks of tx.
@@ -182,9 +183,9 @@ func (tx *Tx) WithInterrupted(files []change.FileChange, in *state.Instance, wan
 	return files
 }
 
-// execute applies op, or with dryRun only checks that it could be. Nothing to
-// change is not an error. The record of one that takes the place of others stays open until these
-// are given up: the next agent would undo them otherwise.
+// execute applies op, or only validates it if dryRun is set. An empty operation succeeds. If op
+// supersedes interrupted operations, its journal record stays open until they are abandoned. Otherwise a
+// restarted agent would roll them back.
 func (wr *Writer) execute(ctx context.Context, op *change.Operation, dryRun bool) error {
 	if len(op.Changes) == 0 {
 		return nil
@@ -196,7 +197,7 @@ func (wr *Writer) execute(ctx context.Context, op *change.Operation, dryRun bool
 	return wr.executor.Apply(ctx, op, len(op.InsteadOf) > 0)
 }
 
-// kindReclaim is that of an operation that lowers memory.high for a moment.
+// kindReclaim is the kind of an operation that briefly lowers memory.high.
 const kindReclaim = "reclaim"
 
 // Reclaim reclaims page cache like Group.Reclaim. On older kernels it lowers memory.high briefly, and journals that.
@@ -218,7 +219,7 @@ func (wr *Writer) Reclaim(g *cgroup.Group, bytes int64, limit time.Duration) err
 		ID: fmt.Sprintf("%s-%d-%d", kindReclaim, g.ID(), time.Now().UnixNano()), Kind: kindReclaim, Instance: g.Path(), BootID: wr.host.BootID(),
 		Changes: []change.Change{{Class: change.File, File: &file}},
 	}
-	// By the executor that leaves what somebody else has written meanwhile.
+	// Use the rollback executor, which preserves a value that another process writes meanwhile.
 	if err = wr.rollback.Apply(context.Background(), op, true); err == nil {
 		err = wr.rollback.Undo(op)
 	}
