@@ -1,6 +1,5 @@
-// Command mooring-agent is the agent of one node. It finds the database
-// instances there, exports their statement latencies and carries out what
-// mooringctl and the controller ask for.
+// Command mooring-agent runs on every node. It discovers database instances, exports their statement
+// latencies, and executes requests from mooringctl and the controller.
 package main
 
 import (
@@ -32,16 +31,16 @@ import (
 // version is set by the linker.
 var version = "dev"
 
-// memoryGoal is what the garbage collector works towards: well below the
-// 100 MiB the agent is allowed, and above what it needs with many instances.
+// memoryGoal is the Go runtime's soft memory limit. It is well below the agent's budget of 100 MiB, and
+// above what it needs with many instances.
 const memoryGoal = 72 << 20
 
-// maxClients is how many connections there may be to the port of the metrics.
+// maxClients limits the connections to the metrics port.
 const maxClients = 64
 
 func main() { os.Exit(start(os.Args[1:], os.Stdout, os.Stderr)) }
 
-// start is run, in the host's cgroup namespace.
+// start enters the host's cgroup namespace and calls run.
 func start(args []string, stdout, stderr io.Writer) int {
 	if err := joinHostCgroups(args); err != nil {
 		fmt.Fprintln(stderr, "mooring-agent:", err)
@@ -50,7 +49,7 @@ func start(args []string, stdout, stderr io.Writer) int {
 	return run(args, stdout, stderr)
 }
 
-// run returns the exit status: 0 done, 1 something failed, 2 wrong usage.
+// run returns the exit status: 0 for success, 1 for a failure and 2 for a usage error.
 func run(args []string, stdout, stderr io.Writer) int {
 	return daemon.Run(root(stdout, stderr), args, stdout, stderr)
 }
@@ -130,8 +129,8 @@ func poolClasses() string {
 	return strings.Join(names, ", ")
 }
 
-// keeperCommand is how the agent starts the process that ends a freeze in its
-// stead; people have no use for it.
+// keeperCommand is the hidden command that runs a watchdog process, which rolls back a fault if the
+// agent cannot.
 func keeperCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    keeper.Command + " MARKER",
@@ -141,8 +140,7 @@ func keeperCommand() *cobra.Command {
 	}
 }
 
-// loadCommand is how the agent starts a process that uses something up; people have
-// no use for it.
+// loadCommand is the hidden command that runs the load process of a resource exhaustion fault.
 func loadCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    load.Command + " RULE",
@@ -152,11 +150,11 @@ func loadCommand() *cobra.Command {
 	}
 }
 
-// serve is the boot order: what an earlier agent left is undone, then the
-// socket and /metrics open, then the node is probed and watched.
+// serve starts the agent. It rolls back what the previous agent left, opens the socket and /metrics, and
+// then probes and monitors the node.
 func serve(ctx context.Context, cfg agent.Config, log *slog.Logger) error {
 	debug.SetMemoryLimit(memoryGoal)
-	// As the controller's, its heap is small and changes seldom.
+	// Collect garbage early. That is cheap, because the heap is small and changes slowly.
 	debug.SetGCPercent(50)
 	if os.Geteuid() != 0 {
 		return errors.New("must run as root to load BPF programs and write cgroup files")
@@ -187,8 +185,8 @@ func serve(ctx context.Context, cfg agent.Config, log *slog.Logger) error {
 
 // serveHTTP serves /metrics, /healthz and /readyz until ctx ends.
 func serveHTTP(ctx context.Context, l net.Listener, e *exporter.Exporter) error {
-	// Every pod can reach this port. A client that stops reading or asking must not keep what the
-	// others need, and that is also the agent's memory.
+	// Every pod can reach this port. The limits keep slow or idle clients from exhausting connections
+	// and memory.
 	srv := &http.Server{
 		Handler: e.Handler(), ReadHeaderTimeout: 10 * time.Second, WriteTimeout: time.Minute, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10,
 	}
@@ -200,7 +198,7 @@ func serveHTTP(ctx context.Context, l net.Listener, e *exporter.Exporter) error 
 	return nil
 }
 
-// doctor prints what this node can do without serving anything.
+// doctor prints the node's capabilities without starting the agent.
 func doctor(ctx context.Context, cfg agent.Config, w io.Writer) error {
 	caps, err := agent.Check(ctx, cfg)
 	if err != nil {

@@ -13,20 +13,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// joined is set in the environment of a process that started itself again in
-// the host's cgroup namespace.
+// joined is the environment entry that marks a process re-executed in the host's cgroup namespace.
 const joined = "MOORING_CGROUP_NAMESPACE=host"
 
-// joinHostCgroups puts the whole process into the cgroup namespace of process 1.
-// A container runtime gives a container a namespace of its own, in which
-// /proc/PID/cgroup counts from the container's cgroup and not from the root of
-// what is mounted at /sys/fs/cgroup: every path would be wrong. The namespace is
-// a property of each thread, so one thread enters it and starts the program
-// again in its place; then this does not return.
+// joinHostCgroups moves the process into the cgroup namespace of PID 1. In a container's own namespace,
+// the paths in /proc/PID/cgroup are relative to the container's cgroup, and do not match /sys/fs/cgroup.
+// Namespaces are per thread, so one thread enters it and re-executes the program. In that case the
+// function does not return.
 //
-// It returns nil where there is nothing to do: the namespace is the same, the
-// kernel has none, or it does not let us look at process 1. In that last case
-// discovery refuses what lies outside the agent's namespace.
+// It returns nil if the namespace is already the same, the kernel has no cgroup namespaces, or PID 1 is
+// not accessible. In the last case, discovery rejects cgroups outside the agent's namespace.
 func joinHostCgroups(args []string) error {
 	proc := procRoot(args)
 	host := filepath.Join(proc, "1/ns/cgroup")
@@ -62,8 +58,8 @@ func joinHostCgroups(args []string) error {
 	return nil
 }
 
-// procRoot finds --proc-root before the flags are read: reading them takes a
-// process that is in its right place.
+// procRoot extracts --proc-root from args, because the flags are parsed only after the namespace is
+// entered.
 func procRoot(args []string) string {
 	root := "/proc"
 	for i, a := range args {

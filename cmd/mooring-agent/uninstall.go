@@ -10,7 +10,7 @@ import (
 	"github.com/mooring-dev/mooring/cmd/internal/daemon"
 )
 
-// uninstallCommand takes what agents left on this node off it.
+// uninstallCommand returns the command that removes the agent's changes and files from this node.
 func uninstallCommand(cfg *agent.Config, stderr io.Writer) *cobra.Command {
 	var stay bool
 	cmd := &cobra.Command{

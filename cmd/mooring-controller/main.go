@@ -1,5 +1,5 @@
-// Command mooring-controller carries out the custom resources of mooring.dev in
-// a Kubernetes cluster, by way of the agents on its nodes.
+// Command mooring-controller reconciles the mooring.dev custom resources through the agents on the
+// nodes.
 package main
 
 import (
@@ -26,12 +26,12 @@ var version = "dev"
 
 func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
 
-// run returns the exit status: 0 done, 1 something failed, 2 wrong usage.
+// run returns the exit status: 0 for success, 1 for a failure and 2 for a usage error.
 func run(args []string, stdout, stderr io.Writer) int {
 	return daemon.Run(root(stderr), args, stdout, stderr)
 }
 
-// settings are the flags.
+// settings holds the flag values.
 type settings struct {
 	controller.Options
 	kubeconfig string
@@ -153,7 +153,7 @@ func kubeConfig(path string) (*rest.Config, error) {
 	return config, nil
 }
 
-// logger makes the log and has the libraries write to it as well.
+// logger creates the logger and redirects controller-runtime to it.
 func logger(w io.Writer, asJSON bool) *slog.Logger {
 	log := daemon.Logger(w, asJSON)
 	ctrllog.SetLogger(logr.FromSlogHandler(log.With("component", "controller-runtime").Handler()))

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// memoryGoal is what the garbage collector works towards in a small cluster.
+// memoryGoal is the Go runtime's soft memory limit in a small cluster.
 const memoryGoal = 40 << 20
 
-// keepSmall has the garbage collector keep this process small until ctx ends.
+// keepSmall adjusts the garbage collector every second to keep memory usage low, until ctx ends.
 func keepSmall(ctx context.Context) {
 	every := time.NewTicker(time.Second)
 	defer every.Stop()
@@ -28,16 +28,16 @@ func keepSmall(ctx context.Context) {
 	}
 }
 
-// memoryLimit is the limit for a process that has so much in use. It must not come near
-// that: the collector would run without end, and take half of all processors for it.
+// memoryLimit returns a soft limit well above the memory in use. Near the limit, the garbage collector
+// would run continuously and use half of the CPUs.
 func memoryLimit(inUse uint64) int64 { return max(memoryGoal, 2*int64(inUse)) }
 
-// gcPercent is how much garbage there may be, in percent of what is in use: that of five seconds, so
-// that there is little while little happens, and the collector is not in the way in a storm.
+// gcPercent returns a GOGC value that allows about five seconds of allocations. The heap stays small
+// while the controller is idle, and collections do not slow it down under load.
 func gcPercent(inUse, aSecond uint64) int { return int(min(max(100*5*aSecond/max(inUse, 1), 20), 50)) }
 
-// memoryNow returns what objects took when they were counted last and stacks take now, and what
-// was ever allocated, in bytes.
+// memoryNow returns the bytes in use (live heap at the last collection, plus stacks) and the total bytes
+// ever allocated.
 func memoryNow() (inUse, allocated uint64) {
 	s := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
 	metrics.Read(s)

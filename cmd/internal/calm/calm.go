@@ -1,5 +1,5 @@
-// Package calm keeps libraries from filling the log with the same sentence: while
-// the API server is away, client-go says so several times a second.
+// Package calm rate-limits repeated log messages. For example, client-go logs the same error several
+// times a second while the API server is unreachable.
 package calm
 
 import (
@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// limit is how many messages are told apart, so that the memory is bounded.
+// limit is the number of distinct messages that are tracked. It bounds memory usage.
 const limit = 256
 
-// Handler passes on each message, whatever its attributes, at most once in a
-// period, with how often it was left out before.
+// Handler logs each message at most once per period, regardless of its attributes. It adds the number of
+// suppressed repeats.
 type Handler struct {
 	slog.Handler
 	period time.Duration
@@ -30,7 +30,7 @@ type count struct {
 	left int
 }
 
-// New makes a handler in front of h.
+// New returns a Handler that wraps h.
 func New(h slog.Handler, period time.Duration) *Handler {
 	return &Handler{Handler: h, period: period, said: &said{all: map[string]*count{}}}
 }
@@ -48,18 +48,17 @@ func (h *Handler) Handle(ctx context.Context, r slog.Record) error {
 	return h.Handler.Handle(ctx, r)
 }
 
-// WithAttrs implements slog.Handler; what was said is shared.
+// WithAttrs implements slog.Handler. The result shares the rate limit with h.
 func (h *Handler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	return &Handler{Handler: h.Handler.WithAttrs(attrs), period: h.period, said: h.said}
 }
 
-// WithGroup implements slog.Handler; what was said is shared.
+// WithGroup implements slog.Handler. The result shares the rate limit with h.
 func (h *Handler) WithGroup(name string) slog.Handler {
 	return &Handler{Handler: h.Handler.WithGroup(name), period: h.period, said: h.said}
 }
 
-// due says whether a message may pass now, and how often it did not since it last
-// did.
+// due returns the number of suppressed repeats of a message, and whether to log it now.
 func (s *said) due(message string, period time.Duration, now time.Time) (left int, pass bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
