@@ -12,9 +12,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/agentpb"
 )
 
-// forControllers lists the methods that a client with the controller's certificate may call. All other
+// controllerMethods lists the methods that a client with the controller's certificate may call. All other
 // methods, including unlisted ones, are available only to root on the node's Unix socket.
-var forControllers = map[string]bool{
+var controllerMethods = map[string]bool{
 	agentpb.Agent_Apply_FullMethodName:        true, // requires the epoch of the current leader
 	agentpb.Agent_Status_FullMethodName:       true, // brief form only; used by `mooringctl fault stop --agents`
 	agentpb.Agent_Watch_FullMethodName:        true, // brief form only
@@ -32,11 +32,11 @@ var forControllers = map[string]bool{
 	agentpb.Agent_Where_FullMethodName:   false,
 }
 
-// answerWithin is the timeout for a controller request that has no deadline.
-const answerWithin = time.Minute
+// defaultRequestTimeout is the timeout for a controller request that has no deadline.
+const defaultRequestTimeout = time.Minute
 
-func mayCall(method string) error {
-	if forControllers[method] {
+func authorizeMethod(method string) error {
+	if controllerMethods[method] {
 		return nil
 	}
 	return status.Errorf(codes.PermissionDenied, "%s is available only on the node's local socket: run mooringctl on the node", path.Base(method))
@@ -44,12 +44,12 @@ func mayCall(method string) error {
 
 // admit rejects methods that controllers may not call, and applies the default timeout.
 func admit(ctx context.Context, r any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
-	if err := mayCall(info.FullMethod); err != nil {
+	if err := authorizeMethod(info.FullMethod); err != nil {
 		return nil, err
 	}
 	if _, bounded := ctx.Deadline(); !bounded {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, answerWithin)
+		ctx, cancel = context.WithTimeout(ctx, defaultRequestTimeout)
 		defer cancel()
 	}
 	return next(ctx, r)
@@ -57,7 +57,7 @@ func admit(ctx context.Context, r any, info *grpc.UnaryServerInfo, next grpc.Una
 
 // admitStream is like admit for streams, which have no timeout.
 func admitStream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {
-	if err := mayCall(info.FullMethod); err != nil {
+	if err := authorizeMethod(info.FullMethod); err != nil {
 		return err
 	}
 	return next(srv, stream)

@@ -28,9 +28,9 @@ func TestOfEachMethodItIsDecidedWhoMayCallIt(t *testing.T) {
 		all = append(all, "/"+service.ServiceName+"/"+m.StreamName)
 	}
 	for _, m := range all {
-		require.Contains(t, forControllers, m, "say in access.go whether controllers may call it")
+		require.Contains(t, controllerMethods, m, "say in access.go whether controllers may call it")
 	}
-	require.Len(t, forControllers, len(all))
+	require.Len(t, controllerMethods, len(all))
 }
 
 func TestTextsOfStatementsStayOnTheNode(t *testing.T) {
@@ -76,9 +76,9 @@ func TestAControllersRequestHasAnEnd(t *testing.T) {
 	}
 	before := time.Now()
 	end := deadlineOf(t.Context())
-	require.WithinRange(t, end, before.Add(answerWithin), time.Now().Add(answerWithin))
+	require.WithinRange(t, end, before.Add(defaultRequestTimeout), time.Now().Add(defaultRequestTimeout))
 
-	earlier := before.Add(answerWithin / 2)
+	earlier := before.Add(defaultRequestTimeout / 2)
 	ctx, cancel := context.WithDeadline(t.Context(), earlier)
 	defer cancel()
 	require.Equal(t, earlier, deadlineOf(ctx), "the caller's earlier deadline applies")

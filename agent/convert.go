@@ -27,9 +27,9 @@ func snapshotToPB(s *state.Snapshot) *agentpb.StatusReply {
 		NodeName:         s.NodeName,
 		Version:          s.Version,
 		UnknownListeners: int32(s.UnknownListeners),
-		Unresolved:       onlyUTF8(s.Unresolved),
-		Probe:            &agentpb.Probe{Mode: s.Probe.Mode, Detail: utf8Only(s.Probe.Detail), Lost: s.Probe.Lost},
-		Journal:          utf8Only(s.Journal),
+		Unresolved:       sanitizeAllUTF8(s.Unresolved),
+		Probe:            &agentpb.Probe{Mode: s.Probe.Mode, Detail: sanitizeUTF8(s.Probe.Detail), Lost: s.Probe.Lost},
+		Journal:          sanitizeUTF8(s.Journal),
 		PolicyDigest:     s.PolicyDigest,
 		Epoch:            s.Epoch,
 		LimitsWriter:     s.LimitsWriter,
@@ -42,10 +42,10 @@ func snapshotToPB(s *state.Snapshot) *agentpb.StatusReply {
 		r.Faults = append(r.Faults, faultToPB(f))
 	}
 	for _, c := range s.Capabilities {
-		r.Capabilities = append(r.Capabilities, &agentpb.Capability{Name: c.Name, Ok: c.OK, Detail: utf8Only(c.Detail)})
+		r.Capabilities = append(r.Capabilities, &agentpb.Capability{Name: c.Name, Ok: c.OK, Detail: sanitizeUTF8(c.Detail)})
 	}
 	for _, c := range s.Collectors {
-		r.Collectors = append(r.Collectors, &agentpb.Collector{Name: c.Name, Duration: durationpb.New(c.Duration), Error: utf8Only(c.Err)})
+		r.Collectors = append(r.Collectors, &agentpb.Collector{Name: c.Name, Duration: durationpb.New(c.Duration), Error: sanitizeUTF8(c.Err)})
 	}
 	for _, n := range s.Nodes {
 		pb := &agentpb.NumaNode{
@@ -66,14 +66,14 @@ func snapshotToPB(s *state.Snapshot) *agentpb.StatusReply {
 
 func instanceToPB(s *state.InstanceStatus) *agentpb.Instance {
 	r := &agentpb.Instance{
-		Id: utf8Only(s.ID), Name: utf8Only(s.Name), Namespace: s.Namespace, Pod: s.Pod, Container: s.Container,
+		Id: sanitizeUTF8(s.ID), Name: sanitizeUTF8(s.Name), Namespace: s.Namespace, Pod: s.Pod, Container: s.Container,
 		Engine: string(s.Engine), Source: s.Source,
-		Cgroup: utf8Only(s.Cgroup.Path), CgroupVersion: int32(s.Cgroup.Version), Shared: utf8Only(s.Cgroup.Shared),
+		Cgroup: sanitizeUTF8(s.Cgroup.Path), CgroupVersion: int32(s.Cgroup.Version), Shared: sanitizeUTF8(s.Cgroup.Shared),
 		MainPid: int32(s.MainPID), Processes: int32(len(s.PIDs)),
-		DataDir: utf8Only(s.DataDir), DataDevice: s.DataDevice.String(), HostNetwork: s.HostNetwork,
-		Resources: resourcesToPB(s.Resources), Error: utf8Only(s.Err),
-		PodUid: s.PodUID, ContainerId: s.ContainerID, PlacementError: utf8Only(s.PlacementErr), Moving: s.Moving,
-		Cores: s.Cores, OwnCpus: s.OwnCPUs, CoresError: utf8Only(s.CoresErr),
+		DataDir: sanitizeUTF8(s.DataDir), DataDevice: s.DataDevice.String(), HostNetwork: s.HostNetwork,
+		Resources: resourcesToPB(s.Resources), Error: sanitizeUTF8(s.Err),
+		PodUid: s.PodUID, ContainerId: s.ContainerID, PlacementError: sanitizeUTF8(s.PlacementErr), Moving: s.Moving,
+		Cores: s.Cores, OwnCpus: s.OwnCPUs, CoresError: sanitizeUTF8(s.CoresErr),
 		Disk: s.Disk, DiskNodes: s.DiskNodes, LastMove: lastMoveToPB(s.LastMove), RuntimeSpec: runtimeSpecToPB(s.RuntimeSpec),
 	}
 	if d := s.Declared; d != nil {
@@ -110,7 +110,7 @@ func runtimeSpecToPB(s *state.RuntimeSpec) *agentpb.RuntimeSpec {
 		Cpus: s.CPUs, MemoryNodes: s.MemoryNodes, DataVolume: s.DataVolume,
 	}
 	for _, d := range s.Drift {
-		r.Drift = append(r.Drift, &agentpb.Drift{Field: d.Field, Runtime: d.Runtime, Kernel: utf8Only(d.Kernel)})
+		r.Drift = append(r.Drift, &agentpb.Drift{Field: d.Field, Runtime: d.Runtime, Kernel: sanitizeUTF8(d.Kernel)})
 	}
 	return r
 }
@@ -129,10 +129,10 @@ func resourcesToPB(s state.Resources) *agentpb.Resources {
 
 func faultToPB(f state.Fault) *agentpb.Fault {
 	return &agentpb.Fault{
-		Uid: f.UID, Kind: f.Kind, Instance: utf8Only(f.Instance), Params: f.Params,
+		Uid: f.UID, Kind: f.Kind, Instance: sanitizeUTF8(f.Instance), Params: f.Params,
 		Started: timeToPB(f.Started), Deadline: timeToPB(f.Deadline), Ended: timeToPB(f.Ended),
-		Phase: string(f.Phase), Reason: f.Reason, Hits: f.Hits, Error: utf8Only(f.Err),
-		Verified: f.Verified, Residue: onlyUTF8(f.Residue), LeaseUntil: timeToPB(f.LeaseUntil),
+		Phase: string(f.Phase), Reason: f.Reason, Hits: f.Hits, Error: sanitizeUTF8(f.Err),
+		Verified: f.Verified, Residue: sanitizeAllUTF8(f.Residue), LeaseUntil: timeToPB(f.LeaseUntil),
 	}
 }
 
@@ -210,15 +210,15 @@ func outcomeToPB(o *Outcome) *agentpb.ApplyReply {
 	if o == nil {
 		return nil
 	}
-	return &agentpb.ApplyReply{Instance: utf8Only(o.Instance), Changes: onlyUTF8(o.Changes), Reasons: onlyUTF8(o.Reasons), Resources: resourcesToPB(o.Resources)}
+	return &agentpb.ApplyReply{Instance: sanitizeUTF8(o.Instance), Changes: sanitizeAllUTF8(o.Changes), Reasons: sanitizeAllUTF8(o.Reasons), Resources: resourcesToPB(o.Resources)}
 }
 
 func fittingToPB(f *Fitting) *agentpb.ApplyReply {
 	if f == nil {
 		return nil
 	}
-	return &agentpb.ApplyReply{Instance: utf8Only(f.Instance), Fitting: &agentpb.Fitting{
-		Done: f.Done, Step: utf8Only(f.Step), MemoryBytes: f.MemoryBytes, CacheBytes: f.CacheBytes,
+	return &agentpb.ApplyReply{Instance: sanitizeUTF8(f.Instance), Fitting: &agentpb.Fitting{
+		Done: f.Done, Step: sanitizeUTF8(f.Step), MemoryBytes: f.MemoryBytes, CacheBytes: f.CacheBytes,
 	}}
 }
 
@@ -289,8 +289,8 @@ func timesToPB(t state.StatementTimes) *agentpb.StatementTimes {
 	return &agentpb.StatementTimes{P50: durationpb.New(t.P50), P99: durationpb.New(t.P99)}
 }
 
-// linesOf converts the capacity thresholds of a policy. It returns nil if the policy has none.
-func linesOf(l *agentpb.Lines) *pool.Rules {
+// thresholdsOf converts the capacity thresholds of a policy. It returns nil if the policy has none.
+func thresholdsOf(l *agentpb.Lines) *pool.Rules {
 	if l == nil {
 		return nil
 	}
@@ -315,13 +315,13 @@ func poolToPB(p *state.Pool) *agentpb.Pool {
 	}
 	for _, m := range p.Moves {
 		r.Moves = append(r.Moves, &agentpb.PoolMove{
-			Instance: utf8Only(m.Instance), From: int32(m.From), To: int32(m.To), Bytes: m.Bytes,
-			Now: m.NotNow == "", NotNow: utf8Only(m.NotNow), QuietFrom: timeToPB(m.QuietFrom),
+			Instance: sanitizeUTF8(m.Instance), From: int32(m.From), To: int32(m.To), Bytes: m.Bytes,
+			Now: m.NotNow == "", NotNow: sanitizeUTF8(m.NotNow), QuietFrom: timeToPB(m.QuietFrom),
 		})
 	}
 	if m := p.Last; m != nil {
 		r.Last = &agentpb.PoolMoved{
-			Instance: utf8Only(m.Instance), From: int32(m.From), To: int32(m.To), Began: timeToPB(m.Began), Moving: m.Moving, Error: utf8Only(m.Err),
+			Instance: sanitizeUTF8(m.Instance), From: int32(m.From), To: int32(m.To), Began: timeToPB(m.Began), Moving: m.Moving, Error: sanitizeUTF8(m.Err),
 			Clients: lastMoveToPB(m.Clients),
 		}
 	}

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// textBytes is the default length limit for the text of a digest.
-	textBytes = 256
+	// defaultTextBytes is the default length limit for the text of a digest.
+	defaultTextBytes = 256
 	// ExplainRequest.since must cover at least three history steps, and at most the whole history.
 	minSince = 3 * trend.Step
 	maxSince = 6 * time.Hour
@@ -37,7 +37,7 @@ func (s *Server) Counters(_ context.Context, r *agentpb.CountersRequest) (*agent
 	}
 	text := int(r.GetTextBytes())
 	if text <= 0 {
-		text = textBytes
+		text = defaultTextBytes
 	}
 	return countersToPB(snap, only, text), nil
 }
@@ -84,7 +84,7 @@ func countersToPB(snap *state.Snapshot, only string, text int) *agentpb.Counters
 
 func sampleToPB(s trend.Sample, text int) *agentpb.Counters {
 	r := &agentpb.Counters{
-		Id: utf8Only(s.ID), Name: utf8Only(s.Name), Engine: s.Engine, CgroupId: s.Cgroup, MainPid: int32(s.MainPID), Statements: s.Statements,
+		Id: sanitizeUTF8(s.ID), Name: sanitizeUTF8(s.Name), Engine: s.Engine, CgroupId: s.Cgroup, MainPid: int32(s.MainPID), Statements: s.Statements,
 		Total: callsToPB(s.Total, s.Histogram), InFlight: int32(s.InFlight), OpenTransactions: int32(s.OpenTransactions),
 		Connections: int32(s.Connections), OldestInFlight: durationpb.New(s.OldestInFlight), OldestTransaction: durationpb.New(s.OldestTransaction),
 		ErrorCodes: s.Codes, Resources: s.Limits.Known, CpuMillicores: s.Limits.CPUMillicores, MemoryLimitBytes: s.Limits.MemoryBytes,
@@ -106,7 +106,7 @@ func sampleToPB(s trend.Sample, text int) *agentpb.Counters {
 	}
 	for _, d := range s.Digests {
 		r.Digests = append(r.Digests, &agentpb.CountedDigest{
-			Id: d.ID, Operation: d.Operation, Text: sqltext.Shorten(utf8Only(d.Text), text), Counts: callsToPB(d.Counts, d.Histogram),
+			Id: d.ID, Operation: d.Operation, Text: sqltext.Shorten(sanitizeUTF8(d.Text), text), Counts: callsToPB(d.Counts, d.Histogram),
 		})
 	}
 	return r
@@ -146,30 +146,30 @@ func latencyToPB(l trend.Latency) *agentpb.CountedLatency {
 
 func pageToPB(p explain.Page) *agentpb.ExplainReply {
 	r := &agentpb.ExplainReply{
-		Instance: utf8Only(p.ID), Name: utf8Only(p.Name), Engine: p.Engine, From: timeToPB(p.From), To: timeToPB(p.To), History: durationpb.New(p.History),
-		Checked: onlyUTF8(p.Checked), NotMeasured: onlyUTF8(p.NotMeasured),
+		Instance: sanitizeUTF8(p.ID), Name: sanitizeUTF8(p.Name), Engine: p.Engine, From: timeToPB(p.From), To: timeToPB(p.To), History: durationpb.New(p.History),
+		Checked: sanitizeAllUTF8(p.Checked), NotMeasured: sanitizeAllUTF8(p.NotMeasured),
 	}
 	for _, f := range p.Findings {
 		r.Findings = append(r.Findings, &agentpb.Finding{
-			Kind: f.Kind, Severity: f.Severity.String(), Title: utf8Only(f.Title), Since: timeToPB(f.Since), SinceAtLeast: f.SinceAtLeast,
-			Until: timeToPB(f.Until), Evidence: onlyUTF8(f.Evidence), Next: utf8Only(f.Next),
+			Kind: f.Kind, Severity: f.Severity.String(), Title: sanitizeUTF8(f.Title), Since: timeToPB(f.Since), SinceAtLeast: f.SinceAtLeast,
+			Until: timeToPB(f.Until), Evidence: sanitizeAllUTF8(f.Evidence), Next: sanitizeUTF8(f.Next),
 		})
 	}
 	return r
 }
 
-// onlyUTF8 applies utf8Only to each string.
-func onlyUTF8(in []string) []string {
+// sanitizeAllUTF8 applies sanitizeUTF8 to each string.
+func sanitizeAllUTF8(in []string) []string {
 	if len(in) == 0 {
 		return nil
 	}
 	out := make([]string, len(in))
 	for i, s := range in {
-		out[i] = utf8Only(s)
+		out[i] = sanitizeUTF8(s)
 	}
 	return out
 }
 
-// utf8Only replaces invalid UTF-8, which would make protobuf reject the whole reply. Paths, cgroup names
+// sanitizeUTF8 replaces invalid UTF-8, which would make protobuf reject the whole reply. Paths, cgroup names
 // and client-supplied values can contain any bytes.
-func utf8Only(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }
+func sanitizeUTF8(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }

@@ -119,7 +119,7 @@ func TestExplainAndCountersOverTheServer(t *testing.T) {
 	r, err := s.Counters(ctx, &agentpb.CountersRequest{Instance: "orders"})
 	require.NoError(t, err)
 	require.Len(t, r.Instances, 1)
-	require.LessOrEqual(t, len(r.Instances[0].Digests[0].Text), textBytes)
+	require.LessOrEqual(t, len(r.Instances[0].Digests[0].Text), defaultTextBytes)
 	_, err = s.Counters(ctx, &agentpb.CountersRequest{Instance: "nobody"})
 	require.Equal(t, codes.InvalidArgument, code(err))
 }

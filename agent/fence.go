@@ -15,10 +15,10 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/reject"
 )
 
-// listenFor is how long an agent with a corrupted epoch file collects epochs before it accepts the
+// epochRecoveryPeriod is how long an agent with a corrupted epoch file collects epochs before it accepts the
 // highest one. The leader repeats its requests every few seconds, and a replaced controller gives up its
 // Lease within 15 seconds.
-const listenFor = 30 * time.Second
+const epochRecoveryPeriod = 30 * time.Second
 
 // fence rejects requests from a controller that has lost leadership but is still running. It saves the
 // highest epoch to disk before the first request with that epoch runs. A request with a higher epoch
@@ -26,7 +26,7 @@ const listenFor = 30 * time.Second
 //
 // The epoch file is in Config.StateDir. A missing file means that no controller has sent a request yet.
 // An unreadable file needs more care: ignoring it could admit a replaced controller, and rejecting all
-// requests would require manual repair. The agent therefore rejects changes for listenFor after the
+// requests would require manual repair. The agent therefore rejects changes for epochRecoveryPeriod after the
 // first request, and then accepts the highest epoch that it has received. Dry runs and requests to stop
 // a fault are allowed meanwhile, because they are safe from any controller. The Unix socket is not
 // fenced.
@@ -37,16 +37,16 @@ type fence struct {
 	// now reads a monotonic clock.
 	now func() time.Duration
 
-	// turn is read-locked while a request runs, and write-locked to raise the epoch.
-	turn sync.RWMutex
+	// requestsMu is read-locked while a request runs, and write-locked to raise the epoch.
+	requestsMu sync.RWMutex
 
 	mu sync.Mutex
 	// These are the highest epoch received, the epoch on disk, and the epoch whose requests may run.
-	highest, saved, working uint64
+	highest, saved, active uint64
 	// damage describes why the epoch file is unreadable. It is cleared when an epoch is accepted.
 	damage string
-	// listening is when the first request arrived after the epoch file was found corrupted.
-	listening time.Duration
+	// recoveryStart is when the first request arrived after the epoch file was found corrupted.
+	recoveryStart time.Duration
 }
 
 // openFence reads the epoch file in dir.
@@ -95,28 +95,28 @@ func (f *fence) enter(ctx context.Context, epoch uint64, safe bool) (leave func(
 		return func() {}, f.admit(epoch, true)
 	}
 	for {
-		f.turn.RLock()
-		if f.works(epoch) {
-			return f.turn.RUnlock, nil
+		f.requestsMu.RLock()
+		if f.isActive(epoch) {
+			return f.requestsMu.RUnlock, nil
 		}
-		f.turn.RUnlock()
-		f.turn.Lock()
+		f.requestsMu.RUnlock()
+		f.requestsMu.Lock()
 		err := ctx.Err()
 		if err == nil {
 			err = f.admit(epoch, false)
 		}
-		f.turn.Unlock()
+		f.requestsMu.Unlock()
 		if err != nil {
 			return nil, err
 		}
 	}
 }
 
-// works reports whether epoch is the highest one and its requests may run.
-func (f *fence) works(epoch uint64) bool {
+// isActive reports whether epoch is the highest one and its requests may run.
+func (f *fence) isActive(epoch uint64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return epoch == f.highest && epoch == f.working
+	return epoch == f.highest && epoch == f.active
 }
 
 // admit rejects an outdated epoch and saves a new one. If it cannot be saved, only safe requests are
@@ -129,26 +129,26 @@ func (f *fence) admit(epoch uint64, safe bool) error {
 			epoch, f.highest))
 	}
 	f.highest = epoch
-	if err := f.note(safe); err != nil {
+	if err := f.saveEpoch(safe); err != nil {
 		if safe {
 			return nil
 		}
 		return reject.Refused(err)
 	}
 	if !safe {
-		f.working = epoch
+		f.active = epoch
 	}
 	return nil
 }
 
-// note saves the highest epoch. If the file was corrupted, it fails until listenFor has passed. The
+// saveEpoch saves the highest epoch. If the file was corrupted, it fails until epochRecoveryPeriod has passed. The
 // caller holds mu.
-func (f *fence) note(safe bool) error {
+func (f *fence) saveEpoch(safe bool) error {
 	if f.damage != "" {
-		if f.listening == 0 && !safe {
-			f.listening = f.now()
+		if f.recoveryStart == 0 && !safe {
+			f.recoveryStart = f.now()
 		}
-		if left := f.listening + listenFor - f.now(); f.listening == 0 || left > 0 {
+		if left := f.recoveryStart + epochRecoveryPeriod - f.now(); f.recoveryStart == 0 || left > 0 {
 			return fmt.Errorf("%s; retry in %v, when the agent accepts the highest epoch that it has received", f.damage, left.Round(time.Second))
 		}
 	} else if f.saved == f.highest {

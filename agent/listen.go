@@ -63,13 +63,13 @@ func (s *Server) ServeTLS(ctx context.Context) error {
 func (s *Server) listen(ctx context.Context, address string) (net.Listener, error) {
 	t := time.NewTicker(retryListen)
 	defer t.Stop()
-	for said := ""; ; {
+	for lastErr := ""; ; {
 		l, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
 		if err == nil {
 			return l, nil
 		}
-		if err.Error() != said && ctx.Err() == nil {
-			said = err.Error()
+		if err.Error() != lastErr && ctx.Err() == nil {
+			lastErr = err.Error()
 			s.log.Error("cannot listen for controllers; choose another --listen address, or stop the process that uses the port", "component", "tls", "err", err)
 		}
 		select {
@@ -88,10 +88,10 @@ func (s *Server) serveTLS(ctx context.Context, l net.Listener, certs *certificat
 			return certs.current()
 		},
 	}
-	door := &doorkeeper{TransportCredentials: credentials.NewTLS(config), log: s.log}
+	creds := &handshakeLogger{TransportCredentials: credentials.NewTLS(config), log: s.log}
 	g := grpc.NewServer(
-		grpc.Creds(door),
-		grpc.ChainUnaryInterceptor(s.guard, admit), grpc.ChainStreamInterceptor(s.guardStream, admitStream), grpc.WaitForHandlers(true),
+		grpc.Creds(creds),
+		grpc.ChainUnaryInterceptor(s.recoverUnary, admit), grpc.ChainStreamInterceptor(s.recoverStream, admitStream), grpc.WaitForHandlers(true),
 		grpc.ConnectionTimeout(10*time.Second),
 		grpc.MaxConcurrentStreams(maxStreams), grpc.MaxRecvMsgSize(maxMessage), grpc.MaxHeaderListSize(16<<10),
 		// Disable the HPACK dynamic table. Each request has a different grpc-timeout header, and the
@@ -103,7 +103,7 @@ func (s *Server) serveTLS(ctx context.Context, l net.Listener, certs *certificat
 		}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
 	)
-	agentpb.RegisterAgentServer(g, fenced{s})
+	agentpb.RegisterAgentServer(g, controllerServer{s})
 	stop := context.AfterFunc(ctx, g.Stop)
 	defer stop()
 	if err := g.Serve(crowd.New(l, maxConnections)); err != nil && ctx.Err() == nil {
@@ -112,12 +112,12 @@ func (s *Server) serveTLS(ctx context.Context, l net.Listener, certs *certificat
 	return nil
 }
 
-// fenced is the gRPC service for controllers. It requires the current leader's epoch for every change,
+// controllerServer is the gRPC service for controllers. It requires the current leader's epoch for every change,
 // and removes statement text from status replies.
-type fenced struct{ *Server }
+type controllerServer struct{ *Server }
 
 // Status implements agentpb.AgentServer.
-func (s fenced) Status(ctx context.Context, r *agentpb.StatusRequest) (*agentpb.StatusReply, error) {
+func (s controllerServer) Status(ctx context.Context, r *agentpb.StatusRequest) (*agentpb.StatusReply, error) {
 	reply, err := s.Server.Status(ctx, r)
 	if err != nil {
 		return nil, err
@@ -127,12 +127,12 @@ func (s fenced) Status(ctx context.Context, r *agentpb.StatusRequest) (*agentpb.
 }
 
 // Watch implements agentpb.AgentServer.
-func (s fenced) Watch(r *agentpb.WatchRequest, stream grpc.ServerStreamingServer[agentpb.StatusReply]) error {
+func (s controllerServer) Watch(r *agentpb.WatchRequest, stream grpc.ServerStreamingServer[agentpb.StatusReply]) error {
 	return s.Server.Watch(&agentpb.WatchRequest{Interval: r.GetInterval(), Brief: true}, stream)
 }
 
 // Apply implements agentpb.AgentServer.
-func (s fenced) Apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.ApplyReply, error) {
+func (s controllerServer) Apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.ApplyReply, error) {
 	leave, err := s.agent.fence.enter(ctx, r.GetEpoch(), r.GetWithdraw() || r.GetDryRun())
 	if err != nil {
 		return nil, statusOf(err)
@@ -141,31 +141,31 @@ func (s fenced) Apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.Ap
 	return s.Server.Apply(ctx, r)
 }
 
-// doorkeeper wraps credentials.TransportCredentials to log failed handshakes.
-type doorkeeper struct {
+// handshakeLogger wraps credentials.TransportCredentials to log failed handshakes.
+type handshakeLogger struct {
 	credentials.TransportCredentials
 	log *slog.Logger
 
 	mu sync.Mutex
 	// next is the earliest time of the next log message. Peers with and without a certificate are
 	// rate-limited separately, so that port scans cannot hide a rejected controller.
-	next [2]time.Time
-	held [2]int
+	next       [2]time.Time
+	suppressed [2]int
 }
 
 // ServerHandshake implements credentials.TransportCredentials.
-func (d *doorkeeper) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
+func (d *handshakeLogger) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	conn, info, err := d.TransportCredentials.ServerHandshake(raw)
 	if err != nil {
-		d.refused(raw.RemoteAddr(), err)
+		d.logRejection(raw.RemoteAddr(), err)
 	} else if g, ok := raw.(*crowd.Guest); ok {
 		g.Known()
 	}
 	return conn, info, err
 }
 
-// refused logs a failed handshake, subject to the rate limit.
-func (d *doorkeeper) refused(from net.Addr, err error) {
+// logRejection logs a failed handshake, subject to the rate limit.
+func (d *handshakeLogger) logRejection(from net.Addr, err error) {
 	who := peerOf(err)
 	i := 0
 	if who == "" {
@@ -175,18 +175,18 @@ func (d *doorkeeper) refused(from net.Addr, err error) {
 	defer d.mu.Unlock()
 	now := time.Now()
 	if now.Before(d.next[i]) {
-		d.held[i]++
+		d.suppressed[i]++
 		return
 	}
 	d.next[i] = now.Add(logEvery)
-	d.log.Warn("TLS peer rejected", "component", "tls", "from", from.String(), "certificate", who, "err", err, "unlogged", d.held[i])
-	d.held[i] = 0
+	d.log.Warn("TLS peer rejected", "component", "tls", "from", from.String(), "certificate", who, "err", err, "unlogged", d.suppressed[i])
+	d.suppressed[i] = 0
 }
 
 // peerOf describes the peer certificate that caused err, or returns "" if there is none.
 func peerOf(err error) string {
 	var leaf *x509.Certificate
-	var wrong *wrongPeer
+	var wrong *peerNameError
 	var unverified *tls.CertificateVerificationError
 	switch {
 	case errors.As(err, &wrong):

@@ -40,14 +40,14 @@ func (s *Server) History(_ context.Context, r *agentpb.HistoryRequest) (*agentpb
 	if err != nil {
 		return nil, statusOf(err)
 	}
-	reply := pastToPB(h, since, until)
+	reply := historyToPB(h, since, until)
 	reply.Probe = activeToPB(probe)
 	return reply, nil
 }
 
-// pastToPB converts the part of a history between since and until.
-func pastToPB(h trend.History, since, until time.Time) *agentpb.HistoryReply {
-	r := &agentpb.HistoryReply{Instance: utf8Only(h.ID), Engine: h.Engine, Remembered: timeToPB(h.Points[0].Start)}
+// historyToPB converts the part of a history between since and until.
+func historyToPB(h trend.History, since, until time.Time) *agentpb.HistoryReply {
+	r := &agentpb.HistoryReply{Instance: sanitizeUTF8(h.ID), Engine: h.Engine, Remembered: timeToPB(h.Points[0].Start)}
 	h.Points = slices.DeleteFunc(h.Points, func(p trend.Summary) bool { return !p.Start.Before(until) })
 	r.Steps = stepsToPB(h.Points, since, until)
 	for i, x := range h.Roles {
@@ -87,7 +87,7 @@ func stepToPB(p *trend.Summary) *agentpb.HistoryStep {
 		s.TimeSplit, s.Abandoned = cmp.Or(timeSplitToPB(p.Total.Time), &agentpb.TimeSplit{}), p.Total.Abandoned
 	}
 	for _, c := range p.Codes {
-		s.ErrorCodes[utf8Only(c.Code)] += c.Count
+		s.ErrorCodes[sanitizeUTF8(c.Code)] += c.Count
 	}
 	if p.CPU.Known {
 		s.CpuUsed = durationpb.New(p.CPU.Total)

@@ -17,7 +17,7 @@ func (s *Server) Plan(context.Context, *agentpb.PlanRequest) (*agentpb.PlanReply
 		return nil, statusOf(err)
 	}
 	for _, m := range moves {
-		m.Instance, m.Gain, m.NotNow = utf8Only(m.Instance), utf8Only(m.Gain), utf8Only(m.NotNow)
+		m.Instance, m.Gain, m.NotNow = sanitizeUTF8(m.Instance), sanitizeUTF8(m.Gain), sanitizeUTF8(m.NotNow)
 	}
 	return &agentpb.PlanReply{Moves: moves}, nil
 }

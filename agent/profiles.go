@@ -24,7 +24,7 @@ func (s *Server) Profile(_ context.Context, r *agentpb.ProfileRequest) (*agentpb
 		return nil, statusOf(reject.Refused(err))
 	}
 	reply := &agentpb.ProfileReply{
-		Instance: utf8Only(in.ID), Name: utf8Only(in.Name), Engine: string(in.Engine), Time: timeToPB(snap.Time),
+		Instance: sanitizeUTF8(in.ID), Name: sanitizeUTF8(in.Name), Engine: string(in.Engine), Time: timeToPB(snap.Time),
 		CpuMillicores: in.Resources.CPUMillicores, MemoryLimitBytes: in.Resources.MemoryLimitBytes,
 	}
 	for res := range profile.ResourceCount {
@@ -53,7 +53,7 @@ func (s *Server) Advise(_ context.Context, r *agentpb.AdviseRequest) (*agentpb.A
 	for i := range snap.Instances {
 		in := &snap.Instances[i]
 		if n := book.Known(in.ID); n < profile.WholeWeek && (only == "" || only == in.ID) {
-			reply.Young = append(reply.Young, &agentpb.YoungProfile{Instance: utf8Only(in.ID), KnownHours: int32(n)})
+			reply.Young = append(reply.Young, &agentpb.YoungProfile{Instance: sanitizeUTF8(in.ID), KnownHours: int32(n)})
 		}
 	}
 	if sum := book.Together(subjects); sum.Instances > 0 {
@@ -68,8 +68,8 @@ func (s *Server) Advise(_ context.Context, r *agentpb.AdviseRequest) (*agentpb.A
 			a.Evidence = append(a.Evidence, s.agent.capacity.RaiseLimit(snap, a)...)
 		}
 		reply.Advice = append(reply.Advice, &agentpb.Advice{
-			Instance: utf8Only(a.Instance), Kind: string(a.Kind), Resource: a.Resource.String(), Limit: a.Limit, Proposed: a.Proposed,
-			Partner: utf8Only(a.Partner), Complement: a.Complement, Evidence: onlyUTF8(a.Evidence),
+			Instance: sanitizeUTF8(a.Instance), Kind: string(a.Kind), Resource: a.Resource.String(), Limit: a.Limit, Proposed: a.Proposed,
+			Partner: sanitizeUTF8(a.Partner), Complement: a.Complement, Evidence: sanitizeAllUTF8(a.Evidence),
 		})
 	}
 	return reply, nil

@@ -12,8 +12,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/reject"
 )
 
-// reachWithin is the connection timeout of Reach.
-const reachWithin = 2 * time.Second
+// reachTimeout is the connection timeout of Reach.
+const reachTimeout = 2 * time.Second
 
 // Reach implements agentpb.AgentServer.
 func (s *Server) Reach(ctx context.Context, r *agentpb.ReachRequest) (*agentpb.ReachReply, error) {
@@ -25,7 +25,7 @@ func (s *Server) Reach(ctx context.Context, r *agentpb.ReachRequest) (*agentpb.R
 	if ip := to.Addr().Unmap(); ip.IsLoopback() || ip.IsLinkLocalUnicast() || ip.IsMulticast() || ip.IsUnspecified() || to.Port() == 0 {
 		return nil, statusOf(reject.Invalid(fmt.Errorf("address %v is not a pod address", to)))
 	}
-	c, err := (&net.Dialer{Timeout: reachWithin}).DialContext(ctx, "tcp", to.String())
+	c, err := (&net.Dialer{Timeout: reachTimeout}).DialContext(ctx, "tcp", to.String())
 	if err != nil {
 		var op *net.OpError
 		if errors.As(err, &op) {

@@ -15,7 +15,7 @@ import (
 // Records implements agentpb.AgentServer. It streams new records, or resumes from the position at which
 // the caller disconnected.
 func (s *Server) Records(r *agentpb.RecordsRequest, stream grpc.ServerStreamingServer[agentpb.Record]) error {
-	id, err := s.recorded(r)
+	id, err := s.checkRecordsRequest(r)
 	if err != nil {
 		return err
 	}
@@ -36,9 +36,9 @@ func (s *Server) Records(r *agentpb.RecordsRequest, stream grpc.ServerStreamingS
 	}
 }
 
-// recorded returns the ID of the requested instance, or "" for all instances. It rejects a request that
+// checkRecordsRequest returns the ID of the requested instance, or "" for all instances. It rejects a request that
 // could never receive a record.
-func (s *Server) recorded(r *agentpb.RecordsRequest) (id string, err error) {
+func (s *Server) checkRecordsRequest(r *agentpb.RecordsRequest) (id string, err error) {
 	snap, err := s.snapshot()
 	if err != nil {
 		return "", err

@@ -25,7 +25,7 @@ func (s *Server) applyResize(ctx context.Context, r *agentpb.ApplyRequest, d *ag
 		out, z, err = s.agent.resizes.Abort(r.GetInstance())
 	} else {
 		var want resize.Spec
-		if want, err = wantedOf(d); err != nil {
+		if want, err = resizeSpecOf(d); err != nil {
 			return nil, reject.Invalid(fmt.Errorf("resize %q: %w", r.GetInstance(), err))
 		}
 		o := ResizeOptions{Force: r.GetForce(), Raw: r.GetRaw(), AboveRed: r.GetAboveRed(), DryRun: r.GetDryRun(), PodUID: r.GetPodUid()}
@@ -42,7 +42,7 @@ func (s *Server) applyResize(ctx context.Context, r *agentpb.ApplyRequest, d *ag
 	return reply, nil
 }
 
-func wantedOf(d *agentpb.Resize) (resize.Spec, error) {
+func resizeSpecOf(d *agentpb.Resize) (resize.Spec, error) {
 	size := cmp.Or(d.GetSize(), &agentpb.Size{})
 	want := resize.Spec{
 		Size:  cgroup.Size{CPUMillicores: size.CpuMillicores, MemoryBytes: size.MemoryBytes},
@@ -81,8 +81,8 @@ func resizingToPB(r *resize.Operation) *agentpb.Resizing {
 		return nil
 	}
 	return &agentpb.Resizing{
-		Uid: utf8Only(r.UID), From: sizeToPB(r.Former()), To: sizeToPB(r.Asked.Size), State: string(r.State), Percent: int32(r.Percent),
-		Step: utf8Only(r.Step), Done: onlyUTF8(r.Done), Began: timeToPB(r.Began), Ended: timeToPB(r.Ended),
+		Uid: sanitizeUTF8(r.UID), From: sizeToPB(r.Former()), To: sizeToPB(r.Asked.Size), State: string(r.State), Percent: int32(r.Percent),
+		Step: sanitizeUTF8(r.Step), Done: sanitizeAllUTF8(r.Done), Began: timeToPB(r.Began), Ended: timeToPB(r.Ended),
 	}
 }
 

@@ -228,7 +228,7 @@ func TestRequestsThatAreOutOfDateResizeNothing(t *testing.T) {
 		size := rapid.Int64Range(464, 4096).Draw(rt, "MiB") << 20
 		before, err := os.ReadFile(limit)
 		require.NoError(rt, err)
-		_, err = fenced{NewServer(a, a.log)}.Apply(t.Context(), &agentpb.ApplyRequest{
+		_, err = controllerServer{NewServer(a, a.log)}.Apply(t.Context(), &agentpb.ApplyRequest{
 			Epoch: uint64(epoch), Instance: "orders", PodUid: pod, Desired: &agentpb.ApplyRequest_Size{Size: &agentpb.Size{MemoryBytes: &size}},
 		})
 		now, rerr := os.ReadFile(limit)

@@ -55,7 +55,7 @@ func (s *Server) ServeUnix(ctx context.Context) error {
 	if err := os.Chmod(path, 0o600); err != nil {
 		return errors.Join(fmt.Errorf("set socket permissions: %w", err), l.Close())
 	}
-	g := grpc.NewServer(grpc.UnaryInterceptor(s.guard), grpc.StreamInterceptor(s.guardStream), grpc.WaitForHandlers(true))
+	g := grpc.NewServer(grpc.UnaryInterceptor(s.recoverUnary), grpc.StreamInterceptor(s.recoverStream), grpc.WaitForHandlers(true))
 	agentpb.RegisterAgentServer(g, s)
 	stop := context.AfterFunc(ctx, g.Stop)
 	defer stop()
@@ -65,20 +65,20 @@ func (s *Server) ServeUnix(ctx context.Context) error {
 	return nil
 }
 
-// guard converts a handler's panic to an error, so that one bad request cannot crash the agent.
-func (s *Server) guard(ctx context.Context, req any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (reply any, err error) {
-	defer s.caught(info.FullMethod, &err)
+// recoverUnary converts a handler's panic to an error, so that one bad request cannot crash the agent.
+func (s *Server) recoverUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (reply any, err error) {
+	defer s.recoverPanic(info.FullMethod, &err)
 	return next(ctx, req)
 }
 
-// guardStream is like guard for streaming methods.
-func (s *Server) guardStream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) (err error) {
-	defer s.caught(info.FullMethod, &err)
+// recoverStream is like recoverUnary for streaming methods.
+func (s *Server) recoverStream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) (err error) {
+	defer s.recoverPanic(info.FullMethod, &err)
 	return next(srv, stream)
 }
 
-// caught recovers from a panic, logs it and sets *err. It must be called with defer.
-func (s *Server) caught(method string, err *error) {
+// recoverPanic recovers from a panic, logs it and sets *err. It must be called with defer.
+func (s *Server) recoverPanic(method string, err *error) {
 	if r := recover(); r != nil {
 		s.log.Error("request panicked", "component", "server", "kind", method, "err", fmt.Sprint(r), "stack", string(debug.Stack()))
 		*err = status.Errorf(codes.Internal, "internal error in the agent: %v", r)
@@ -106,7 +106,7 @@ func (s *Server) apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.A
 		if err != nil {
 			return nil, err
 		}
-		return &agentpb.ApplyReply{Instance: utf8Only(f.Instance), Fault: faultToPB(*f)}, nil
+		return &agentpb.ApplyReply{Instance: sanitizeUTF8(f.Instance), Fault: faultToPB(*f)}, nil
 	}
 	switch d := r.GetDesired().(type) {
 	case *agentpb.ApplyRequest_Placement:
@@ -146,7 +146,7 @@ func (s *Server) apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.A
 		return outcomeToPB(out), err
 	case *agentpb.ApplyRequest_KeepCache:
 		id, err := s.agent.KeepCache(r.GetInstance(), d.KeepCache.GetFromBytes(), d.KeepCache.GetToBytes(), FitOptions{DryRun: r.GetDryRun(), PodUID: r.GetPodUid()})
-		return &agentpb.ApplyReply{Instance: utf8Only(id)}, err
+		return &agentpb.ApplyReply{Instance: sanitizeUTF8(id)}, err
 	case *agentpb.ApplyRequest_Reserve:
 		if d.Reserve.GetSize() == nil {
 			return nil, reject.Invalid(errors.New("a reservation requires a size"))
@@ -154,12 +154,12 @@ func (s *Server) apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.A
 		want := cgroup.Size{CPUMillicores: d.Reserve.Size.CpuMillicores, MemoryBytes: d.Reserve.Size.MemoryBytes}
 		o := ReserveOptions{DryRun: r.GetDryRun(), Grows: d.Reserve.GetGrows(), AboveRed: r.GetAboveRed(), PodUID: r.GetPodUid()}
 		id, err := s.agent.Reserve(r.GetInstance(), want, d.Reserve.GetPeriod().AsDuration(), o)
-		return &agentpb.ApplyReply{Instance: utf8Only(id)}, err
+		return &agentpb.ApplyReply{Instance: sanitizeUTF8(id)}, err
 	case *agentpb.ApplyRequest_Fault:
 		return s.applyFault(ctx, r, d.Fault)
 	case *agentpb.ApplyRequest_Policy:
 		declared, unread := declaredOf(d.Policy, s.agent.cfg.Version)
-		if err := s.agent.SetPolicy(ctx, Declarations{Digest: d.Policy.GetDigest(), Pods: declared, Unread: unread, Lines: linesOf(d.Policy.GetLines())}, r.GetDryRun()); err != nil {
+		if err := s.agent.SetPolicy(ctx, Declarations{Digest: d.Policy.GetDigest(), Pods: declared, Unread: unread, Lines: thresholdsOf(d.Policy.GetLines())}, r.GetDryRun()); err != nil {
 			return nil, err
 		}
 		return &agentpb.ApplyReply{}, nil
@@ -180,7 +180,7 @@ func (s *Server) applyFault(ctx context.Context, r *agentpb.ApplyRequest, d *age
 	if err != nil {
 		return nil, err
 	}
-	return &agentpb.ApplyReply{Instance: utf8Only(f.Instance), Changes: onlyUTF8(changes), Fault: faultToPB(*f)}, nil
+	return &agentpb.ApplyReply{Instance: sanitizeUTF8(f.Instance), Changes: sanitizeAllUTF8(changes), Fault: faultToPB(*f)}, nil
 }
 
 // snapshot returns the latest snapshot, or a gRPC error before the first one.

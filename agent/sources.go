@@ -12,12 +12,12 @@ import (
 	"github.com/mooring-dev/mooring/agent/pods"
 )
 
-// both discovers instances in the node's pods and in its standalone processes.
-type both struct{ kubernetes, standalone pods.Source }
+// mergedSource discovers instances in the node's pods and in its standalone processes.
+type mergedSource struct{ kubernetes, standalone pods.Source }
 
 // Instances implements pods.Source. Until the pod informer has synced, it returns only the instances
 // found by the process scan, with their declarations.
-func (b both) Instances(ctx context.Context) (pods.Result, error) {
+func (b mergedSource) Instances(ctx context.Context) (pods.Result, error) {
 	alone, err := b.standalone.Instances(ctx)
 	if err != nil {
 		return pods.Result{}, err
@@ -63,7 +63,7 @@ func openSources(cfg *Config, guest func(pid int) bool) (sources, error) {
 	k := pods.NewKubernetes(client.Pods(), cfg.NodeName, o)
 	api := pods.NewAPIServer(client.REST, cfg.NodeName)
 	return sources{
-		instances: both{kubernetes: k, standalone: k.Standalone()},
+		instances: mergedSource{kubernetes: k, standalone: k.Standalone()},
 		pods:      k, api: api, apiAddress: client.Address, secrets: pods.NewSecrets(client.Secrets), useSpecs: k.UseSpecs,
 		services: []Service{{Name: "kubernetes", Run: k.Run}, {Name: "api-server", Run: api.Run}},
 	}, nil

@@ -27,7 +27,7 @@ func statementsToPB(r *agentpb.Instance, s *state.Statements) {
 		Abandoned: s.Abandoned, TimeSplit: timeSplitToPB(s.Time),
 	}
 	if x := s.TLSText; x != nil {
-		r.TlsText = &agentpb.TLSText{State: x.State, Detail: utf8Only(x.Detail), Share: x.Share}
+		r.TlsText = &agentpb.TLSText{State: x.State, Detail: sanitizeUTF8(x.Detail), Share: x.Share}
 	}
 	for _, x := range s.Transactions {
 		r.Transactions = append(r.Transactions, &agentpb.Transactions{Outcome: x.Outcome, Duration: distributionToPB(x.Duration)})
@@ -107,11 +107,11 @@ func recordToPB(d record.Delivery) *agentpb.Record {
 	duration := func(s float64) time.Duration { return time.Duration(math.Round(s * float64(time.Second))) }
 	inSeconds := func(s float64) *durationpb.Duration { return durationpb.New(duration(s)) }
 	return &agentpb.Record{
-		Time: timeToPB(d.Time), Node: d.Node, Namespace: d.Namespace, Pod: d.Pod, Instance: utf8Only(d.Instance), Engine: d.Engine,
-		Kind: d.Kind, Class: d.Class, User: utf8Only(d.User), Database: utf8Only(d.Database), Client: d.Client, Digest: d.Digest, Statement: utf8Only(d.Statement),
+		Time: timeToPB(d.Time), Node: d.Node, Namespace: d.Namespace, Pod: d.Pod, Instance: sanitizeUTF8(d.Instance), Engine: d.Engine,
+		Kind: d.Kind, Class: d.Class, User: sanitizeUTF8(d.User), Database: sanitizeUTF8(d.Database), Client: d.Client, Digest: d.Digest, Statement: sanitizeUTF8(d.Statement),
 		Operation: d.Operation, Code: d.Code, Statements: d.Statements, Duration: inSeconds(d.DurationSeconds), FirstByte: inSeconds(d.FirstByteSeconds),
 		Blocked: inSeconds(d.BlockedSeconds), Rows: d.Rows, RequestBytes: d.RequestBytes, ResponseBytes: d.ResponseBytes, Lost: d.Lost,
-		Number: d.Number, Run: d.Run, Abandoned: d.Abandoned, Traceparent: utf8Only(d.Traceparent),
+		Number: d.Number, Run: d.Run, Abandoned: d.Abandoned, Traceparent: sanitizeUTF8(d.Traceparent),
 		Since: timeToPB(d.Since), Reason: d.Reason, Ongoing: d.Ongoing,
 		TimeSplit: timeSplitToPB(state.TimeSplit{
 			CPU: duration(d.CPUSeconds), RunQueue: duration(d.RunQueueSeconds), Disk: duration(d.DiskSeconds),

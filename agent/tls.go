@@ -77,16 +77,16 @@ func (c *certificates) checkPeer(s tls.ConnectionState) error {
 	if slices.Contains(leaf.DNSNames, c.peer) {
 		return nil
 	}
-	return &wrongPeer{leaf: leaf, want: c.peer}
+	return &peerNameError{leaf: leaf, want: c.peer}
 }
 
-// wrongPeer is the error for a valid certificate that does not belong to the controller.
-type wrongPeer struct {
+// peerNameError is the error for a valid certificate that does not belong to the controller.
+type peerNameError struct {
 	leaf *x509.Certificate
 	want string
 }
 
-func (e *wrongPeer) Error() string {
+func (e *peerNameError) Error() string {
 	return fmt.Sprintf("the peer's certificate (%s) does not include the DNS name %q", describe(e.leaf), e.want)
 }
 
@@ -101,14 +101,14 @@ func describe(c *x509.Certificate) string {
 func (c *certificates) await(done <-chan struct{}, every time.Duration) bool {
 	t := time.NewTicker(every)
 	defer t.Stop()
-	var said string
+	var lastErr string
 	for {
 		_, err := c.current()
 		if err == nil {
 			return true
 		}
-		if err.Error() != said {
-			said = err.Error()
+		if err.Error() != lastErr {
+			lastErr = err.Error()
 			c.log.Warn("controllers cannot connect until the agent has a certificate", "missing", errors.Is(err, fs.ErrNotExist), "err", err)
 		}
 		select {

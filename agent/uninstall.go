@@ -53,7 +53,7 @@ func Uninstall(ctx context.Context, cfg Config, log *slog.Logger, w io.Writer) e
 
 // undoAll unpins all instances. Its error also lists the operations that New could not roll back.
 func (a *Agent) undoAll(ctx context.Context, w io.Writer) error {
-	errs := []error{a.recoverErr, a.damaged()}
+	errs := []error{a.recoverErr, a.checkJournal()}
 	for _, f := range a.faults.Unfinished() {
 		errs = append(errs, fmt.Errorf("fault %q on %q is not rolled back: %s", f.UID, f.Instance, f.Err))
 	}
@@ -66,9 +66,9 @@ func (a *Agent) undoAll(ctx context.Context, w io.Writer) error {
 	return errors.Join(append(errs, a.placement.UnpinAll(ctx, w))...)
 }
 
-// damaged returns an error if a corrupted journal might list operations that were not rolled back. That
+// checkJournal returns an error if a corrupted journal might list operations that were not rolled back. That
 // includes journals that an earlier start renamed to journal.damaged-*.
-func (a *Agent) damaged() error {
+func (a *Agent) checkJournal() error {
 	aside, err := filepath.Glob(filepath.Join(a.cfg.StateDir, "journal.damaged-*"))
 	if err != nil {
 		return fmt.Errorf("list corrupted journals: %w", err)
@@ -145,8 +145,8 @@ var ownFiles = []string{
 	statement.HandoverFile, collect.TickedFile, "epoch", "lock",
 }
 
-// agentsMake reports whether name is one of ownFiles, or a temporary or corrupted copy of one.
-func agentsMake(name string) bool {
+// isStateFile reports whether name is one of ownFiles, or a temporary or corrupted copy of one.
+func isStateFile(name string) bool {
 	name, _, _ = strings.Cut(strings.TrimSuffix(name, atomicfile.TempSuffix), ".damaged-")
 	return slices.Contains(ownFiles, name)
 }
@@ -176,7 +176,7 @@ func removeState(dir string, w io.Writer) error {
 		case e.Type().IsRegular() && filepath.Ext(path) == ".jsonl":
 			records = true
 			fmt.Fprintf(w, "kept %s: statement records; remove them when they are no longer needed\n", path)
-		case !e.Type().IsRegular() || !agentsMake(e.Name()):
+		case !e.Type().IsRegular() || !isStateFile(e.Name()):
 			left = append(left, path)
 		case e.Name() != "lock":
 			errs = append(errs, removeOne(path, w))

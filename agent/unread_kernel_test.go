@@ -44,7 +44,7 @@ func TestErrorsInsideTLSAreUnknown(t *testing.T) {
 		snap := &state.Snapshot{Time: at, Instances: []state.InstanceStatus{{Instance: in}}}
 		require.NoError(t, a.statements.Report(snap))
 		a.trends.Add(snap)
-		return screen.Samples(countersToPB(snap, "", textBytes))
+		return screen.Samples(countersToPB(snap, "", defaultTextBytes))
 	}
 	before := read(began)
 

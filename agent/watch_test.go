@@ -127,10 +127,10 @@ func TestAWatchIntervalOutOfBoundsIsRefused(t *testing.T) {
 func TestAPanicInARequestIsAnAnswer(t *testing.T) {
 	log := &nodetest.Log{}
 	s := NewServer(nil, slog.New(slog.NewTextHandler(log, nil)))
-	err := s.guardStream(nil, nil, &grpc.StreamServerInfo{FullMethod: "/Watch"}, func(any, grpc.ServerStream) error { panic("boom") })
+	err := s.recoverStream(nil, nil, &grpc.StreamServerInfo{FullMethod: "/Watch"}, func(any, grpc.ServerStream) error { panic("boom") })
 	require.Equal(t, codes.Internal, status.Code(err))
 	require.ErrorContains(t, err, "boom")
-	_, err = s.guard(t.Context(), nil, &grpc.UnaryServerInfo{FullMethod: "/Apply"}, func(context.Context, any) (any, error) { panic("boom") })
+	_, err = s.recoverUnary(t.Context(), nil, &grpc.UnaryServerInfo{FullMethod: "/Apply"}, func(context.Context, any) (any, error) { panic("boom") })
 	require.Equal(t, codes.Internal, status.Code(err))
 	require.Contains(t, log.String(), "request panicked")
 }

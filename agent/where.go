@@ -22,7 +22,7 @@ func (s *Server) Where(ctx context.Context, r *agentpb.WhereRequest) (*agentpb.W
 	if err != nil {
 		return nil, statusOf(reject.Refused(err))
 	}
-	reply := &agentpb.WhereReply{Instance: utf8Only(in.ID), Name: utf8Only(in.Name), Shares: map[int32]float64{}}
+	reply := &agentpb.WhereReply{Instance: sanitizeUTF8(in.ID), Name: sanitizeUTF8(in.Name), Shares: map[int32]float64{}}
 	for node, share := range shares {
 		reply.Shares[int32(node)] = share
 	}

@@ -95,7 +95,7 @@ func root(stderr io.Writer) *cobra.Command {
 
 // start runs a controller until ctx ends.
 func start(ctx context.Context, s settings, log *slog.Logger) error {
-	go keepSmall(ctx)
+	go tuneGC(ctx)
 	config, err := kubeConfig(s.kubeconfig)
 	if err != nil {
 		return daemon.Failure(err)

@@ -10,8 +10,8 @@ import (
 // memoryGoal is the Go runtime's soft memory limit in a small cluster.
 const memoryGoal = 40 << 20
 
-// keepSmall adjusts the garbage collector every second to keep memory usage low, until ctx ends.
-func keepSmall(ctx context.Context) {
+// tuneGC adjusts the garbage collector every second to keep memory usage low, until ctx ends.
+func tuneGC(ctx context.Context) {
 	every := time.NewTicker(time.Second)
 	defer every.Stop()
 	var before uint64

@@ -26,18 +26,18 @@ type GrowthOptions struct {
 // threshold. The caller holds the writer's node lock.
 func (le *Ledger) CheckGrowth(snap *state.Snapshot, in *state.InstanceStatus, want cgroup.Size, o GrowthOptions) error {
 	lines := le.policy.Rules().Class != ""
-	if err := fits(snap, in, want, o.GivesBack, o.Unlimited); err != nil || o.GivesBack || !lines && len(snap.Nodes) < 2 {
+	if err := checkSize(snap, in, want, o.GivesBack, o.Unlimited); err != nil || o.GivesBack || !lines && len(snap.Nodes) < 2 {
 		return err
 	}
 	now := *in
 	in = &now
-	le.readLimits(in, limited{cpu: true, memory: true})
-	grows := limited{cpu: larger(want.CPUMillicores, in.Resources.CPUMillicores), memory: larger(want.MemoryBytes, in.Resources.MemoryLimitBytes)}
-	if grows == (limited{}) {
+	le.readLimits(in, resourceSet{cpu: true, memory: true})
+	grows := resourceSet{cpu: larger(want.CPUMillicores, in.Resources.CPUMillicores), memory: larger(want.MemoryBytes, in.Resources.MemoryLimitBytes)}
+	if grows == (resourceSet{}) {
 		return nil
 	}
 	if !lines {
-		return fitsPlace(snap.Nodes, in, want, grows)
+		return checkNUMACapacity(snap.Nodes, in, want, grows)
 	}
 	p, err := le.Pool(snap.Nodes, le.reread(snap, grows))
 	if err != nil {
@@ -78,7 +78,7 @@ func (le *Ledger) CheckGrowth(snap *state.Snapshot, in *state.InstanceStatus, wa
 		return reject.NoRoom(fmt.Errorf("resize %q: a %s limit of %s would put %s above its red line threshold of %.0f%%: %s; "+
 			"see `mooringctl pool`, or pass --above-red to override", in.ID, c.of, c.text(*c.want), format.Place(c.room.Node), 100*c.room.Red, room))
 	}
-	return fitsPlace(snap.Nodes, in, want, grows)
+	return checkNUMACapacity(snap.Nodes, in, want, grows)
 }
 
 // grown is like Member, but raises the instance's limits to the requested size.
@@ -93,9 +93,9 @@ func (le *Ledger) grown(in *state.InstanceStatus, want cgroup.Size) pool.Member 
 	return m
 }
 
-// fits rejects invalid sizes. It also rejects sizes larger than the machine, unless the request restores
+// checkSize rejects invalid sizes. It also rejects sizes larger than the machine, unless the request restores
 // a previous size. A limit of 0 means unlimited and must be allowed explicitly.
-func fits(snap *state.Snapshot, in *state.InstanceStatus, want cgroup.Size, had, noted bool) error {
+func checkSize(snap *state.Snapshot, in *state.InstanceStatus, want cgroup.Size, restoring, allowUnlimited bool) error {
 	if want.CPUMillicores == nil && want.MemoryBytes == nil {
 		return reject.Invalid(fmt.Errorf("resize %q: specify a CPU limit, a memory limit or both", in.ID))
 	}
@@ -113,26 +113,26 @@ func fits(snap *state.Snapshot, in *state.InstanceStatus, want cgroup.Size, had,
 	}
 	if c := want.CPUMillicores; c != nil {
 		switch {
-		case *c < 10 && !(noted && *c == 0):
+		case *c < 10 && !(allowUnlimited && *c == 0):
 			return reject.Invalid(fmt.Errorf("resize %q: a CPU limit of %dm is below the kernel's minimum of 10m", in.ID, *c))
-		case *c > cpus*1000 && !had:
+		case *c > cpus*1000 && !restoring:
 			return reject.NoRoom(fmt.Errorf("resize %q: a limit of %s is more than this machine has (%s)", in.ID, format.CPU(*c), format.CPU(cpus*1000)))
 		}
 	}
 	if m := want.MemoryBytes; m != nil {
 		switch {
-		case *m < 0, *m == 0 && !noted:
+		case *m < 0, *m == 0 && !allowUnlimited:
 			return reject.Invalid(fmt.Errorf("resize %q: a memory limit of %d bytes is invalid", in.ID, *m))
-		case *m > memory && !had:
+		case *m > memory && !restoring:
 			return reject.NoRoom(fmt.Errorf("resize %q: a memory limit of %s is more than this machine has (%s)", in.ID, format.Memory(*m), format.Memory(memory)))
 		}
 	}
 	return nil
 }
 
-// fitsPlace rejects a limit that exceeds the NUMA nodes that an instance is confined to. Instances with
+// checkNUMACapacity rejects a limit that exceeds the NUMA nodes that an instance is confined to. Instances with
 // the MinimalNodes policy are exempt, because they expand to more nodes.
-func fitsPlace(nodes []state.Node, in *state.InstanceStatus, want cgroup.Size, grows limited) error {
+func checkNUMACapacity(nodes []state.Node, in *state.InstanceStatus, want cgroup.Size, grows resourceSet) error {
 	on, ok := host.ConfinedTo(nodes, in, in.Resources)
 	if !ok || on.Len() == host.UsableNodes(nodes) || host.Declared(in).NUMA == state.NUMAMinimalNodes {
 		return nil

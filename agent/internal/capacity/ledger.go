@@ -67,11 +67,11 @@ func NewLedger(c Config) *Ledger {
 }
 
 // Close closes the limit files.
-func (le *Ledger) Close() { le.limits.keep(nil, nil) }
+func (le *Ledger) Close() { le.limits.sync(nil, nil) }
 
 // Current returns the instances of a snapshot with their current limits.
 func (le *Ledger) Current(snap *state.Snapshot) []state.InstanceStatus {
-	return le.reread(snap, limited{cpu: true, memory: true})
+	return le.reread(snap, resourceSet{cpu: true, memory: true})
 }
 
 // counts reports whether an instance counts toward the capacity thresholds. Undeclared pods do not: any
@@ -118,10 +118,10 @@ func (le *Ledger) Member(in *state.InstanceStatus) pool.Member {
 // Report adds the pool to a snapshot if the node has thresholds.
 func (le *Ledger) Report(next *state.Snapshot) error {
 	if le.policy.Rules().Class == "" || len(next.Nodes) == 0 {
-		le.limits.keep(nil, nil)
+		le.limits.sync(nil, nil)
 		return nil
 	}
-	le.limits.keep(next.Instances, le.host.Open)
+	le.limits.sync(next.Instances, le.host.Open)
 	p, err := le.Pool(next.Nodes, next.Instances)
 	if err != nil {
 		return err
@@ -133,7 +133,7 @@ func (le *Ledger) Report(next *state.Snapshot) error {
 // reread returns the instances of a snapshot with the current limits of the selected resources, because
 // the snapshot can predate the last placement or resize. Usage is not refreshed. It reads in parallel,
 // because a request is waiting.
-func (le *Ledger) reread(snap *state.Snapshot, of limited) []state.InstanceStatus {
+func (le *Ledger) reread(snap *state.Snapshot, of resourceSet) []state.InstanceStatus {
 	now := slices.Clone(snap.Instances)
 	var all sync.WaitGroup
 	for some := range slices.Chunk(now, 50) {
@@ -147,7 +147,7 @@ func (le *Ledger) reread(snap *state.Snapshot, of limited) []state.InstanceStatu
 	return now
 }
 
-func (le *Ledger) readLimits(in *state.InstanceStatus, of limited) {
+func (le *Ledger) readLimits(in *state.InstanceStatus, of resourceSet) {
 	if in.Cgroup.Shared != "" || in.Err == "" && le.limits.read(in.Cgroup.ID, &in.Resources, of) {
 		return
 	}

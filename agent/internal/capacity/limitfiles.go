@@ -16,10 +16,10 @@ type limitFiles struct {
 	by map[uint64]*cgroup.Limits // by cgroup ID
 }
 
-// keep opens the files of new instances and closes those of removed ones. It uses at most a quarter of
+// sync opens the files of new instances and closes those of removed ones. It uses at most a quarter of
 // RLIMIT_NOFILE; further instances fall back to a full cgroup read. Each open file costs a page of
 // kernel memory.
-func (l *limitFiles) keep(instances []state.InstanceStatus, open func(*state.Instance) (*cgroup.Group, error)) {
+func (l *limitFiles) sync(instances []state.InstanceStatus, open func(*state.Instance) (*cgroup.Group, error)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var files unix.Rlimit
@@ -47,12 +47,12 @@ func (l *limitFiles) keep(instances []state.InstanceStatus, open func(*state.Ins
 	}
 }
 
-// limited selects the resources whose limits a check needs.
-type limited struct{ cpu, memory bool }
+// resourceSet selects the resources whose limits a check needs.
+type resourceSet struct{ cpu, memory bool }
 
 // read updates r with the current limits of a cgroup. It returns false if the cgroup's files are not
 // open. A value that cannot be read, for example of a removed cgroup, stays unchanged.
-func (l *limitFiles) read(id uint64, r *state.Resources, of limited) bool {
+func (l *limitFiles) read(id uint64, r *state.Resources, of resourceSet) bool {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	f := l.by[id]

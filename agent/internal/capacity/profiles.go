@@ -19,8 +19,8 @@ import (
 const (
 	// ProfilesFile is the state file of the weekly usage profiles.
 	ProfilesFile = "profiles"
-	// keepProfilesEvery is how often profiles are saved. A crash loses at most this much data.
-	keepProfilesEvery = 5 * time.Minute
+	// profileSaveInterval is how often profiles are saved. A crash loses at most this much data.
+	profileSaveInterval = 5 * time.Minute
 	// adviseEvery is how often advice is recomputed. Advice changes slowly, because it uses a week of
 	// data, and is expensive, because it compares all pairs of instances.
 	adviseEvery = 10 * time.Minute
@@ -66,7 +66,7 @@ func (p *Profiles) Notes() []string { return p.note }
 
 // Run saves the profiles every few minutes and when ctx ends. It logs only the first of consecutive failures.
 func (p *Profiles) Run(ctx context.Context, log *slog.Logger) {
-	t := time.NewTicker(keepProfilesEvery)
+	t := time.NewTicker(profileSaveInterval)
 	defer t.Stop()
 	for failed := false; ; {
 		select {

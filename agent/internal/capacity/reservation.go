@@ -39,11 +39,11 @@ func (le *Ledger) Reserve(ref string, want cgroup.Size, period time.Duration, o 
 	if err != nil {
 		return "", err
 	}
-	if period < 0 || period > longestReserve {
-		return "", reject.Invalid(fmt.Errorf("cannot reserve capacity for %q for %v: the period must be 0 to %v, and can be renewed", in.ID, period, longestReserve))
+	if period < 0 || period > maxReservation {
+		return "", reject.Invalid(fmt.Errorf("cannot reserve capacity for %q for %v: the period must be 0 to %v, and can be renewed", in.ID, period, maxReservation))
 	}
 	if period > 0 {
-		if err := fits(snap, in, want, o.Grows, false); err != nil {
+		if err := checkSize(snap, in, want, o.Grows, false); err != nil {
 			return "", err
 		}
 	}
@@ -74,8 +74,8 @@ func (le *Ledger) Reserve(ref string, want cgroup.Size, period time.Duration, o 
 	return in.ID, nil
 }
 
-// longestReserve is the maximum duration of a reservation without renewal.
-const longestReserve = 15 * time.Minute
+// maxReservation is the maximum duration of a reservation without renewal.
+const maxReservation = 15 * time.Minute
 
 // of returns an instance's reservation in millicores and bytes, or zeros if it has none.
 func (r *reservations) of(id string, boot func() time.Duration) (cpu, memory int64) {

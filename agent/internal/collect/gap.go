@@ -12,17 +12,17 @@ import (
 const (
 	// TickedFile is an empty state file. Its modification time is the time of a recent tick.
 	TickedFile = "ticked"
-	// keepTickedEvery is how often TickedFile is updated. After a crash, the reported downtime can be
+	// tickSaveInterval is how often TickedFile is updated. After a crash, the reported downtime can be
 	// too long by this much.
-	keepTickedEvery = 10 * time.Second
+	tickSaveInterval = 10 * time.Second
 )
 
 // Gap measures how long the node had no running agent.
 type Gap struct {
 	path string
-	// kept is when this agent last updated the file.
-	kept   time.Time
-	before *time.Duration
+	// savedAt is when this agent last updated the file.
+	savedAt time.Time
+	before  *time.Duration
 }
 
 // NewGap returns a Gap that records the agent's activity in stateDir.
@@ -31,7 +31,7 @@ func NewGap(stateDir string) *Gap { return &Gap{path: filepath.Join(stateDir, Ti
 // Tick returns the time between the previous agent's last tick and this agent's first, or nil if there was no previous
 // agent. It calls Save periodically.
 func (g *Gap) Tick(now time.Time) (*time.Duration, error) {
-	if g.kept.IsZero() {
+	if g.savedAt.IsZero() {
 		switch info, err := os.Stat(g.path); {
 		case err == nil:
 			before := max(0, now.Sub(info.ModTime()))
@@ -40,7 +40,7 @@ func (g *Gap) Tick(now time.Time) (*time.Duration, error) {
 			return nil, fmt.Errorf("read the agent's last activity time: %w", err)
 		}
 	}
-	if now.Sub(g.kept) < keepTickedEvery {
+	if now.Sub(g.savedAt) < tickSaveInterval {
 		return g.before, nil
 	}
 	return g.before, g.Save(now)
@@ -48,7 +48,7 @@ func (g *Gap) Tick(now time.Time) (*time.Duration, error) {
 
 // Save records now as the time of the last tick.
 func (g *Gap) Save(now time.Time) error {
-	g.kept = now
+	g.savedAt = now
 	f, err := os.OpenFile(g.path, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err == nil {
 		err = errors.Join(f.Close(), os.Chtimes(g.path, now, now))

@@ -18,7 +18,7 @@ func TestALateTickIsKeptNowAndThen(t *testing.T) {
 		return info.ModTime().Sub(begun)
 	}
 	for _, tick := range []struct{ at, kept time.Duration }{
-		{0, 0}, {keepTickedEvery - 1, 0}, {keepTickedEvery, keepTickedEvery},
+		{0, 0}, {tickSaveInterval - 1, 0}, {tickSaveInterval, tickSaveInterval},
 	} {
 		_, err := g.Tick(begun.Add(tick.at))
 		require.NoError(t, err)

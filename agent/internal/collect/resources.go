@@ -30,7 +30,7 @@ type Resources struct {
 
 	topology *numa.Topology // nil until it is read
 	nodes    []state.Node
-	mapped   time.Time // when topology was read
+	lastRead time.Time // when topology was read
 }
 
 // NewResources returns a Resources that reads the topology once per interval.
@@ -40,7 +40,7 @@ func NewResources(h *host.Host, k *kubelet.Monitor, p Placements, interval time.
 
 // ReportNodes adds the NUMA nodes to a snapshot. They are cached, because reading them takes several files per CPU.
 func (re *Resources) ReportNodes(next *state.Snapshot) error {
-	if time.Since(re.mapped) < re.interval && !re.mapped.IsZero() {
+	if time.Since(re.lastRead) < re.interval && !re.lastRead.IsZero() {
 		next.Nodes = re.nodes
 		return nil
 	}
@@ -71,7 +71,7 @@ func (re *Resources) ReportNodes(next *state.Snapshot) error {
 		nodes = append(nodes, s)
 	}
 	// Reserved CPUs do not count as headroom for new instances.
-	re.topology, re.nodes, re.mapped = t.Only(host.CPUsOf(t, t.NodeIDs()).Minus(reserved)), nodes, time.Now()
+	re.topology, re.nodes, re.lastRead = t.Only(host.CPUsOf(t, t.NodeIDs()).Minus(reserved)), nodes, time.Now()
 	next.Nodes = nodes
 	return nil
 }

@@ -33,9 +33,9 @@ type Usage struct {
 	probes  []state.IOProbe
 	// watched maps instance IDs to their keys in the latency probe.
 	watched map[string][]uint64
-	// looked is when usage was last read, and runs holds the collector results of that read.
-	looked time.Time
-	runs   []state.Collector
+	// lastRead is when usage was last read, and runs holds the collector results of that read.
+	lastRead time.Time
+	runs     []state.Collector
 }
 
 // NewUsage returns a Usage that reads once per interval.
@@ -49,19 +49,19 @@ func (u *Usage) WatchPeers(id string) { u.peers.Watch(id, time.Now()) }
 // Report adds usage to the next snapshot. This is the most expensive collector, so between intervals it copies the
 // values from the snapshot before, which is nil at first.
 func (u *Usage) Report(before, next *state.Snapshot) {
-	if before != nil && time.Since(u.looked) < u.interval {
+	if before != nil && time.Since(u.lastRead) < u.interval {
 		next.Machine = before.Machine
-		eachAsBefore(before, next, func(old, in *state.InstanceStatus) { in.Usage, in.UsageBefore = old.Usage, old.UsageBefore })
+		forEachUnchanged(before, next, func(old, in *state.InstanceStatus) { in.Usage, in.UsageBefore = old.Usage, old.UsageBefore })
 		next.Collectors = append(next.Collectors, u.runs...)
 		return
 	}
-	u.looked = time.Now()
+	u.lastRead = time.Now()
 	read := len(next.Collectors)
 	Timed(next, "machine", func() error { return u.readMachine(next) })
 	Timed(next, "usage", func() error { return u.readInstances(next) })
 	u.runs = slices.Clone(next.Collectors[read:])
 	if before != nil {
-		eachAsBefore(before, next, func(old, in *state.InstanceStatus) { in.UsageBefore = old.Usage })
+		forEachUnchanged(before, next, func(old, in *state.InstanceStatus) { in.UsageBefore = old.Usage })
 	}
 }
 
@@ -84,7 +84,7 @@ func (u *Usage) OpenLatency(probe string) []state.Capability {
 	mode, seen := bpf.ModeFentry, "attached and verified"
 	if probe != "off" {
 		var err error
-		if u.latency, err = bpf.OpenIOLatency(existing(u.host.StateDir())); err != nil {
+		if u.latency, err = bpf.OpenIOLatency(nearestExistingDir(u.host.StateDir())); err != nil {
 			block, fsync = err, err
 		} else {
 			block, fsync, mode = u.latency.Block(), u.latency.Fsync(), u.latency.FsyncMode()
@@ -122,9 +122,9 @@ func ProbeDirectories() (string, error) {
 	return "uses the capability FOWNER to preserve access times", nil
 }
 
-// eachAsBefore calls take with the previous and the next status of each instance. It skips instances
+// forEachUnchanged calls take with the previous and the next status of each instance. It skips instances
 // whose server process or cgroup has changed, because their previous metrics no longer apply.
-func eachAsBefore(before, next *state.Snapshot, take func(old, in *state.InstanceStatus)) {
+func forEachUnchanged(before, next *state.Snapshot, take func(old, in *state.InstanceStatus)) {
 	was := make(map[string]*state.InstanceStatus, len(before.Instances))
 	for i := range before.Instances {
 		was[before.Instances[i].ID] = &before.Instances[i]
@@ -137,9 +137,9 @@ func eachAsBefore(before, next *state.Snapshot, take func(old, in *state.Instanc
 	}
 }
 
-// existing returns dir or its nearest existing ancestor. The state directory does not exist if only
+// nearestExistingDir returns dir or its nearest existing ancestor. The state directory does not exist if only
 // `mooringctl doctor` has run on the node.
-func existing(dir string) string {
+func nearestExistingDir(dir string) string {
 	for dir != filepath.Dir(dir) {
 		if _, err := os.Stat(dir); err == nil {
 			break

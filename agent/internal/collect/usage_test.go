@@ -20,7 +20,7 @@ func TestUsageIsNotCarriedToAnotherServer(t *testing.T) {
 	next := &state.Snapshot{Instances: []state.InstanceStatus{
 		in("same", 1, 10, nil), in("restarted", 5, 20, nil), in("made again", 3, 31, nil), in("new", 6, 60, nil),
 	}}
-	u := &Usage{interval: time.Hour, looked: time.Now()}
+	u := &Usage{interval: time.Hour, lastRead: time.Now()}
 	u.Report(before, next)
 	require.Same(t, usage, next.Instances[0].Usage)
 	for _, other := range next.Instances[1:] {

@@ -12,18 +12,18 @@ import (
 	"github.com/mooring-dev/mooring/chaos"
 )
 
-// checkPages checks that the target has data checksums, if the fault kind requires them. It can block on
+// checkChecksums checks that the target has data checksums, if the fault kind requires them. It can block on
 // the instance's volume, so the caller must hold no lock.
-func (ma *Manager) checkPages(spec chaos.Spec, podUID string) pageCheck {
+func (ma *Manager) checkChecksums(spec chaos.Spec, podUID string) checksumResult {
 	kind, err := chaos.Find(spec.Kind)
-	if err != nil || !needsPages(kind) {
-		return pageCheck{}
+	if err != nil || !needsChecksums(kind) {
+		return checksumResult{}
 	}
 	_, in, err := ma.snapshots.Target(spec.Instance, podUID)
 	if err != nil {
-		return pageCheck{} // plan reports this error
+		return checksumResult{} // plan reports this error
 	}
-	return pageCheck{in.MainPID, ma.inspector.checksums(&in.Instance)}
+	return checksumResult{in.MainPID, ma.inspector.checksums(&in.Instance)}
 }
 
 // checksums returns an error if an instance cannot detect a corrupted page, or if that is unknown. It
@@ -39,21 +39,21 @@ func (ins *Inspector) checksums(in *state.Instance) error {
 	if err != nil {
 		return fmt.Errorf("read pg_control: %w", err)
 	}
-	return pageSums(control)
+	return checkDataChecksums(control)
 }
 
-// pageCheck is the result of checkPages for one server process.
-type pageCheck struct {
+// checksumResult is the result of checkChecksums for one server process.
+type checksumResult struct {
 	pid int
 	err error
 }
 
-// needsPages reports whether a fault kind corrupts reads, which the server might write back to disk.
-func needsPages(kind chaos.Kind) bool { return kind.Family == chaos.IO && kind.Damage != "" }
+// needsChecksums reports whether a fault kind corrupts reads, which the server might write back to disk.
+func needsChecksums(kind chaos.Kind) bool { return kind.Family == chaos.IO && kind.Damage != "" }
 
 // of returns the result of the check, or an error if the server has restarted since.
-func (c pageCheck) of(kind chaos.Kind, in *state.Instance) error {
-	if needsPages(kind) && c.pid != in.MainPID {
+func (c checksumResult) of(kind chaos.Kind, in *state.Instance) error {
+	if needsChecksums(kind) && c.pid != in.MainPID {
 		return errors.New("the server has just started: retry in a few seconds")
 	}
 	return c.err
@@ -63,16 +63,16 @@ func (c pageCheck) of(kind chaos.Kind, in *state.Instance) error {
 // so that writes are atomic.
 const controlSize = 512
 
-// sumsBeforeEnd maps each pg_control version to the distance in bytes from data_checksum_version to the
+// checksumVersionOffset maps each pg_control version to the distance in bytes from data_checksum_version to the
 // final CRC. Between them are a nonce and, since PostgreSQL 18, the char signedness flag
 // (src/include/catalog/pg_control.h).
-var sumsBeforeEnd = map[uint32]int{1002: 36, 1100: 36, 1201: 36, 1300: 36, 1700: 36, 1800: 40}
+var checksumVersionOffset = map[uint32]int{1002: 36, 1100: 36, 1201: 36, 1300: 36, 1700: 36, 1800: 40}
 
-// pageSums returns an error unless pg_control shows that data checksums are enabled. The offset of the
+// checkDataChecksums returns an error unless pg_control shows that data checksums are enabled. The offset of the
 // file's CRC depends on the version, so it tries each offset until the CRC matches.
-func pageSums(control []byte) error {
+func checkDataChecksums(control []byte) error {
 	version := binary.NativeEndian.Uint32(control[8:])
-	before, known := sumsBeforeEnd[version]
+	before, known := checksumVersionOffset[version]
 	if !known {
 		return fmt.Errorf("cannot read the data checksum setting from pg_control version %d", version)
 	}

@@ -49,7 +49,7 @@ func TestChecksumsOfPagesAreReadFromTheControlFile(t *testing.T) {
 func TestWhatWasReadOfAFormerServerDoesNotCount(t *testing.T) {
 	kind, err := chaos.Find("disk-corruption")
 	require.NoError(t, err)
-	require.NoError(t, pageCheck{pid: 42}.of(kind, &state.Instance{MainPID: 42}))
-	require.ErrorContains(t, pageCheck{pid: 42}.of(kind, &state.Instance{MainPID: 43}), "has just started")
-	require.ErrorContains(t, pageCheck{}.of(kind, &state.Instance{MainPID: 43}), "has just started")
+	require.NoError(t, checksumResult{pid: 42}.of(kind, &state.Instance{MainPID: 42}))
+	require.ErrorContains(t, checksumResult{pid: 42}.of(kind, &state.Instance{MainPID: 43}), "has just started")
+	require.ErrorContains(t, checksumResult{}.of(kind, &state.Instance{MainPID: 43}), "has just started")
 }

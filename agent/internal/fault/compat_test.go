@@ -22,7 +22,7 @@ func TestCompatFaultFiles(t *testing.T) {
 	compat.Fixture(t, "faults.json", func(t *testing.T, dir string) {
 		p := compat.Filled[historyEntry]()
 		p.Fault.UID, p.Fault.Phase = "fault-1", state.FaultEnded
-		compatManager(dir).saveHistory(&activeFault{Fault: p.Fault, asked: p.Asked})
+		compatManager(dir).saveHistory(&activeFault{Fault: p.Fault, request: p.Asked})
 	}, func(t *testing.T, dir string) {
 		require.Equal(t, "Reason", compatHistory(t, dir)[0].Fault.Reason)
 	})
@@ -35,7 +35,7 @@ func TestCompatFaultFiles(t *testing.T) {
 		op := compat.Filled[change.Operation]()
 		m := compat.Filled[meta]()
 		op.Changes = compatChanges()
-		op.Meta, err = (&activeFault{Fault: m.Fault, asked: m.Asked, before: m.Before}).meta()
+		op.Meta, err = (&activeFault{Fault: m.Fault, request: m.Asked, before: m.Before}).meta()
 		require.NoError(t, err)
 		data, err := op.Encode()
 		require.NoError(t, err)
@@ -86,7 +86,7 @@ func compatHistory(t *testing.T, dir string) (all []historyEntry) {
 	a := compatManager(dir)
 	require.NoError(t, a.loadHistory())
 	for _, f := range a.ended() {
-		all = append(all, historyEntry{Fault: f.Fault, Asked: f.asked})
+		all = append(all, historyEntry{Fault: f.Fault, Asked: f.request})
 	}
 	compat.Whole(t, compat.Read(t, dir, "faults.json"), all)
 	return all

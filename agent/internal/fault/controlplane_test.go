@@ -34,7 +34,7 @@ func TestNetworkFaultsLeaveTheAPIServerAloneWhereverItIs(t *testing.T) {
 		"nobody knows where it is":      {away, netip.AddrPort{}, []string{"10.0.0.0/8"}, nil, nil, "no API server address is known"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := &netHandler{spared: func() ([]netip.Addr, []netip.AddrPort, error) {
+			h := &netHandler{excluded: func() ([]netip.Addr, []netip.AddrPort, error) {
 				w, err := locateAPIServer(c.server, c.own)
 				return w.Service, w.Machines, err
 			}}
@@ -42,7 +42,7 @@ func TestNetworkFaultsLeaveTheAPIServerAloneWhereverItIs(t *testing.T) {
 			for _, p := range c.peers {
 				r.Peers = append(r.Peers, netip.MustParsePrefix(p))
 			}
-			err := h.spare(r)
+			err := h.setExclusions(r)
 			if c.says != "" {
 				require.ErrorContains(t, err, c.says)
 				return

@@ -23,29 +23,29 @@ type netHandler struct {
 	faults *bpf.NamespaceFaults
 	// procRoot and cgroupRoot are the mount points of procfs and of the cgroup hierarchies.
 	procRoot, cgroupRoot string
-	// spared returns the addresses and the address-port pairs that faults must not affect. It is nil if
+	// excluded returns the addresses and the address-port pairs that faults must not affect. It is nil if
 	// nothing is excluded.
-	spared func() ([]netip.Addr, []netip.AddrPort, error)
+	excluded func() ([]netip.Addr, []netip.AddrPort, error)
 	// statements finds the prepared statements that match a fault's pattern.
 	statements Statements
-	// chosen holds the statement patterns of active faults.
-	chosen map[netPlace]chosen
+	// patterns holds the statement patterns of active faults.
+	patterns map[netSlot]statementPattern
 }
 
 func newNetHandler(h *host.Host, statements Statements) *netHandler {
 	return &netHandler{
 		faults: bpf.NewNamespaceFaults(h.ProcRoot()), procRoot: h.ProcRoot(), cgroupRoot: h.CgroupRoot(),
-		statements: statements, chosen: map[netPlace]chosen{},
+		statements: statements, patterns: map[netSlot]statementPattern{},
 	}
 }
 
-// netPlace identifies a network fault by target and slot. An instance can have several faults.
-type netPlace struct {
+// netSlot identifies a network fault by target and slot. An instance can have several faults.
+type netSlot struct {
 	where string
 	place int
 }
 
-func placeOf(r *change.NetRule) netPlace { return netPlace{r.Where(), r.Place} }
+func slotOf(r *change.NetRule) netSlot { return netSlot{r.Where(), r.Place} }
 
 // Prepare sets the rule's cgroup directory and excluded addresses, and checks that the rule can apply in
 // full.
@@ -54,7 +54,7 @@ func (h *netHandler) Prepare(c *change.Change) error {
 		s.Dir = socketCgroup(h.cgroupRoot, s)
 	}
 	h.mu.Lock()
-	err := h.spare(c.Net)
+	err := h.setExclusions(c.Net)
 	h.mu.Unlock()
 	if err != nil {
 		return err
@@ -76,23 +76,23 @@ func socketCgroup(root string, s *change.NetSockets) string {
 	return filepath.Join(root, s.Path)
 }
 
-// spare sets the rule's excluded addresses and ports. It rejects a rule whose peers are all excluded.
-func (h *netHandler) spare(r *change.NetRule) error {
-	if h.spared == nil {
+// setExclusions sets the rule's excluded addresses and ports. It rejects a rule whose peers are all excluded.
+func (h *netHandler) setExclusions(r *change.NetRule) error {
+	if h.excluded == nil {
 		return nil
 	}
 	var err error
-	if r.Spared, r.SparedPorts, err = h.spared(); err != nil {
+	if r.Spared, r.SparedPorts, err = h.excluded(); err != nil {
 		return fmt.Errorf("find the addresses of the node and the control plane: %w", err)
 	}
-	if len(r.Peers) > 0 && !slices.ContainsFunc(r.Peers, func(p netip.Prefix) bool { return disturbs(r, p) }) {
+	if len(r.Peers) > 0 && !slices.ContainsFunc(r.Peers, func(p netip.Prefix) bool { return affectsPeer(r, p) }) {
 		return fmt.Errorf("all peers are addresses of this node or the control plane, which faults never affect (%v): specify other peers", r.Peers)
 	}
 	return nil
 }
 
-// disturbs reports whether the rule affects any traffic with a peer after the exclusions.
-func disturbs(r *change.NetRule, peer netip.Prefix) bool {
+// affectsPeer reports whether the rule affects any traffic with a peer after the exclusions.
+func affectsPeer(r *change.NetRule, peer netip.Prefix) bool {
 	switch {
 	case !peer.IsSingleIP():
 		return true
@@ -110,10 +110,10 @@ func (h *netHandler) Apply(c change.Change) error {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if err := h.choose(c.Net); err != nil {
+	if err := h.addPattern(c.Net); err != nil {
 		return err
 	}
-	return h.follow(placeOf(c.Net))
+	return h.syncPrepared(slotOf(c.Net))
 }
 
 func (h *netHandler) Revert(c change.Change) error {
@@ -121,7 +121,7 @@ func (h *netHandler) Revert(c change.Change) error {
 		return removeFromHostLink(c.Net)
 	}
 	h.mu.Lock()
-	delete(h.chosen, placeOf(c.Net))
+	delete(h.patterns, slotOf(c.Net))
 	h.mu.Unlock()
 	// Remove waits for packets in flight. Renew first, so that the leases of other rules do not expire
 	// meanwhile.
@@ -174,20 +174,20 @@ func (h *netHandler) Renew(lease time.Duration) error {
 	err := errors.Join(h.faults.Renew(lease), h.faults.Refresh())
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return errors.Join(err, h.follow(slices.Collect(maps.Keys(h.chosen))...))
+	return errors.Join(err, h.syncPrepared(slices.Collect(maps.Keys(h.patterns))...))
 }
 
 // Close ends all faults and unloads their programs.
 func (h *netHandler) Close() error { return h.faults.Close() }
 
-// chosen is the statement pattern of a network fault.
-type chosen struct {
+// statementPattern is the statement pattern of a network fault.
+type statementPattern struct {
 	rule      change.NetRule
 	automaton *request.Automaton
 }
 
-// choose compiles and stores the rule's statement pattern, if it has one. The caller holds mu.
-func (h *netHandler) choose(r *change.NetRule) error {
+// addPattern compiles and stores the rule's statement pattern, if it has one. The caller holds mu.
+func (h *netHandler) addPattern(r *change.NetRule) error {
 	if r.Statement == "" {
 		return nil
 	}
@@ -200,16 +200,16 @@ func (h *netHandler) choose(r *change.NetRule) error {
 	if err != nil {
 		return err
 	}
-	h.chosen[placeOf(r)] = chosen{rule: *r, automaton: a}
+	h.patterns[slotOf(r)] = statementPattern{rule: *r, automaton: a}
 	return nil
 }
 
-// follow sends the kernel the prepared statements that match the patterns of the given faults. Each new
+// syncPrepared sends the kernel the prepared statements that match the patterns of the given faults. Each new
 // connection can prepare more. The caller holds mu.
-func (h *netHandler) follow(places ...netPlace) error {
+func (h *netHandler) syncPrepared(places ...netSlot) error {
 	var errs []error
 	for _, at := range places {
-		c, ok := h.chosen[at]
+		c, ok := h.patterns[at]
 		if !ok {
 			continue
 		}

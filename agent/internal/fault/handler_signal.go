@@ -30,7 +30,7 @@ func (h signalHandler) Prepare(c *change.Change) error {
 	if err := unix.PidfdSendSignal(fd, 0, nil, 0); err != nil {
 		return explainSignal(c.Signal, err)
 	}
-	return h.heeded(c.Signal)
+	return h.checkNotIgnored(c.Signal)
 }
 
 func (h signalHandler) Apply(c change.Change) error {
@@ -67,9 +67,9 @@ func (h signalHandler) open(s *change.SignalSent) (int, error) {
 	return fd, nil
 }
 
-// heeded rejects a signal that the process ignores. If the process is PID 1 of its namespace, the kernel
+// checkNotIgnored rejects a signal that the process ignores. If the process is PID 1 of its namespace, the kernel
 // also discards every signal without a handler, except KILL (sig_task_ignored in kernel/signal.c).
-func (h signalHandler) heeded(s *change.SignalSent) error {
+func (h signalHandler) checkNotIgnored(s *change.SignalSent) error {
 	if s.Signal == "KILL" {
 		return nil
 	}

@@ -89,7 +89,7 @@ func (ha *Handlers) setByOthers(c change.Change, now []string) bool {
 func (ha *Handlers) ExcludeControlPlane(api APIServer, address func() netip.AddrPort) {
 	ha.net.mu.Lock()
 	defer ha.net.mu.Unlock()
-	ha.net.spared = func() ([]netip.Addr, []netip.AddrPort, error) {
+	ha.net.excluded = func() ([]netip.Addr, []netip.AddrPort, error) {
 		where, err := locateAPIServer(api, address())
 		if err != nil {
 			return nil, nil, err

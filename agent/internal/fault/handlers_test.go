@@ -14,7 +14,7 @@ import (
 
 func TestWhoIsSparedCannotBeTheOnlyPeer(t *testing.T) {
 	node, api, other := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2"), netip.MustParseAddr("10.0.0.3")
-	h := &netHandler{spared: func() ([]netip.Addr, []netip.AddrPort, error) { return []netip.Addr{node, api}, nil, nil }}
+	h := &netHandler{excluded: func() ([]netip.Addr, []netip.AddrPort, error) { return []netip.Addr{node, api}, nil, nil }}
 	alone := func(all ...netip.Addr) *change.NetRule {
 		r := &change.NetRule{}
 		for _, a := range all {
@@ -22,10 +22,10 @@ func TestWhoIsSparedCannotBeTheOnlyPeer(t *testing.T) {
 		}
 		return r
 	}
-	require.ErrorContains(t, h.spare(alone(api)), "all peers are addresses of this node or the control plane")
-	require.ErrorContains(t, h.spare(alone(api, node)), "specify other peers")
+	require.ErrorContains(t, h.setExclusions(alone(api)), "all peers are addresses of this node or the control plane")
+	require.ErrorContains(t, h.setExclusions(alone(api, node)), "specify other peers")
 	for _, r := range []*change.NetRule{alone(), alone(api, other), {Peers: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/30")}}} {
-		require.NoError(t, h.spare(r))
+		require.NoError(t, h.setExclusions(r))
 		require.Equal(t, []netip.Addr{node, api}, r.Spared)
 	}
 }

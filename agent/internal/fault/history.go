@@ -31,7 +31,7 @@ type meta struct {
 }
 
 func (f *activeFault) meta() (json.RawMessage, error) {
-	return json.Marshal(meta{Fault: f.Fault, Asked: f.asked, Before: f.before})
+	return json.Marshal(meta{Fault: f.Fault, Asked: f.request, Before: f.before})
 }
 
 // isFault reports whether an operation is a fault, as opposed to a placement or resize.
@@ -47,14 +47,14 @@ func (ma *Manager) adopt(op *change.Operation, reason string, err error) {
 	if json.Unmarshal(op.Meta, &m) != nil {
 		return // not expected: Recover has checked isFault
 	}
-	f := &activeFault{Fault: m.Fault, asked: m.Asked, before: m.Before, op: op}
+	f := &activeFault{Fault: m.Fault, request: m.Asked, before: m.Before, op: op}
 	ma.faults[op.ID] = f
 	if err != nil {
 		f.Phase, f.Reason, f.Err = state.FaultStuck, reason, err.Error()
 		f.timer = time.AfterFunc(retryUndo, func() { ma.end(op.ID, reason) })
 		return
 	}
-	ma.conclude(f, reason)
+	ma.markEnded(f, reason)
 	if err := keeper.Disarm(keeperDir(ma.host), op.ID); err != nil {
 		ma.log.Warn("cannot disarm the watchdog", "component", "chaos", "uid", op.ID, "err", err)
 	}
@@ -91,10 +91,10 @@ func (ma *Manager) adoptStuck(records [][]byte, undone []*change.Operation) {
 	}
 }
 
-// conclude marks a fault as ended and assigns its sequence number. The caller holds mu.
-func (ma *Manager) conclude(f *activeFault, reason string) {
-	ma.concluded++
-	f.Phase, f.Reason, f.Ended, f.order = state.FaultEnded, reason, time.Now(), ma.concluded
+// markEnded marks a fault as ended and assigns its sequence number. The caller holds mu.
+func (ma *Manager) markEnded(f *activeFault, reason string) {
+	ma.endedCount++
+	f.Phase, f.Reason, f.Ended, f.order = state.FaultEnded, reason, time.Now(), ma.endedCount
 	ma.unlockCgroup(f)
 }
 
@@ -129,7 +129,7 @@ func (ma *Manager) saveHistory(beginning ...*activeFault) {
 	ma.pruneHistory()
 	var all []historyEntry
 	for _, f := range ma.ended() {
-		all = append(all, historyEntry{f.Fault, f.asked})
+		all = append(all, historyEntry{f.Fault, f.request})
 	}
 	for _, uid := range slices.Sorted(maps.Keys(ma.faults)) {
 		if f := ma.faults[uid]; f.Phase != state.FaultEnded {
@@ -137,7 +137,7 @@ func (ma *Manager) saveHistory(beginning ...*activeFault) {
 		}
 	}
 	for _, f := range beginning {
-		all = append(all, historyEntry{f.Fault, f.asked})
+		all = append(all, historyEntry{f.Fault, f.request})
 	}
 	data, err := json.Marshal(all)
 	if err == nil {
@@ -163,11 +163,11 @@ func (ma *Manager) loadHistory() error {
 		return fmt.Errorf("read the fault history: %w", err)
 	}
 	for _, p := range all {
-		ma.concluded++
-		f := &activeFault{Fault: p.Fault, asked: p.Asked, order: ma.concluded}
+		ma.endedCount++
+		f := &activeFault{Fault: p.Fault, request: p.Asked, order: ma.endedCount}
 		if f.Phase != state.FaultEnded {
 			// If the journal still has this fault, recovery replaces this entry.
-			ma.conclude(f, "recovered")
+			ma.markEnded(f, "recovered")
 			f.Verified = false
 			f.Err = "the agent was killed while this fault was starting or ending: the fault has ended, but its rollback was not verified"
 		}

@@ -23,18 +23,18 @@ const (
 	// minLease tolerates a renewal that is one second late. maxLease is the longest controller outage
 	// that a fault can survive.
 	minLease, maxLease = 3 * time.Second, 10 * time.Minute
-	// keeperGrace is how long the watchdog waits after a lease expires. A running agent ends the fault
+	// watchdogGrace is how long the watchdog waits after a lease expires. A running agent ends the fault
 	// first.
-	keeperGrace = 2 * time.Second
-	// lookAgain is the maximum time between expiry checks. Go timers pause while the machine is
+	watchdogGrace = 2 * time.Second
+	// expiryPollInterval is the maximum time between expiry checks. Go timers pause while the machine is
 	// suspended, but deadlines do not.
-	lookAgain = time.Second
+	expiryPollInterval = time.Second
 	// containerEnded is the reason of a fault that ended because its target container exited.
 	containerEnded = "container ended"
-	// containerEnds is how long the agent waits for the container to exit after a fault ends by itself.
+	// containerExitGrace is how long the agent waits for the container to exit after a fault ends by itself.
 	// The other processes exit later than the server. If the container keeps running, the reason is
 	// reasonEndedEarly.
-	containerEnds = 3 * time.Second
+	containerExitGrace = 3 * time.Second
 )
 
 // sameEnd reports whether a repeated request has the same duration or the same NotAfter time. In the
@@ -55,7 +55,7 @@ func (ma *Manager) lease(f *activeFault, d time.Duration) {
 	if d == 0 {
 		return
 	}
-	f.asked.Lease = d
+	f.request.Lease = d
 	f.leaseUntil = ma.host.Uptime() + d
 	f.LeaseUntil = time.Now().Add(d)
 }
@@ -76,10 +76,10 @@ func (ma *Manager) renew(f *activeFault, d time.Duration) error {
 	ma.lease(f, d)
 	f.timer.Stop()
 	ma.schedule(f)
-	if len(f.guarded()) == 0 {
+	if len(f.watchdogChanges()) == 0 {
 		return nil
 	}
-	if err := keeper.Extend(keeperDir(ma.host), f.UID, f.keeperDeadline()); err != nil {
+	if err := keeper.Extend(keeperDir(ma.host), f.UID, f.watchdogDeadline()); err != nil {
 		// The watchdog would roll the fault back while the agent still reports it as active, so end it
 		// now.
 		ma.finish(f, "lease")
@@ -92,17 +92,17 @@ func (ma *Manager) renew(f *activeFault, d time.Duration) error {
 func (ma *Manager) expired(f *activeFault) string {
 	now := ma.host.Uptime()
 	switch {
-	case now >= f.op.Deadline && f.overSince == 0:
+	case now >= f.op.Deadline && f.endedEarlyAt == 0:
 		return "deadline"
 	case f.leaseUntil != 0 && now >= f.leaseUntil:
 		return "lease"
 	case ma.goneWithContainer(f):
 		return containerEnded
 	case ma.handlers.endedEarly(f) != "":
-		if f.overSince == 0 {
-			f.overSince = now
+		if f.endedEarlyAt == 0 {
+			f.endedEarlyAt = now
 		}
-		if now-f.overSince >= containerEnds || now >= f.op.Deadline {
+		if now-f.endedEarlyAt >= containerExitGrace || now >= f.op.Deadline {
 			return reasonEndedEarly
 		}
 	}
@@ -115,8 +115,8 @@ func (ma *Manager) expired(f *activeFault) string {
 // goneWithContainer reports whether the target container has exited and all changes of f ended with it.
 // They do not apply to a restarted container. Changes to the pod, the disk or the node stay active.
 func (ma *Manager) goneWithContainer(f *activeFault) bool {
-	g, err := ma.host.Open(&f.on)
-	current := container{cgroupID: f.on.Cgroup.ID, removed: errors.Is(err, cgroup.ErrGone), group: g}
+	g, err := ma.host.Open(&f.target)
+	current := container{cgroupID: f.target.Cgroup.ID, removed: errors.Is(err, cgroup.ErrGone), group: g}
 	for _, c := range f.op.Changes {
 		if h, ok := ma.handlers.Of(c.Class).(containerBound); !ok || !h.endedWith(c, current) {
 			return false
@@ -132,7 +132,7 @@ func (ma *Manager) schedule(f *activeFault) {
 		left = min(left, f.leaseUntil-ma.host.Uptime())
 	}
 	uid := f.UID
-	f.timer = time.AfterFunc(min(max(left, 0), lookAgain), func() { ma.poll(uid) })
+	f.timer = time.AfterFunc(min(max(left, 0), expiryPollInterval), func() { ma.poll(uid) })
 }
 
 // poll ends a fault if it has expired, and otherwise schedules the next check.

@@ -240,7 +240,7 @@ func TestWhatIsDoneToAPodOutlivesItsContainers(t *testing.T) {
 	in := *f.AddInstance(t, "/db/orders", "orders")
 	a, _ := leased(t, f)
 	one := func(c change.Change) *activeFault {
-		return &activeFault{on: in, op: &change.Operation{Changes: []change.Change{c}}}
+		return &activeFault{target: in, op: &change.Operation{Changes: []change.Change{c}}}
 	}
 	file := one(change.Change{Class: change.IO, IO: &change.IORule{CgroupID: in.Cgroup.ID}})
 	pod := one(change.Change{Class: change.IO, IO: &change.IORule{CgroupID: in.Cgroup.ID + 1}})

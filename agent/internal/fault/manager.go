@@ -35,24 +35,24 @@ const (
 // activeFault is a fault together with the state that is needed to end it.
 type activeFault struct {
 	state.Fault
-	asked requestKey
+	request requestKey
 	// op is nil if the fault ended before this agent started, or if its journal record cannot be
 	// decoded.
 	op *change.Operation
-	// on is the instance at the time of injection. The fault does not apply to a restarted container.
-	on state.Instance
+	// target is the instance at the time of injection. The fault does not apply to a restarted container.
+	target state.Instance
 	// lock is the lock of the instance's cgroup, shared by all its faults. It is nil after the fault
 	// ends.
 	lock *cgroup.Lock
 	// before is the state of the target before the fault.
 	before baseline
-	// counted holds the kernel's limit-hit counters at the start of the fault. It is nil if a previous
+	// initialCounters holds the kernel's limit-hit counters at the start of the fault. It is nil if a previous
 	// agent started the fault.
-	counted map[string]uint64
+	initialCounters map[string]uint64
 	// leaseUntil is when the lease expires (CLOCK_BOOTTIME), or 0 without a lease.
 	leaseUntil time.Duration
-	// overSince is when the agent noticed that the fault had ended by itself (CLOCK_BOOTTIME), or 0.
-	overSince time.Duration
+	// endedEarlyAt is when the agent noticed that the fault had ended by itself (CLOCK_BOOTTIME), or 0.
+	endedEarlyAt time.Duration
 	// order is the fault's sequence number among the ended faults.
 	order int
 	// timer triggers the next expiry check or rollback attempt. It is nil after the fault ends.
@@ -72,7 +72,7 @@ type Options struct {
 	// Controller marks a request from the controller, which has checked the impact on database clusters.
 	Controller bool
 	// pages is the result of the checksum check, which runs before the lock is taken.
-	pages pageCheck
+	pages checksumResult
 }
 
 // Prober checks an instance again after a fault ends. active.Prober implements it.
@@ -94,8 +94,8 @@ type Manager struct {
 	// mu guards the following fields and the faults, and serializes their start and end.
 	mu     sync.Mutex
 	faults map[string]*activeFault
-	// concluded counts the faults that have ended, including those in the saved history.
-	concluded int
+	// endedCount counts the faults that have ended, including those in the saved history.
+	endedCount int
 	// withdrawn holds the UIDs that were stopped before they started.
 	withdrawn []string
 	// skipped describes the journal records that this version cannot decode.

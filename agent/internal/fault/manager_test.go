@@ -208,13 +208,13 @@ func TestASignalThatWouldNotArriveIsRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			root := t.TempDir()
 			nodetest.Write(t, filepath.Join(root, "7/status"), c.status)
-			err := signalHandler{root}.heeded(&change.SignalSent{PID: 7, Signal: "TERM"})
+			err := signalHandler{root}.checkNotIgnored(&change.SignalSent{PID: 7, Signal: "TERM"})
 			if c.says == "" {
 				require.NoError(t, err)
 			} else {
 				require.ErrorContains(t, err, c.says)
 			}
-			require.NoError(t, signalHandler{root}.heeded(&change.SignalSent{PID: 7, Signal: "KILL"}), "nobody can refuse that")
+			require.NoError(t, signalHandler{root}.checkNotIgnored(&change.SignalSent{PID: 7, Signal: "KILL"}), "nobody can refuse that")
 		})
 	}
 }

@@ -62,18 +62,18 @@ func (ma *Manager) skipRecord(id string, data []byte, why error) error {
 	if json.Unmarshal(op.Meta, &m) != nil || m.Fault.UID != id {
 		return why
 	}
-	f := &activeFault{Fault: m.Fault, asked: m.Asked}
+	f := &activeFault{Fault: m.Fault, request: m.Asked}
 	f.Phase, f.Err = state.FaultStuck, format.OneLine(why)
 	ma.faults[id] = f
 	left := op.Deadline + keeper.Vigil - ma.host.Uptime()
 	if op.BootID != ma.host.BootID() || left <= 0 {
-		ma.conclude(f, "deadline")
+		ma.markEnded(f, "deadline")
 		return why
 	}
 	f.timer = time.AfterFunc(left, func() {
 		ma.mu.Lock()
 		defer ma.mu.Unlock()
-		ma.conclude(f, "deadline")
+		ma.markEnded(f, "deadline")
 	})
 	return why
 }

@@ -36,7 +36,7 @@ func (ma *Manager) start(ctx context.Context, spec chaos.Spec, o Options) (*stat
 		return nil, nil, reject.Invalid(err)
 	}
 	ma.awaitCleanup(spec)
-	o.pages = ma.checkPages(spec, o.PodUID)
+	o.pages = ma.checkChecksums(spec, o.PodUID)
 	ma.mu.Lock()
 	defer ma.mu.Unlock()
 	if ma.closing {
@@ -86,8 +86,8 @@ func (ma *Manager) awaitCleanup(spec chaos.Spec) {
 // repeat handles a request with a known UID. An identical request renews the lease, and a different one
 // is rejected. The caller holds mu.
 func (ma *Manager) repeat(f *activeFault, spec chaos.Spec, o Options) (*state.Fault, []string, error) {
-	same := f.Kind == spec.Kind && (f.Instance == spec.Instance || f.asked.Instance == spec.Instance) && maps.Equal(f.Params, spec.Params)
-	if !same || !f.asked.sameEnd(spec.Duration, o.NotAfter) {
+	same := f.Kind == spec.Kind && (f.Instance == spec.Instance || f.request.Instance == spec.Instance) && maps.Equal(f.Params, spec.Params)
+	if !same || !f.request.sameEnd(spec.Duration, o.NotAfter) {
 		return nil, nil, reject.Invalid(fmt.Errorf("uid %q is already used by %s on %q; choose another", f.UID, f.Kind, f.Instance))
 	}
 	if !o.DryRun {
@@ -132,21 +132,21 @@ func (ma *Manager) plan(spec chaos.Spec, o Options) (*activeFault, error) {
 		return nil, reject.Refused(fmt.Errorf("instance %q has just stopped or restarted; retry after the next discovery scan: %w", in.ID, err))
 	}
 	boot := ma.host.Uptime()
-	aim := ma.inspector.inspect(kind, snap, in)
+	target := ma.inspector.inspect(kind, snap, in)
 	if ma.unlimited(in.ID) {
-		aim.CPUMillicores = 0
+		target.CPUMillicores = 0
 	}
 	if folder := chaos.OtherVolume(spec, in.Instance); folder != "" {
-		if err := ma.inspector.inspectVolume(&aim, folder); err != nil {
+		if err := ma.inspector.inspectVolume(&target, folder); err != nil {
 			return nil, reject.Refused(fmt.Errorf("inspect the volume of %q in instance %q: %w", folder, in.ID, err))
 		}
 	}
-	aim.Pages = o.pages.of(kind, &in.Instance)
-	changes, err := ma.planAlongside(spec, aim, snap.Capability, boot)
+	target.Pages = o.pages.of(kind, &in.Instance)
+	changes, err := ma.planAlongside(spec, target, snap.Capability, boot)
 	if err != nil {
 		return nil, reject.Refused(err)
 	}
-	f := &activeFault{asked: asked, on: in.Instance, Fault: state.Fault{
+	f := &activeFault{request: asked, target: in.Instance, Fault: state.Fault{
 		UID: spec.UID, Kind: spec.Kind, Instance: in.ID, Params: maps.Clone(spec.Params),
 		Started: now, Deadline: now.Add(spec.Duration), Phase: state.FaultActive,
 	}}
@@ -173,8 +173,8 @@ func (ma *Manager) unlimited(id string) bool {
 
 // planAlongside plans a fault, checks it against the active faults, and assigns free rule slots to its
 // changes. The caller holds mu.
-func (ma *Manager) planAlongside(spec chaos.Spec, aim chaos.Target, caps func(string) state.Capability, now time.Duration) ([]change.Change, error) {
-	changes, err := chaos.Plan(spec, aim, ma.activeFaults(), caps, now)
+func (ma *Manager) planAlongside(spec chaos.Spec, target chaos.Target, caps func(string) state.Capability, now time.Duration) ([]change.Change, error) {
+	changes, err := chaos.Plan(spec, target, ma.activeFaults(), caps, now)
 	if err != nil {
 		return nil, err
 	}
@@ -220,10 +220,10 @@ func (ma *Manager) inject(ctx context.Context, f *activeFault) error {
 		return err
 	}
 	if f.lasts() {
-		ma.lease(f, f.asked.Lease)
+		ma.lease(f, f.request.Lease)
 	}
 	var err error
-	if f.counted, err = counters(f.op.Changes); err != nil {
+	if f.initialCounters, err = counters(f.op.Changes); err != nil {
 		return reject.Refused(fmt.Errorf("before %s on %q: %w", f.Kind, f.Instance, err))
 	}
 	if f.op.Meta, err = f.meta(); err != nil {
@@ -255,12 +255,12 @@ func (ma *Manager) inject(ctx context.Context, f *activeFault) error {
 		ma.schedule(f)
 	} else {
 		// A one-shot fault has nothing to roll back or verify.
-		ma.conclude(f, "done")
+		ma.markEnded(f, "done")
 		f.Hits = 1
 		ma.saveHistory()
 	}
 	for _, l := range f.planLines() {
-		ma.log.Info("fault applied", "component", "chaos", "uid", f.UID, "kind", f.Kind, "instance", f.Instance, "change", l, "duration", time.Until(f.Deadline), "lease", f.asked.Lease)
+		ma.log.Info("fault applied", "component", "chaos", "uid", f.UID, "kind", f.Kind, "instance", f.Instance, "change", l, "duration", time.Until(f.Deadline), "lease", f.request.Lease)
 	}
 	ma.pruneHistory()
 	return nil
@@ -302,12 +302,12 @@ func (ma *Manager) awaitLogin(uid string) error {
 // as the original state, and restore it later. The caller holds mu.
 func (ma *Manager) lockCgroup(f *activeFault) error {
 	for _, other := range ma.faults {
-		if other.lock != nil && other.on.Cgroup.ID == f.on.Cgroup.ID {
+		if other.lock != nil && other.target.Cgroup.ID == f.target.Cgroup.ID {
 			f.lock = other.lock
 			return nil
 		}
 	}
-	g, err := ma.host.Open(&f.on)
+	g, err := ma.host.Open(&f.target)
 	if err != nil {
 		// For example, cgroup v1 controllers are missing. Planning has already rejected faults that need
 		// the cgroup.

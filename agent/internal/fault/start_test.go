@@ -60,9 +60,9 @@ func TestAFaultThatNeedsNoCgroupDoesWithoutItsLock(t *testing.T) {
 	f := newFixture(t)
 	in := f.AddInstance(t, "/db/orders", "orders")
 	a, _ := leased(t, f)
-	unopened := &activeFault{on: *in}
-	unopened.on.Cgroup.Version, unopened.on.Cgroup.Paths = 1, nil
-	_, err := a.host.Open(&unopened.on)
+	unopened := &activeFault{target: *in}
+	unopened.target.Cgroup.Version, unopened.target.Cgroup.Paths = 1, nil
+	_, err := a.host.Open(&unopened.target)
 	require.Error(t, err)
 	require.NoError(t, a.faults.lockCgroup(unopened))
 	require.Nil(t, unopened.lock)

@@ -68,7 +68,7 @@ func (ma *Manager) finish(f *activeFault, reason string) {
 		ma.log.Error("fault rollback failed", "component", "chaos", "uid", uid, "kind", f.Kind, "instance", f.Instance, "err", err)
 		return
 	}
-	ma.conclude(f, reason)
+	ma.markEnded(f, reason)
 	f.Err, f.timer = "", nil
 	if err := keeper.Disarm(keeperDir(ma.host), uid); err != nil {
 		ma.log.Warn("cannot disarm the watchdog", "component", "chaos", "uid", uid, "err", err)
@@ -183,7 +183,7 @@ func counters(changes []change.Change) (map[string]uint64, error) {
 // limitHits returns how often the instance has hit the limits of f. It returns 0 if a previous agent
 // started the fault or the cgroup was removed.
 func (f *activeFault) limitHits() (uint64, error) {
-	if f.counted == nil {
+	if f.initialCounters == nil {
 		return 0, nil
 	}
 	now, err := counters(f.op.Changes)
@@ -195,7 +195,7 @@ func (f *activeFault) limitHits() (uint64, error) {
 	}
 	var sum uint64
 	for name, n := range now {
-		sum += n - min(n, f.counted[name])
+		sum += n - min(n, f.initialCounters[name])
 	}
 	return sum, nil
 }

@@ -50,7 +50,7 @@ func (ins *Inspector) inspect(kind chaos.Kind, snap *state.Snapshot, in *state.I
 		}
 	}
 	if kind.Ending == chaos.OneShot {
-		t.First = ins.firstOf(in.PIDs)
+		t.First = ins.namespaceInit(in.PIDs)
 	}
 	if kind.WholeNode() || (kind.Ending == chaos.SelfExpiring || kind.Ending == chaos.OneShot) && kind.Family != chaos.Start {
 		return t
@@ -128,7 +128,7 @@ func (ins *Inspector) charge(g *cgroup.Group, in *state.InstanceStatus) chaos.Ch
 	if pod, err := g.Above(); err == nil {
 		c.Pod = pod
 		c.PodMemoryBytes, _, _ = cgroup.MemoryOf(pod.Path) // chaos.Plan rejects a value of 0
-		c.PodProcess = ins.firstProcess(pod.Path)
+		c.PodProcess = ins.oldestProcess(pod.Path)
 	}
 	return c
 }
@@ -138,9 +138,9 @@ func (ins *Inspector) usesTLS(id string) bool {
 	return trend.ApplicationsUseTLS(ins.trends.Since(id, time.Time{}))
 }
 
-// firstProcess returns the oldest process in a cgroup tree, or 0 if there is none. In a pod, that is the
+// oldestProcess returns the oldest process in a cgroup tree, or 0 if there is none. In a pod, that is the
 // sandbox process, which holds the pod's namespaces and ends with the pod.
-func (ins *Inspector) firstProcess(dir string) int {
+func (ins *Inspector) oldestProcess(dir string) int {
 	first, begun := 0, uint64(0)
 	// Skip cgroups that are unreadable or were removed meanwhile.
 	_ = filepath.WalkDir(dir, func(path string, d os.DirEntry, err error) error {
@@ -184,9 +184,9 @@ func (ins *Inspector) processes(g *cgroup.Group) []chaos.TitledProcess {
 	return all
 }
 
-// firstOf returns the process that is PID 1 of its own PID namespace, or the zero value if there is
+// namespaceInit returns the process that is PID 1 of its own PID namespace, or the zero value if there is
 // none.
-func (ins *Inspector) firstOf(pids []int) chaos.FirstProcess {
+func (ins *Inspector) namespaceInit(pids []int) chaos.FirstProcess {
 	for _, pid := range pids {
 		status, err := os.ReadFile(filepath.Join(ins.host.ProcRoot(), strconv.Itoa(pid), "status"))
 		if err != nil {
@@ -213,7 +213,7 @@ func (ins *Inspector) resolver(g *cgroup.Group, in *state.InstanceStatus) func(s
 			return r, err
 		}
 		r.Instance, r.PodUID, r.Group, r.PID = in.ID, in.PodUID, g.Itself(), in.MainPID
-		if first := ins.firstOf(in.PIDs); first.PID != 0 {
+		if first := ins.namespaceInit(in.PIDs); first.PID != 0 {
 			r.PID = first.PID
 		}
 		return r, nil

@@ -20,9 +20,9 @@ func TestTheFirstProcessOfAContainer(t *testing.T) {
 		f.started(t, pid, "300")
 		nodetest.Write(t, filepath.Join(f.Root, "proc", pid, "status"), "Name:\tpostgres\nNSpid:\t"+numbers+"\nNSpgid:\t1\n")
 	}
-	require.Equal(t, chaos.FirstProcess{}, a.inspector.firstOf([]int{4242, 4243, 9999}), "one on the host, one that another has started, one that has ended")
-	require.Equal(t, chaos.FirstProcess{PID: 4244, Started: 300}, a.inspector.firstOf([]int{4242, 4243, 4244}))
-	require.Equal(t, chaos.FirstProcess{PID: 4245, Started: 300}, a.inspector.firstOf([]int{4245}), "in a node that is a container itself")
+	require.Equal(t, chaos.FirstProcess{}, a.inspector.namespaceInit([]int{4242, 4243, 9999}), "one on the host, one that another has started, one that has ended")
+	require.Equal(t, chaos.FirstProcess{PID: 4244, Started: 300}, a.inspector.namespaceInit([]int{4242, 4243, 4244}))
+	require.Equal(t, chaos.FirstProcess{PID: 4245, Started: 300}, a.inspector.namespaceInit([]int{4245}), "in a node that is a container itself")
 }
 
 func TestLocalPlaintextDoesNotHideEncryptedApplicationTraffic(t *testing.T) {

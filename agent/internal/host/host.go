@@ -86,7 +86,7 @@ func (h *Host) ProcessBytes(pid int, keys ...string) (bytes int64, err error) {
 
 // EachMount calls visit with the device, root directory and mount point of each mount that a process
 // sees.
-func EachMount(procRoot string, pid int, tell func(device, root, at string)) error {
+func EachMount(procRoot string, pid int, visit func(device, root, at string)) error {
 	f, err := os.Open(filepath.Join(procRoot, strconv.Itoa(pid), "mountinfo"))
 	if err != nil {
 		return fmt.Errorf("read mounts: %w", err)
@@ -98,7 +98,7 @@ func EachMount(procRoot string, pid int, tell func(device, root, at string)) err
 		if len(fields) < 5 {
 			return errors.New("read mounts: a line is too short")
 		}
-		tell(fields[2], fields[3], fields[4])
+		visit(fields[2], fields[3], fields[4])
 	}
 	return lines.Err()
 }

@@ -62,8 +62,8 @@ type Assignments struct {
 	// Shared is the CPU pool of pods without exclusive CPUs. reserved is the part of it that the kubelet
 	// reserves for the system. No pod is pinned to reserved CPUs or gets them exclusively.
 	Shared, reserved numa.CPUSet
-	// owned holds the CPUs that are assigned exclusively to a pod.
-	owned numa.CPUSet
+	// exclusive holds the CPUs that are assigned exclusively to a pod.
+	exclusive numa.CPUSet
 	// owners holds the pods with exclusive CPUs or memory nodes, by UID and by "namespace/name".
 	owners map[string]bool
 }
@@ -111,11 +111,11 @@ func (mo *Monitor) Assignments() (Assignments, error) {
 	if !m.Static {
 		return m, nil
 	}
-	m.owned = cpuSet(given.Taken)
+	m.exclusive = cpuSet(given.Taken)
 	for _, entry := range cpus.Entries {
-		m.owned = m.owned.Union(ownCPUs(entry))
+		m.exclusive = m.exclusive.Union(exclusiveCPUs(entry))
 	}
-	if err := m.share(pool, given); err != nil {
+	if err := m.computeSharedPool(pool, given); err != nil {
 		return m, err
 	}
 	if silent { // the state file lacks the reserved CPUs; assume that a restarting kubelet keeps them
@@ -124,8 +124,8 @@ func (mo *Monitor) Assignments() (Assignments, error) {
 	return m, nil
 }
 
-// share computes the shared and reserved CPUs from the state file and the pod resources API.
-func (m *Assignments) share(pool numa.CPUSet, given *podresources.Given) error {
+// computeSharedPool computes the shared and reserved CPUs from the state file and the pod resources API.
+func (m *Assignments) computeSharedPool(pool numa.CPUSet, given *podresources.Given) error {
 	if m.Shared = pool; pool.Len() == 0 {
 		m.Shared = cpuSet(given.Allocatable)
 	}
@@ -148,13 +148,13 @@ func (m *Assignments) Available(t *numa.Topology, pod bool) *numa.Topology {
 	case pod:
 		return t.Only(m.Shared.Minus(m.reserved))
 	}
-	return t.Only(host.CPUsOf(t, t.NodeIDs()).Minus(m.owned))
+	return t.Only(host.CPUsOf(t, t.NodeIDs()).Minus(m.exclusive))
 }
 
-// ownCPUs returns the CPUs in an entry of the CPU manager's state file. An entry describes a pod, or one
+// exclusiveCPUs returns the CPUs in an entry of the CPU manager's state file. An entry describes a pod, or one
 // container before Kubernetes 1.18. Unknown formats are ignored, because newer kubelets also report the
 // CPUs through the API.
-func ownCPUs(entry json.RawMessage) (all numa.CPUSet) {
+func exclusiveCPUs(entry json.RawMessage) (all numa.CPUSet) {
 	containers := map[string]string{}
 	if json.Unmarshal(entry, &containers) != nil {
 		var list string
@@ -224,7 +224,7 @@ func (k State) CheckCPUResize(cpus string, assignments func() (Assignments, erro
 	if err != nil {
 		return fmt.Errorf("read the container's CPUs: %w", err)
 	}
-	if has.Len() > 0 && has.Minus(m.owned).Len() == 0 {
+	if has.Len() > 0 && has.Minus(m.exclusive).Len() == 0 {
 		return fmt.Errorf("the kubelet assigned it the exclusive CPUs %s, and a new CPU limit would not change them: "+
 			"resize only its memory, or change the CPU limit in the pod template", has)
 	}

@@ -24,10 +24,10 @@ func TestNoPodIsPinnedToCPUsThatAreKeptForTheSystem(t *testing.T) {
 		"they are all that is left":   {"0,4", []int64{1, 2, 3, 5, 6, 7}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := Assignments{Static: true, owned: numa.NewCPUSet(6, 7)}
+			m := Assignments{Static: true, exclusive: numa.NewCPUSet(6, 7)}
 			pool, err := numa.ParseCPUSet(c.shared)
 			require.NoError(t, err)
-			require.NoError(t, m.share(pool, &podresources.Given{Taken: []int64{6, 7}, Allocatable: c.allocatable}))
+			require.NoError(t, m.computeSharedPool(pool, &podresources.Given{Taken: []int64{6, 7}, Allocatable: c.allocatable}))
 			require.Equal(t, c.pods, host.CPUsOf(m.Available(topology, true), topology.NodeIDs()).String())
 			require.Equal(t, "0-5", host.CPUsOf(m.Available(topology, false), topology.NodeIDs()).String(), "no kubelet chooses the CPUs of what is no pod")
 		})

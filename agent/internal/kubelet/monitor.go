@@ -111,8 +111,8 @@ func (mo *Monitor) LimitsWriter() string {
 func (mo *Monitor) CheckPinLasts(in *state.Instance) error {
 	k := mo.State()
 	k.minor = mo.MinorVersion()
-	if o := k.places(); o.who == "the kubelet" && mo.InPod(in) {
-		return reject.Refused(fmt.Errorf("pin %q: the kubelet manages the CPUs of pods: %s", in.ID, o.beware))
+	if o := k.cpusetOwner(); o.component == "the kubelet" && mo.InPod(in) {
+		return reject.Refused(fmt.Errorf("pin %q: the kubelet manages the CPUs of pods: %s", in.ID, o.warning))
 	}
 	return nil
 }
@@ -123,14 +123,14 @@ func (mo *Monitor) Capabilities(runtimeMode string) []state.Capability {
 		return nil
 	}
 	k, r := mo.State(), mo.api.Reachability()
-	k.resizes, k.told, k.minor = r.ServesResize, runtimeMode, mo.MinorVersion()
+	k.resizes, k.runtimeMode, k.minor = r.ServesResize, runtimeMode, mo.MinorVersion()
 	kubelet := "kubelet " + r.Kubelet
 	if r.Kubelet == "" {
 		kubelet = "the kubelet version is unknown: " + format.OneLine(r.KubeletErr)
 	}
 	return []state.Capability{
-		k.limits().capability("limits-of-pods", "cgroup driver "+cmp.Or(k.driver, "unknown")+", "+kubelet),
-		k.places().capability("places-of-pods", kubelet),
+		k.limitsOwner().capability("limits-of-pods", "cgroup driver "+cmp.Or(k.driver, "unknown")+", "+kubelet),
+		k.cpusetOwner().capability("places-of-pods", kubelet),
 	}
 }
 

@@ -23,8 +23,8 @@ type State struct {
 	Reserved numa.CPUSet
 	// PinDetail describes how the kubelet restricts pins, for `mooringctl doctor`.
 	PinDetail string
-	// told is how updates reach the container runtime: one of cri.Modes, or empty if unknown.
-	told string
+	// runtimeMode is how updates reach the container runtime: one of cri.Modes, or empty if unknown.
+	runtimeMode string
 	// driver is the kubelet's cgroup driver, or empty if unknown.
 	driver string
 }
@@ -49,52 +49,52 @@ func tooOldToResize(minor int) bool { return minor > 0 && minor < resizesPods }
 
 // owner names the component that manages a pod setting ("" if unknown), with an optional warning for the
 // user.
-type owner struct{ who, beware string }
+type owner struct{ component, warning string }
 
-// untold is the warning for a node on which container runtime updates are disabled.
-const untold = "the container runtime is not notified and might revert them at its next container update"
+// runtimeOffWarning is the warning for a node on which container runtime updates are disabled.
+const runtimeOffWarning = "the container runtime is not notified and might revert them at its next container update"
 
-// limits returns the component that manages pod limits.
-func (k State) limits() owner {
+// limitsOwner returns the component that manages pod limits.
+func (k State) limitsOwner() owner {
 	switch {
 	case k.resizes == nil && k.minor == 0:
 		return owner{}
 	case k.resizes == nil && k.minor >= resizesPods, k.resizes != nil && *k.resizes && !tooOldToResize(k.minor):
-		return owner{who: "the kubelet"}
-	case k.told == cri.Off:
-		return owner{"the agent", untold}
+		return owner{component: "the kubelet"}
+	case k.runtimeMode == cri.Off:
+		return owner{"the agent", runtimeOffWarning}
 	}
-	return owner{who: "the agent"}
+	return owner{component: "the agent"}
 }
 
-// places returns the component that manages the CPUs and memory nodes of pods.
-func (k State) places() owner {
-	o := owner{who: "the agent"}
+// cpusetOwner returns the component that manages the CPUs and memory nodes of pods.
+func (k State) cpusetOwner() owner {
+	o := owner{component: "the agent"}
 	switch {
 	case k.Static == nil:
 		return owner{}
 	case *k.Static && k.minor > 0 && k.minor < rewritesChangesOnly:
 		return owner{"the kubelet", "its static CPU manager reverts pins within 10s: set the CPU manager policy to none, or set numa: None in the DatabasePolicies"}
 	case *k.Static:
-		o.who = "the agent, except for pods with exclusive CPUs from the static CPU manager"
+		o.component = "the agent, except for pods with exclusive CPUs from the static CPU manager"
 		if k.minor == 0 {
-			o.beware = "a kubelet before 1.22 reverts pins within 10s"
+			o.warning = "a kubelet before 1.22 reverts pins within 10s"
 		}
 	}
-	if k.told == cri.Off {
-		o.beware = untold
+	if k.runtimeMode == cri.Off {
+		o.warning = runtimeOffWarning
 	}
 	return o
 }
 
 // capability converts o to a capability, which is not OK if the owner is unknown or there is a warning.
 func (o owner) capability(name, about string) state.Capability {
-	c := state.Capability{Name: name, OK: o.who != "" && o.beware == "", Detail: "the managing component is unknown"}
-	if o.who != "" {
-		c.Detail = "managed by " + o.who
+	c := state.Capability{Name: name, OK: o.component != "" && o.warning == "", Detail: "the managing component is unknown"}
+	if o.component != "" {
+		c.Detail = "managed by " + o.component
 	}
-	if o.beware != "" {
-		c.Detail += "; " + o.beware
+	if o.warning != "" {
+		c.Detail += "; " + o.warning
 	}
 	c.Detail += " (" + about + ")"
 	return c

@@ -35,14 +35,14 @@ func TestWhoWritesLimitsAndPlacesInEachVersion(t *testing.T) {
 	} {
 		for minor := row.first; minor <= row.last; minor++ {
 			t.Run(fmt.Sprintf("1.%d static %t %s %s", minor, row.static, row.told, row.driver), func(t *testing.T) {
-				k := State{minor: minor, Static: &row.static, told: row.told, driver: row.driver}
+				k := State{minor: minor, Static: &row.static, runtimeMode: row.told, driver: row.driver}
 				for _, c := range []struct {
 					is          owner
 					who, beware string
-				}{{k.limits(), row.limits, row.beware}, {k.places(), row.places, row.but}} {
-					require.Equal(t, c.who, c.is.who)
-					require.Contains(t, c.is.beware, c.beware)
-					require.Equal(t, c.beware == "", c.is.beware == "", c.is.beware)
+				}{{k.limitsOwner(), row.limits, row.beware}, {k.cpusetOwner(), row.places, row.but}} {
+					require.Equal(t, c.who, c.is.component)
+					require.Contains(t, c.is.warning, c.beware)
+					require.Equal(t, c.beware == "", c.is.warning == "", c.is.warning)
 				}
 			})
 		}
@@ -50,13 +50,13 @@ func TestWhoWritesLimitsAndPlacesInEachVersion(t *testing.T) {
 }
 
 func TestWhatTheAPIServerServesDecidesWhoWritesLimits(t *testing.T) {
-	require.Equal(t, owner{who: "the agent"}, State{minor: 36, resizes: new(false)}.limits(), "its feature gate is off")
-	require.Equal(t, owner{who: "the agent"}, State{minor: 32, resizes: new(true)}.limits(), "the kubelet is older")
-	require.Equal(t, owner{who: "the kubelet"}, State{resizes: new(true)}.limits())
+	require.Equal(t, owner{component: "the agent"}, State{minor: 36, resizes: new(false)}.limitsOwner(), "its feature gate is off")
+	require.Equal(t, owner{component: "the agent"}, State{minor: 32, resizes: new(true)}.limitsOwner(), "the kubelet is older")
+	require.Equal(t, owner{component: "the kubelet"}, State{resizes: new(true)}.limitsOwner())
 }
 
 func TestOwnersAreUnknownWithoutKubeletFacts(t *testing.T) {
-	require.Equal(t, owner{}, State{}.limits())
-	require.Equal(t, owner{}, State{minor: 36}.places())
-	require.Contains(t, State{Static: new(true)}.places().beware, "a kubelet before 1.22")
+	require.Equal(t, owner{}, State{}.limitsOwner())
+	require.Equal(t, owner{}, State{minor: 36}.cpusetOwner())
+	require.Contains(t, State{Static: new(true)}.cpusetOwner().warning, "a kubelet before 1.22")
 }

@@ -16,19 +16,19 @@ type assignments struct {
 	mu sync.Mutex
 	// goals holds the target nodes of unfinished pins.
 	goals map[uint64]numa.CPUSet
-	// hand holds the manually pinned cgroups.
-	hand map[uint64]bool
+	// manual holds the manually pinned cgroups.
+	manual map[uint64]bool
 	// homes holds the last nodes of instances whose policy allows several.
 	homes map[uint64]numa.CPUSet
-	cores map[uint64]ownCores
+	cores map[uint64]coreAllocation
 	// lost explains why a manual pin did not survive a container restart.
 	lost map[uint64]string
 }
 
 func newAssignments() *assignments {
 	return &assignments{
-		goals: map[uint64]numa.CPUSet{}, hand: map[uint64]bool{}, homes: map[uint64]numa.CPUSet{},
-		cores: map[uint64]ownCores{}, lost: map[uint64]string{},
+		goals: map[uint64]numa.CPUSet{}, manual: map[uint64]bool{}, homes: map[uint64]numa.CPUSet{},
+		cores: map[uint64]coreAllocation{}, lost: map[uint64]string{},
 	}
 }
 
@@ -55,21 +55,21 @@ func (as *assignments) setGoal(cgroupID uint64, nodes numa.CPUSet) {
 func (as *assignments) setManual(cgroupID uint64, was bool) {
 	as.mu.Lock()
 	defer as.mu.Unlock()
-	delete(as.hand, cgroupID)
+	delete(as.manual, cgroupID)
 	delete(as.lost, cgroupID)
 	if was {
-		as.hand[cgroupID] = true
+		as.manual[cgroupID] = true
 	}
 }
 
 func (as *assignments) isManual(cgroupID uint64) bool {
 	as.mu.Lock()
 	defer as.mu.Unlock()
-	return as.hand[cgroupID]
+	return as.manual[cgroupID]
 }
 
-// lose records why a cgroup has lost its manual pin.
-func (as *assignments) lose(cgroupID uint64, why string) {
+// setLost records why a cgroup has lost its manual pin.
+func (as *assignments) setLost(cgroupID uint64, why string) {
 	as.mu.Lock()
 	defer as.mu.Unlock()
 	as.lost[cgroupID] = why
@@ -97,24 +97,24 @@ func (as *assignments) setHome(cgroupID uint64, nodes numa.CPUSet) {
 	}
 }
 
-func (as *assignments) coresOf(cgroupID uint64) ownCores {
+func (as *assignments) coresOf(cgroupID uint64) coreAllocation {
 	as.mu.Lock()
 	defer as.mu.Unlock()
 	return as.cores[cgroupID]
 }
 
-func (as *assignments) setCores(cgroupID uint64, c ownCores) {
+func (as *assignments) setCores(cgroupID uint64, c coreAllocation) {
 	as.mu.Lock()
 	defer as.mu.Unlock()
 	delete(as.cores, cgroupID)
-	if c.asked != numa.SharedCores || c.cpus.Len() > 0 || c.why != "" || c.divided {
+	if c.requested != numa.SharedCores || c.cpus.Len() > 0 || c.why != "" || c.divided {
 		as.cores[cgroupID] = c
 	}
 }
 
-// wantsPlace reports whether an instance must be confined to NUMA nodes, because of its policy or an
+// needsPlacement reports whether an instance must be confined to NUMA nodes, because of its policy or an
 // unfinished pin. It is always false on a machine with one NUMA node.
-func (as *assignments) wantsPlace(nodes []state.Node, in *state.InstanceStatus) bool {
+func (as *assignments) needsPlacement(nodes []state.Node, in *state.InstanceStatus) bool {
 	if len(nodes) < 2 {
 		return false
 	}
@@ -122,10 +122,10 @@ func (as *assignments) wantsPlace(nodes []state.Node, in *state.InstanceStatus) 
 	return unfinished || in.Declared.Placed()
 }
 
-// takesPart reports whether an instance takes part in CPU partitioning on a machine with one NUMA node.
+// inCPUPartition reports whether an instance takes part in CPU partitioning on a machine with one NUMA node.
 // There the agent writes cpusets only while some instance has dedicated cores. It then divides the CPUs
 // among the instances with a placement policy or a manual pin.
-func (as *assignments) takesPart(in *state.InstanceStatus) bool {
+func (as *assignments) inCPUPartition(in *state.InstanceStatus) bool {
 	return in.Cgroup.Shared == "" && (in.Declared.Placed() || as.isManual(in.Cgroup.ID))
 }
 
@@ -154,15 +154,15 @@ func (as *assignments) confined(all []state.InstanceStatus) []numa.Workload {
 		}
 		if in.Placement != nil {
 			w := workload(&in)
-			as.heldCores(&w, &in)
+			as.addDedicatedCores(&w, &in)
 			placed = append(placed, w)
 		}
 	}
 	return placed
 }
 
-// heldCores adds an instance's dedicated CPUs to its workload.
-func (as *assignments) heldCores(w *numa.Workload, in *state.InstanceStatus) {
+// addDedicatedCores adds an instance's dedicated CPUs to its workload.
+func (as *assignments) addDedicatedCores(w *numa.Workload, in *state.InstanceStatus) {
 	c := as.coresOf(in.Cgroup.ID)
 	if c.cpus.Len() == 0 {
 		return
@@ -175,7 +175,7 @@ func (as *assignments) heldCores(w *numa.Workload, in *state.InstanceStatus) {
 // describeCores sets the dedicated-core status of an instance in a snapshot.
 func (as *assignments) describeCores(in *state.InstanceStatus) {
 	c := as.coresOf(in.Cgroup.ID)
-	in.Cores, in.OwnCPUs = wantedCores(in, c.asked), c.cpus.String()
+	in.Cores, in.OwnCPUs = wantedCores(in, c.requested), c.cpus.String()
 	switch {
 	case in.Cores == "" || in.OwnCPUs != "":
 	case c.why != "":
@@ -192,16 +192,16 @@ func (as *assignments) inPlace(nodes []state.Node, in *state.InstanceStatus, r s
 	if begun, unfinished := as.unfinished(in.Cgroup.ID); unfinished {
 		return on, ok && on.Equal(begun)
 	}
-	return on, ok && (host.Declared(in).NUMA != state.NUMAMinimalNodes || as.serves(nodes, in, r, on))
+	return on, ok && (host.Declared(in).NUMA != state.NUMAMinimalNodes || as.canStayOn(nodes, in, r, on))
 }
 
-// serves reports whether an instance with the MinimalNodes policy can stay on the given nodes. They must
+// canStayOn reports whether an instance with the MinimalNodes policy can stay on the given nodes. They must
 // be large enough for its memory limit; usage is no substitute, because it is low after a start. Other
 // instances are ignored, because a move copies all memory.
 //
 // An unplaced instance also spans all nodes. That counts as a placement only if fewer nodes are too
 // small, or lacked capacity when the instance was placed.
-func (as *assignments) serves(nodes []state.Node, in *state.InstanceStatus, r state.Resources, on numa.CPUSet) bool {
+func (as *assignments) canStayOn(nodes []state.Node, in *state.InstanceStatus, r state.Resources, on numa.CPUSet) bool {
 	if r.MemoryLimitBytes == 0 {
 		return false
 	}
@@ -209,17 +209,17 @@ func (as *assignments) serves(nodes []state.Node, in *state.InstanceStatus, r st
 	now.Resources = r
 	w := workload(&now)
 	own := slices.DeleteFunc(slices.Clone(nodes), func(n state.Node) bool { return !on.Contains(n.ID) })
-	if fewest(own, w) > on.Len() {
+	if minNodes(own, w) > on.Len() {
 		return false // these nodes are too small
 	}
-	least := fewest(nodes, w)
+	least := minNodes(nodes, w)
 	return on.Len() == least || on.Len() > least && (on.Len() < host.UsableNodes(nodes) || on.Equal(as.home(in.Cgroup.ID)))
 }
 
-// stillOn returns the nodes that already hold an instance's memory and match the request. With the
+// reusableNodes returns the nodes that already hold an instance's memory and match the request. With the
 // MinimalNodes policy, those are its last nodes. Otherwise it is the requested node, if the instance is
 // already there and only its CPUs change.
-func (as *assignments) stillOn(in *state.InstanceStatus, node *int, fewest bool) numa.CPUSet {
+func (as *assignments) reusableNodes(in *state.InstanceStatus, node *int, fewest bool) numa.CPUSet {
 	on := numa.NewCPUSet(in.Placement.Nodes()...)
 	switch {
 	case fewest:

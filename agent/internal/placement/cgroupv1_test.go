@@ -60,8 +60,8 @@ func (v *version1) online(cpus string) {
 // then has the agent look once more, and the instance have these CPUs after that.
 func (v *version1) then(cpus string) {
 	v.t.Helper()
-	if h := v.a.tracker.held["/db/orders"]; h != nil {
-		h.grew = time.Time{}
+	if h := v.a.tracker.byInstance["/db/orders"]; h != nil {
+		h.cpusCheckedAt = time.Time{}
 	}
 	require.Empty(v.t, turn(v.t, v.a).PlacementErr)
 	nodetest.RequireFile(v.t, filepath.Join(v.Root, "cgroup/cpuset/db/orders/cpuset.cpus"), cpus)
@@ -78,7 +78,7 @@ func TestOnVersion1AnInstanceGetsTheCPUsOfItsNodeBackWithThoseAbove(t *testing.T
 	v.online("0-1")
 	v.has("", "0-7", "0-3")
 	v.then("0")
-	require.Contains(t, v.a.tracker.held["/db/orders"].lacks, "the parent cgroups of /db/orders lack CPUs 1")
+	require.Contains(t, v.a.tracker.byInstance["/db/orders"].cpusErr, "the parent cgroups of /db/orders lack CPUs 1")
 	_, err := v.a.Place(t.Context(), "orders", "", new(0), Options{})
 	require.NoError(t, err)
 	v.then("0")
@@ -119,7 +119,7 @@ func TestOnVersion1PagesFollowTheirNodesAsTheyDidBeforeThePin(t *testing.T) {
 	for _, before := range []string{"0", "1"} {
 		t.Run(before, func(t *testing.T) {
 			v := newVersion1(t)
-			file := filepath.Join(v.Root, "cgroup/cpuset/db/orders", migrates)
+			file := filepath.Join(v.Root, "cgroup/cpuset/db/orders", memoryMigrateFile)
 			nodetest.Write(t, file, before+"\n")
 			pin := func(node int) {
 				t.Helper()

@@ -28,10 +28,10 @@ type cpuAllocator struct {
 	tracker     *tracker
 }
 
-// ownCores is the core allocation of a cgroup. The zero value means shared cores.
-type ownCores struct {
-	// asked is the manually requested mode, which overrides the policy. SharedCores means no request.
-	asked numa.Cores
+// coreAllocation is the core allocation of a cgroup. The zero value means shared cores.
+type coreAllocation struct {
+	// requested is the manually requested mode, which overrides the policy. SharedCores means no request.
+	requested numa.Cores
 	// cpus holds the dedicated CPUs, if any. Other placed instances are excluded from their cores, but
 	// unplaced processes and pods can still use them.
 	cpus numa.CPUSet
@@ -42,8 +42,8 @@ type ownCores struct {
 	divided bool
 }
 
-// othersList is the reason for shared cores when another process manages the cpuset.
-const othersList = "another process set its CPU list, which the agent does not overwrite"
+// reasonUnmanagedCpuset is the reason for shared cores when another process manages the cpuset.
+const reasonUnmanagedCpuset = "another process set its CPU list, which the agent does not overwrite"
 
 // wantedCores returns the desired core mode of an instance: the manual request, or else that of its
 // policy.
@@ -54,15 +54,15 @@ func wantedCores(in *state.InstanceStatus, asked numa.Cores) string {
 	return string(asked)
 }
 
-// asksFor converts Options.Cores to the instance's manual core request. An empty value keeps the
+// requestedCores converts Options.Cores to the instance's manual core request. An empty value keeps the
 // previous request.
-func (ca *cpuAllocator) asksFor(in *state.InstanceStatus, cores string) numa.Cores {
+func (ca *cpuAllocator) requestedCores(in *state.InstanceStatus, cores string) numa.Cores {
 	switch cores {
 	case "":
-		if asked := ca.assignments.coresOf(in.Cgroup.ID).asked; asked != numa.SharedCores {
+		if asked := ca.assignments.coresOf(in.Cgroup.ID).requested; asked != numa.SharedCores {
 			return asked
 		}
-		_, _, before := ca.pins.formerly(&in.Instance)
+		_, _, before := ca.pins.previousPin(&in.Instance)
 		return before
 	case CoresShared:
 		return numa.SharedCores
@@ -70,10 +70,10 @@ func (ca *cpuAllocator) asksFor(in *state.InstanceStatus, cores string) numa.Cor
 	return numa.Cores(cores)
 }
 
-// coresOfOthers returns the core allocation of an instance whose cpuset the agent does not manage. The
+// unmanagedCores returns the core allocation of an instance whose cpuset the agent does not manage. The
 // kubelet may have assigned it exclusive CPUs.
-func (ca *cpuAllocator) coresOfOthers(in *state.InstanceStatus) (ownCores, error) {
-	c := ownCores{asked: ca.assignments.coresOf(in.Cgroup.ID).asked}
+func (ca *cpuAllocator) unmanagedCores(in *state.InstanceStatus) (coreAllocation, error) {
+	c := coreAllocation{requested: ca.assignments.coresOf(in.Cgroup.ID).requested}
 	m, err := ca.kubelet.Assignments()
 	if err != nil {
 		return c, err
@@ -82,14 +82,14 @@ func (ca *cpuAllocator) coresOfOthers(in *state.InstanceStatus) (ownCores, error
 	if err == nil && m.Static && ca.kubelet.InPod(&in.Instance) && has.Intersect(m.Shared).Len() == 0 {
 		c.cpus = has
 	} else {
-		c.why = othersList
+		c.why = reasonUnmanagedCpuset
 	}
 	return c, err
 }
 
-// whoStaysPut sets the CPUs of the workloads whose cpuset the agent does not manage, so that those CPUs
+// markUnmanagedCPUs sets the CPUs of the workloads whose cpuset the agent does not manage, so that those CPUs
 // are not dedicated to another instance.
-func (ca *cpuAllocator) whoStaysPut(snap *state.Snapshot, placed []numa.Workload) {
+func (ca *cpuAllocator) markUnmanagedCPUs(snap *state.Snapshot, placed []numa.Workload) {
 	for i := range placed {
 		w := &placed[i]
 		in, err := snap.Find(w.ID)
@@ -102,11 +102,11 @@ func (ca *cpuAllocator) whoStaysPut(snap *state.Snapshot, placed []numa.Workload
 	}
 }
 
-// divide returns an instance's CPUs on the given nodes. Those are dedicated cores if requested and
+// allocate returns an instance's CPUs on the given nodes. Those are dedicated cores if requested and
 // available, and all shared CPUs otherwise.
-func (ca *cpuAllocator) divide(snap *state.Snapshot, in *state.InstanceStatus, t *numa.Topology, on numa.CPUSet) (numa.CPUSet, ownCores) {
+func (ca *cpuAllocator) allocate(snap *state.Snapshot, in *state.InstanceStatus, t *numa.Topology, on numa.CPUSet) (numa.CPUSet, coreAllocation) {
 	now := ca.assignments.coresOf(in.Cgroup.ID)
-	c := ownCores{asked: now.asked}
+	c := coreAllocation{requested: now.requested}
 	w := workload(in)
 	w.Nodes, w.Cores, w.CPUs = on, numa.Cores(in.Cores), now.cpus
 	if w.Cores != numa.SharedCores {
@@ -116,9 +116,9 @@ func (ca *cpuAllocator) divide(snap *state.Snapshot, in *state.InstanceStatus, t
 	}
 	var others []numa.Workload
 	if len(snap.Nodes) == 1 {
-		others = ca.onOnlyNode(snap, t, w.Cores)
+		others = ca.singleNodeWorkloads(snap, t, w.Cores)
 	} else if others = ca.assignments.confined(snap.Instances); in.Cores != "" {
-		ca.whoStaysPut(snap, others)
+		ca.markUnmanagedCPUs(snap, others)
 	}
 	others = slices.DeleteFunc(others, func(w numa.Workload) bool { return w.ID == in.ID })
 	cpus, missing := numa.NewLedger(t, others...).CPUs(&w)
@@ -161,9 +161,9 @@ func (ca *cpuAllocator) underFault(snap *state.Snapshot) string {
 	return ""
 }
 
-// division returns a fingerprint of all CPU allocations and demands. It returns "" if no instance has or
+// fingerprint returns a fingerprint of all CPU allocations and demands. It returns "" if no instance has or
 // wants dedicated cores.
-func (ca *cpuAllocator) division(snap *state.Snapshot) string {
+func (ca *cpuAllocator) fingerprint(snap *state.Snapshot) string {
 	own := false
 	var b strings.Builder
 	for i := range snap.Instances {
@@ -178,14 +178,14 @@ func (ca *cpuAllocator) division(snap *state.Snapshot) string {
 		return ""
 	}
 	if len(snap.Nodes) == 1 {
-		b.WriteString(ca.divisionOfOne(snap))
+		b.WriteString(ca.singleNodeFingerprint(snap))
 	}
 	return b.String()
 }
 
-// within returns the topology available to an instance, restricted to the CPUs of its parent cgroup. It
+// availableTopology returns the topology available to an instance, restricted to the CPUs of its parent cgroup. It
 // ignores errors from the cgroup, because planning the pin reports them.
-func (ca *cpuAllocator) within(in *state.Instance) (*numa.Topology, error) {
+func (ca *cpuAllocator) availableTopology(in *state.Instance) (*numa.Topology, error) {
 	t, err := ca.kubelet.TopologyFor(in)
 	if err != nil {
 		return nil, err
@@ -194,14 +194,14 @@ func (ca *cpuAllocator) within(in *state.Instance) (*numa.Topology, error) {
 	if err != nil {
 		return t, nil
 	}
-	if above, err := cpusAbove(g); err == nil && above.Len() > 0 {
+	if above, err := parentCPUs(g); err == nil && above.Len() > 0 {
 		t = t.Only(above)
 	}
 	return t, nil
 }
 
-// cpusAbove returns the CPUs of the parent cgroup.
-func cpusAbove(g *cgroup.Group) (numa.CPUSet, error) {
+// parentCPUs returns the CPUs of the parent cgroup.
+func parentCPUs(g *cgroup.Group) (numa.CPUSet, error) {
 	cpus, _, err := g.Allowed()
 	if err != nil {
 		return numa.CPUSet{}, err
@@ -209,43 +209,43 @@ func cpusAbove(g *cgroup.Group) (numa.CPUSet, error) {
 	return numa.ParseCPUSet(cpus)
 }
 
-// divides reports whether the machine has one NUMA node and dedicated cores are in use or requested. A
+// partitionsSingleNode reports whether the machine has one NUMA node and dedicated cores are in use or requested. A
 // pinned instance might then get only some of the CPUs.
-func (ca *cpuAllocator) divides(snap *state.Snapshot, in *state.InstanceStatus) bool {
-	return len(snap.Nodes) == 1 && (in.Cores != "" || ca.division(snap) != "")
+func (ca *cpuAllocator) partitionsSingleNode(snap *state.Snapshot, in *state.InstanceStatus) bool {
+	return len(snap.Nodes) == 1 && (in.Cores != "" || ca.fingerprint(snap) != "")
 }
 
-// divisionOfOne extends the fingerprint with the current cpusets, for a machine with one NUMA node. No
+// singleNodeFingerprint extends the fingerprint with the current cpusets, for a machine with one NUMA node. No
 // other check would notice a changed cpuset there, because the instance stays on its node.
-func (ca *cpuAllocator) divisionOfOne(snap *state.Snapshot) string {
+func (ca *cpuAllocator) singleNodeFingerprint(snap *state.Snapshot) string {
 	var b strings.Builder
 	fmt.Fprintln(&b, snap.Nodes[0].CPUs)
 	for i := range snap.Instances {
-		if in := &snap.Instances[i]; ca.assignments.takesPart(in) {
+		if in := &snap.Instances[i]; ca.assignments.inCPUPartition(in) {
 			fmt.Fprintln(&b, in.Cgroup.ID, in.Resources.CPUMillicores, in.Cores, in.Resources.CPUs, ca.tracker.suspended(in))
 		}
 	}
 	return b.String()
 }
 
-// onOnlyNode returns the workloads that compete for the CPUs of t on a machine with one NUMA node. It
+// singleNodeWorkloads returns the workloads that compete for the CPUs of t on a machine with one NUMA node. It
 // omits instances to which the kubelet assigned other CPUs. how is the core mode of the instance being
 // placed.
-func (ca *cpuAllocator) onOnlyNode(snap *state.Snapshot, t *numa.Topology, how numa.Cores) []numa.Workload {
+func (ca *cpuAllocator) singleNodeWorkloads(snap *state.Snapshot, t *numa.Topology, how numa.Cores) []numa.Workload {
 	on := numa.NewCPUSet(snap.Nodes[0].ID)
 	var all []numa.Workload
 	for i := range snap.Instances {
 		in := &snap.Instances[i]
 		has, err := numa.ParseCPUSet(in.Resources.CPUs)
-		if err != nil || !ca.assignments.takesPart(in) || has.Intersect(host.CPUsOf(t, on)).Len() == 0 {
+		if err != nil || !ca.assignments.inCPUPartition(in) || has.Intersect(host.CPUsOf(t, on)).Len() == 0 {
 			continue
 		}
 		w := workload(in)
 		w.Nodes = on
-		ca.assignments.heldCores(&w, in)
-		// whyKeeps queries the kubelet, so skip it if the result is known or not needed.
+		ca.assignments.addDedicatedCores(&w, in)
+		// whyUnmanaged queries the kubelet, so skip it if the result is known or not needed.
 		leaves := ca.assignments.coresOf(in.Cgroup.ID).divided && !ca.tracker.suspended(in) && ca.pins.wrote(&in.Instance, "cpuset.cpus")
-		if how != numa.SharedCores && w.Cores == numa.SharedCores && !leaves && ca.whyKeeps(snap, in) != "" {
+		if how != numa.SharedCores && w.Cores == numa.SharedCores && !leaves && ca.whyUnmanaged(snap, in) != "" {
 			w.CPUs = has
 		}
 		all = append(all, w)
@@ -253,19 +253,19 @@ func (ca *cpuAllocator) onOnlyNode(snap *state.Snapshot, t *numa.Topology, how n
 	return all
 }
 
-// whyKeeps returns why the agent must not write an instance's cpuset.cpus, or "" if it may. A list of
+// whyUnmanaged returns why the agent must not write an instance's cpuset.cpus, or "" if it may. A list of
 // all available CPUs counts as the default, not as another process's setting.
-func (ca *cpuAllocator) whyKeeps(snap *state.Snapshot, in *state.InstanceStatus) string {
+func (ca *cpuAllocator) whyUnmanaged(snap *state.Snapshot, in *state.InstanceStatus) string {
 	if ca.tracker.suspended(in) {
 		return ca.tracker.why(in)
 	}
-	t, err := ca.within(&in.Instance)
+	t, err := ca.availableTopology(&in.Instance)
 	if err := errors.Join(err, snapshot.Require("pin", snap), ca.kubelet.CheckPinLasts(&in.Instance), ca.kubelet.CheckPin(&in.Instance)); err != nil {
 		return format.OneLine(err)
 	}
 	has, err := numa.ParseCPUSet(in.Resources.CPUs)
 	if (err != nil || host.CPUsOf(t, t.NodeIDs()).Minus(has).Len() > 0) && !ca.pins.wrote(&in.Instance, "cpuset.cpus") {
-		return othersList
+		return reasonUnmanagedCpuset
 	}
 	return ""
 }

@@ -193,7 +193,7 @@ func TestNobodyLosesCPUsByALimitThatAFaultHasLowered(t *testing.T) {
 	a.tick(t.Context())
 	_, err = a.Place(t.Context(), "orders", "", new(0), Options{Cores: "own"})
 	require.ErrorContains(t, err, "waiting for a fault on /db/ledger to end")
-	a.assignments.setCores(f.Result.Instances[1].Cgroup.ID, ownCores{asked: "own"}) // as of a policy
+	a.assignments.setCores(f.Result.Instances[1].Cgroup.ID, coreAllocation{requested: "own"}) // as of a policy
 	_, err = a.Place(t.Context(), "orders", "", new(0), Options{})
 	require.NoError(t, err)
 	turn(t, a)

@@ -13,26 +13,26 @@ import (
 	"github.com/mooring-dev/mooring/numa"
 )
 
-// growByHand calls growCPUs for an instance without a placement policy if it is pinned manually, and
+// refreshManualPin calls refreshCPUs for an instance without a placement policy if it is pinned manually, and
 // reports whether it is.
-func (rc *reconciler) growByHand(ctx context.Context, nodes []state.Node, in *state.InstanceStatus) bool {
+func (rc *reconciler) refreshManualPin(ctx context.Context, nodes []state.Node, in *state.InstanceStatus) bool {
 	on := numa.NewCPUSet(in.Placement.Nodes()...)
 	if on.Len() == 0 || !rc.assignments.isManual(in.Cgroup.ID) {
 		return false
 	}
-	rc.growCPUs(ctx, rc.tracker.of(in), nodes, in, on)
+	rc.refreshCPUs(ctx, rc.tracker.of(in), nodes, in, on)
 	return true
 }
 
-// growAgain is the interval between checks of an instance's CPUs. With the static CPU manager some CPUs
+// cpuRefreshInterval is the interval between checks of an instance's CPUs. With the static CPU manager some CPUs
 // are always unavailable, so the check would otherwise run at every tick.
-const growAgain = 10 * time.Minute
+const cpuRefreshInterval = 10 * time.Minute
 
-// growCPUs updates the CPUs of a placed instance without moving its memory. It adds CPUs that came
+// refreshCPUs updates the CPUs of a placed instance without moving its memory. It adds CPUs that came
 // online or are no longer dedicated. With the static CPU manager it also removes CPUs that are now
 // exclusive to another pod, because a concurrent runtime update can overwrite the kubelet's list with an
 // old one.
-func (rc *reconciler) growCPUs(ctx context.Context, h *tracked, nodes []state.Node, in *state.InstanceStatus, on numa.CPUSet) {
+func (rc *reconciler) refreshCPUs(ctx context.Context, h *tracked, nodes []state.Node, in *state.InstanceStatus, on numa.CPUSet) {
 	lacks := func(n state.Node) bool {
 		all, errAll := numa.ParseCPUSet(n.CPUs)
 		has, errHas := numa.ParseCPUSet(in.Resources.CPUs)
@@ -47,24 +47,24 @@ func (rc *reconciler) growCPUs(ctx context.Context, h *tracked, nodes []state.No
 			warn(format.OneLine(err))
 		}
 	}
-	if rc.undecided {
+	if rc.allocationPaused {
 		return
 	}
 	k := rc.kubelet.State()
-	anew := h.division != rc.division || in.OwnCPUs != "" && !host.SameList(in.OwnCPUs, in.Resources.CPUs)
-	if !anew && (time.Since(h.grew) < growAgain && h.grew.After(k.Since) || (k.Static == nil || !*k.Static) && !slices.ContainsFunc(nodes, lacks)) {
+	changed := h.fingerprint != rc.fingerprint || in.OwnCPUs != "" && !host.SameList(in.OwnCPUs, in.Resources.CPUs)
+	if !changed && (time.Since(h.cpusCheckedAt) < cpuRefreshInterval && h.cpusCheckedAt.After(k.Since) || (k.Static == nil || !*k.Static) && !slices.ContainsFunc(nodes, lacks)) {
 		return
 	}
-	h.grew, h.division = time.Now(), rc.division
+	h.cpusCheckedAt, h.fingerprint = time.Now(), rc.fingerprint
 	wrote, err := rc.writeCPUs(ctx, in, on)
 	if wrote {
 		rc.placer.syncRuntime(ctx, in)
 	}
 	why := format.OneLine(err)
-	if why != "" && why != h.lacks {
+	if why != "" && why != h.cpusErr {
 		warn(why)
 	}
-	h.lacks = why
+	h.cpusErr = why
 }
 
 // writeCPUs sets an instance's cpuset to its allowed CPUs on the given nodes, and reports whether that
@@ -80,7 +80,7 @@ func (rc *reconciler) writeCPUs(ctx context.Context, in *state.InstanceStatus, o
 		if in.Cores == "" && in.OwnCPUs == "" {
 			return false, nil
 		}
-		c, err := rc.cpus.coresOfOthers(in)
+		c, err := rc.cpus.unmanagedCores(in)
 		if err == nil {
 			err = rc.pins.recordCores(&in.Instance, c)
 		}
@@ -98,13 +98,13 @@ func (rc *reconciler) writeCPUs(ctx context.Context, in *state.InstanceStatus, o
 	if err != nil {
 		return false, err
 	}
-	above, err := cpusAbove(g)
+	above, err := parentCPUs(g)
 	if err != nil {
 		return false, err
 	}
 	has, err := numa.ParseCPUSet(now.CPUs)
 	all := host.CPUsOf(t, on)
-	may, cores := rc.cpus.divide(rc.snapshots.Latest(), in, t.Only(above), on)
+	may, cores := rc.cpus.allocate(rc.snapshots.Latest(), in, t.Only(above), on)
 	if err != nil || may.Len() == 0 || now.MemoryNodes != on.String() {
 		return false, err
 	}
@@ -128,12 +128,12 @@ func (rc *reconciler) writeCPUs(ctx context.Context, in *state.InstanceStatus, o
 // whether the instance needs further tracking.
 func (rc *reconciler) reconcileCores(ctx context.Context, snap *state.Snapshot, in *state.InstanceStatus) bool {
 	c := rc.assignments.coresOf(in.Cgroup.ID)
-	if !c.divided && c.cpus.Len() == 0 && (rc.division == "" || !rc.assignments.takesPart(in)) {
+	if !c.divided && c.cpus.Len() == 0 && (rc.fingerprint == "" || !rc.assignments.inCPUPartition(in)) {
 		return false
 	}
 	h, now := rc.tracker.of(in), time.Now()
-	same := h.division == rc.division && now.Sub(h.grew) < growAgain && h.grew.After(rc.kubelet.State().Since)
-	if same || rc.undecided || in.Err != "" || now.Before(h.next) {
+	same := h.fingerprint == rc.fingerprint && now.Sub(h.cpusCheckedAt) < cpuRefreshInterval && h.cpusCheckedAt.After(rc.kubelet.State().Since)
+	if same || rc.allocationPaused || in.Err != "" || now.Before(h.next) {
 		return true
 	}
 	var err error
@@ -148,8 +148,8 @@ func (rc *reconciler) reconcileCores(ctx context.Context, snap *state.Snapshot, 
 		rc.placer.syncRuntime(ctx, in)
 	}
 	if err != nil {
-		h.grew = time.Time{}
-		if rc.tracker.refused(h, err, now) && ctx.Err() == nil {
+		h.cpusCheckedAt = time.Time{}
+		if rc.tracker.recordFailure(h, err, now) && ctx.Err() == nil {
 			rc.log.Warn("cannot assign the required CPUs to the instance", "component", "agent", "instance", in.ID, "err", err)
 		}
 	}
@@ -164,37 +164,37 @@ func (rc *reconciler) writeShare(ctx context.Context, h *tracked, snap *state.Sn
 	if tx.Closed() || rc.migrations.of(in.Cgroup.ID) != nil {
 		return false, nil
 	}
-	h.grew, h.division = time.Now(), rc.division
+	h.cpusCheckedAt, h.fingerprint = time.Now(), rc.fingerprint
 	g, err := rc.host.Open(&in.Instance)
 	if err != nil {
 		return false, err
 	}
 	// The snapshot can predate a manual pin.
 	was := rc.assignments.coresOf(in.Cgroup.ID)
-	in.Cores = wantedCores(&in, was.asked)
+	in.Cores = wantedCores(&in, was.requested)
 	if in.Resources, err = host.ReadCgroup(g); err != nil {
 		return false, err
 	}
 	has, errHas := numa.ParseCPUSet(in.Resources.CPUs)
-	t, err := rc.cpus.within(&in.Instance)
+	t, err := rc.cpus.availableTopology(&in.Instance)
 	if err := errors.Join(errHas, err); err != nil {
 		return false, err
 	}
 	on := numa.NewCPUSet(snap.Nodes[0].ID)
 	all := host.CPUsOf(t, on)
-	if was.divided && !has.Equal(h.share) && all.Minus(has).Len() == 0 && !rc.sharedAnew(h, &in, in.Resources) &&
-		rc.tracker.rewritten(h, h.grew, in.Resources, rc.watcher.Last(in.ID)) {
+	if was.divided && !has.Equal(h.share) && all.Minus(has).Len() == 0 && !rc.sharedPoolChanged(h, &in, in.Resources) &&
+		rc.tracker.rewritten(h, h.cpusCheckedAt, in.Resources, rc.watcher.Last(in.ID)) {
 		rc.log.Error("placement suspended", "component", "agent", "instance", in.ID, "policy", h.policy, "err", h.err)
 	}
-	if why := rc.cpus.whyKeeps(snap, &in); why != "" {
+	if why := rc.cpus.whyUnmanaged(snap, &in); why != "" {
 		if !rc.tracker.suspended(&in) {
 			rc.tracker.placed(h, on)
 		}
-		return false, rc.keepsList(&in, why)
+		return false, rc.recordUnmanaged(&in, why)
 	}
-	may, cores := all, ownCores{asked: was.asked}
-	if rc.assignments.takesPart(&in) {
-		may, cores = rc.cpus.divide(snap, &in, t, on)
+	may, cores := all, coreAllocation{requested: was.requested}
+	if rc.assignments.inCPUPartition(&in) {
+		may, cores = rc.cpus.allocate(snap, &in, t, on)
 	}
 	cores.divided = cores.cpus.Len() > 0 || !may.Equal(all)
 	switch {
@@ -209,12 +209,12 @@ func (rc *reconciler) writeShare(ctx context.Context, h *tracked, snap *state.Sn
 		wrote = len(out.Changes) > 0
 	default:
 		// Save the state first, so that the next agent knows that the cpuset is still restricted.
-		if err := rc.pins.recordCores(&in.Instance, ownCores{asked: cores.asked, cpus: cores.cpus, divided: true}); err != nil {
+		if err := rc.pins.recordCores(&in.Instance, coreAllocation{requested: cores.requested, cpus: cores.cpus, divided: true}); err != nil {
 			return false, err
 		}
 		if wrote = !may.Equal(has); wrote {
 			if err := rc.placer.setCPUs(ctx, tx, &in, g, may, on); err != nil {
-				return false, errors.Join(err, rc.pins.recordCores(&in.Instance, ownCores{asked: cores.asked, why: format.OneLine(err), divided: true}))
+				return false, errors.Join(err, rc.pins.recordCores(&in.Instance, coreAllocation{requested: cores.requested, why: format.OneLine(err), divided: true}))
 			}
 		}
 	}
@@ -225,10 +225,10 @@ func (rc *reconciler) writeShare(ctx context.Context, h *tracked, snap *state.Sn
 	return wrote, rc.pins.recordCores(&in.Instance, cores)
 }
 
-// keepsList records the core allocation of an instance whose cpuset the agent must not write. The caller
+// recordUnmanaged records the core allocation of an instance whose cpuset the agent must not write. The caller
 // holds the node lock.
-func (rc *reconciler) keepsList(in *state.InstanceStatus, why string) error {
-	c, err := rc.cpus.coresOfOthers(in)
+func (rc *reconciler) recordUnmanaged(in *state.InstanceStatus, why string) error {
+	c, err := rc.cpus.unmanagedCores(in)
 	if err != nil {
 		return err
 	}

@@ -78,7 +78,7 @@ func TestAMoveThatGoesOnIsOneAndNoneIsNone(t *testing.T) {
 			m, err := b.a.migrations.begin(&b.in, numa.NewCPUSet(1))
 			require.NoError(t, err)
 			m.all.Store(bytes)
-			m.back.Store(back)
+			m.rollingBack.Store(back)
 			b.goes(time.Minute, 0)
 			b.a.migrations.finish(&b.in, m)
 			return b.goes(time.Second, 0)

@@ -64,7 +64,7 @@ type Manager struct {
 func New(c Config) *Manager {
 	assignments, pins, moves := c.Store.assignments, c.Store.pins, c.Store.moves
 	migrations := newMigrations(assignments)
-	tracker := &tracker{watcher: c.Watcher, held: map[string]*tracked{}}
+	tracker := &tracker{watcher: c.Watcher, byInstance: map[string]*tracked{}}
 	migrator := &migrator{
 		host: c.Host, snapshots: c.Snapshots, writer: c.Writer, migrations: migrations, log: c.Log,
 		huge: pages.Huge,
@@ -137,7 +137,7 @@ func (st *Store) MoveOrder(in *state.InstanceStatus) int {
 	now := time.Now()
 	_, quiet := st.profiles.Book().QuietFrom(in.ID, now)
 	switch {
-	case !quiet, st.assignments.whyImmovable(in) != "", st.moves.last.Load().rests(in.ID, now) != "":
+	case !quiet, st.assignments.whyImmovable(in) != "", st.moves.last.Load().cooldown(in.ID, now) != "":
 		return 2
 	case in.Declared.Role == state.RolePrimary:
 		return 1

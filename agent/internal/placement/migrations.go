@@ -17,8 +17,8 @@ import (
 
 // Causes for canceling a migration.
 var (
-	errGivenBack = errors.New("the instance was unpinned during the migration")
-	errStopping  = errors.New("the agent is shutting down; the migration resumes after it restarts")
+	errUnpinned = errors.New("the instance was unpinned during the migration")
+	errStopping = errors.New("the agent is shutting down; the migration resumes after it restarts")
 )
 
 // migration is the migration of one instance's memory to one or more NUMA nodes.
@@ -29,15 +29,15 @@ type migration struct {
 	done  chan struct{}
 	// The total bytes to migrate, and the bytes that remain.
 	all, left atomic.Int64
-	// back is set while the migration is rolled back because the target nodes are full.
-	back atomic.Bool
+	// rollingBack is set while the migration is rolled back because the target nodes are full.
+	rollingBack atomic.Bool
 }
 
 func (m *migration) moved() int64 { return max(0, m.all.Load()-m.left.Load()) }
 
 // String describes the progress in steps of 10%, to avoid frequent status updates.
 func (m *migration) String() string {
-	if m.back.Load() {
+	if m.rollingBack.Load() {
 		are := "is"
 		if m.nodes.Len() > 1 {
 			are = "are"
@@ -95,8 +95,8 @@ func (ms *migrations) finish(in *state.Instance, m *migration) {
 	defer ms.mu.Unlock()
 	delete(ms.by, in.Cgroup.ID)
 	if f := ms.impacts[in.Cgroup.ID]; f != nil {
-		f.Ended, f.came = time.Now(), f.came || m.all.Load() >= noMove
-		if !f.came || m.back.Load() || context.Cause(m.ctx) == errGivenBack { // the instance did not move
+		f.Ended, f.moved = time.Now(), f.moved || m.all.Load() >= minReportedBytes
+		if !f.moved || m.rollingBack.Load() || context.Cause(m.ctx) == errUnpinned { // the instance did not move
 			delete(ms.impacts, in.Cgroup.ID)
 		}
 	}
@@ -124,7 +124,7 @@ func (ms *migrations) interrupt(ctx context.Context, in *state.Instance) {
 	if m == nil {
 		return
 	}
-	m.stop(errGivenBack)
+	m.stop(errUnpinned)
 	select {
 	case <-m.done:
 	case <-ctx.Done():
@@ -132,34 +132,34 @@ func (ms *migrations) interrupt(ctx context.Context, in *state.Instance) {
 }
 
 const (
-	// around is how long statement latency is measured before and after a migration.
-	around = time.Minute
-	// noMove is the size in bytes below which a migration is not reported.
-	noMove = 1 << 20
+	// impactWindow is how long statement latency is measured before and after a migration.
+	impactWindow = time.Minute
+	// minReportedBytes is the size in bytes below which a migration is not reported.
+	minReportedBytes = 1 << 20
 )
 
 // impact measures statement latency before, during and after a migration.
 type impact struct {
 	state.LastMove
-	// heard is the start time of the last history step that was added.
-	heard time.Time
-	// came is set if memory has moved.
-	came bool
+	// lastStep is the start time of the last history step that was added.
+	lastStep time.Time
+	// moved is set if memory has moved.
+	moved bool
 }
 
 func newImpact(to numa.CPUSet, now time.Time) *impact {
-	return &impact{LastMove: state.LastMove{To: to.String(), Began: now}, heard: now.Add(-around)}
+	return &impact{LastMove: state.LastMove{To: to.String(), Began: now}, lastStep: now.Add(-impactWindow)}
 }
 
 // add adds one step of the instance's history. A step that overlaps the migration counts as During.
 func (f *impact) add(s *trend.Summary) {
-	f.heard = s.Start
+	f.lastStep = s.Start
 	when := &f.During
 	switch {
 	case !s.End().After(f.Began):
 		when = &f.Before
 	case f.Ended.IsZero() || s.Start.Before(f.Ended):
-	case s.End().Sub(f.Ended) <= around:
+	case s.End().Sub(f.Ended) <= impactWindow:
 		when = &f.After
 	default:
 		return

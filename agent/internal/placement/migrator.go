@@ -37,28 +37,28 @@ type migrator struct {
 }
 
 const (
-	// passes is the maximum number of passes over the memory. A page that is busy in one pass can often
+	// maxPasses is the maximum number of passes over the memory. A page that is busy in one pass can often
 	// move in the next.
-	passes = 3
-	// trifle is the fraction of an instance's memory that can remain without another pass, up to atOnce
+	maxPasses = 3
+	// negligibleShare is the fraction of an instance's memory that can remain without another pass, up to maxSyncBytes
 	// bytes.
-	trifle = 0.005
-	// atOnce is how much memory can remain on the old nodes when they are removed from cpuset.mems. The
+	negligibleShare = 0.005
+	// maxSyncBytes is how much memory can remain on the old nodes when they are removed from cpuset.mems. The
 	// kernel moves it synchronously, which blocks cgroup creation and container starts on the whole
 	// machine.
-	atOnce = 64 << 20
-	// reserve is the memory that must stay available on a target node, or 1% of its memory if that is
+	maxSyncBytes = 64 << 20
+	// minFreeBytes is the memory that must stay available on a target node, or 1% of its memory if that is
 	// more.
-	reserve = 128 << 20
-	// glance is the interval between checks of the progress and the free memory.
-	glance = 200 * time.Millisecond
+	minFreeBytes = 128 << 20
+	// progressInterval is the interval between checks of the progress and the free memory.
+	progressInterval = 200 * time.Millisecond
 )
 
 // migrate moves an instance's memory to the nodes of m in small batches, each to the node with the most
 // available memory. It stops no process and holds no lock. It returns the bytes that could not move,
 // such as pages under I/O.
 func (mg *migrator) migrate(in *state.Instance, g *cgroup.Group, m *migration) (left int64, err error) {
-	if left, _, err = mg.elsewhere(g, m.nodes); err != nil {
+	if left, _, err = mg.remoteMemory(g, m.nodes); err != nil {
 		return 0, err
 	}
 	m.all.CompareAndSwap(0, left)
@@ -67,11 +67,11 @@ func (mg *migrator) migrate(in *state.Instance, g *cgroup.Group, m *migration) (
 	var looked time.Time
 	mover := pages.Mover{ProcRoot: mg.host.ProcRoot(), To: m.nodes.First(), Home: m.nodes.List()}
 	mover.Before = func(ctx context.Context) error {
-		if time.Since(looked) > glance {
-			if now, _, err := mg.elsewhere(g, m.nodes); err == nil { // errors are reported after the pass
+		if time.Since(looked) > progressInterval {
+			if now, _, err := mg.remoteMemory(g, m.nodes); err == nil { // errors are reported after the pass
 				m.left.Store(now)
 			}
-			to, err := mg.roomiest(m.nodes, 0)
+			to, err := mg.mostAvailableNode(m.nodes, 0)
 			if err != nil {
 				return err
 			}
@@ -80,7 +80,7 @@ func (mg *migrator) migrate(in *state.Instance, g *cgroup.Group, m *migration) (
 		c.Wait(ctx)
 		return nil
 	}
-	for range passes {
+	for range maxPasses {
 		pids, perr := g.Procs()
 		if perr != nil {
 			return left, fmt.Errorf("list processes: %w", perr)
@@ -89,7 +89,7 @@ func (mg *migrator) migrate(in *state.Instance, g *cgroup.Group, m *migration) (
 		stuck, err = mover.Move(m.ctx, pids)
 		var all int64
 		var serr error
-		if left, all, serr = mg.elsewhere(g, m.nodes); serr != nil {
+		if left, all, serr = mg.remoteMemory(g, m.nodes); serr != nil {
 			return left, errors.Join(err, serr)
 		}
 		m.left.Store(left)
@@ -98,19 +98,19 @@ func (mg *migrator) migrate(in *state.Instance, g *cgroup.Group, m *migration) (
 		switch {
 		case errors.Is(err, pages.ErrFull), m.ctx.Err() != nil:
 			return left, err
-		case left <= atOnce && float64(left) <= trifle*float64(all) && (err == nil || mg.host.Cgroups().Version() == 2):
+		case left <= maxSyncBytes && float64(left) <= negligibleShare*float64(all) && (err == nil || mg.host.Cgroups().Version() == 2):
 			return left, nil // ignore any error, because almost nothing remains
 		}
 	}
 	return left, err
 }
 
-// roomiest returns the node with the most available memory. It returns pages.ErrFull if the additional
+// mostAvailableNode returns the node with the most available memory. It returns pages.ErrFull if the additional
 // bytes do not fit on all nodes combined.
-func (mg *migrator) roomiest(nodes numa.CPUSet, more int64) (node int, err error) {
+func (mg *migrator) mostAvailableNode(nodes numa.CPUSet, more int64) (node int, err error) {
 	most := int64(math.MinInt64)
 	for _, n := range nodes.List() {
-		room, kept, err := mg.room(n)
+		room, kept, err := mg.availableMemory(n)
 		if err != nil {
 			return 0, err
 		}
@@ -120,22 +120,22 @@ func (mg *migrator) roomiest(nodes numa.CPUSet, more int64) (node int, err error
 		}
 		more -= max(0, spare)
 	}
-	return node, mg.roomOn(node, max(0, more))
+	return node, mg.checkNodeMemory(node, max(0, more))
 }
 
-// roomOn returns pages.ErrFull if the additional bytes would leave the node with too little free memory
+// checkNodeMemory returns pages.ErrFull if the additional bytes would leave the node with too little free memory
 // and page cache. A migration must not stall the allocations of other workloads.
-func (mg *migrator) roomOn(node int, more int64) error {
-	room, kept, err := mg.room(node)
+func (mg *migrator) checkNodeMemory(node int, more int64) error {
+	room, kept, err := mg.availableMemory(node)
 	if err == nil && room-more < kept {
 		err = fmt.Errorf("only %dMi would remain free on node %d: %w", max(0, room-more)>>20, node, pages.ErrFull)
 	}
 	return err
 }
 
-// room returns a node's available memory (free memory plus page cache), and how much of it must stay
+// availableMemory returns a node's available memory (free memory plus page cache), and how much of it must stay
 // available.
-func (mg *migrator) room(node int) (room, kept int64, err error) {
+func (mg *migrator) availableMemory(node int) (room, kept int64, err error) {
 	b, err := os.ReadFile(filepath.Join(mg.host.SysRoot(), fmt.Sprintf("devices/system/node/node%d/meminfo", node)))
 	if err != nil {
 		return 0, 0, fmt.Errorf("read memory of node %d: %w", node, err)
@@ -157,13 +157,13 @@ func (mg *migrator) room(node int) (room, kept int64, err error) {
 			room += kib << 10
 		}
 	}
-	return room, max(reserve, total/100), nil
+	return room, max(minFreeBytes, total/100), nil
 }
 
-// elsewhere returns a cgroup's memory outside the given nodes, and its total memory. On cgroup v1 the
+// remoteMemory returns a cgroup's memory outside the given nodes, and its total memory. On cgroup v1 the
 // first result is 0, because the counters include page cache, which does not migrate. Callers rely on
 // the count of pages.Mover there.
-func (mg *migrator) elsewhere(g *cgroup.Group, nodes numa.CPUSet) (stray, all int64, err error) {
+func (mg *migrator) remoteMemory(g *cgroup.Group, nodes numa.CPUSet) (stray, all int64, err error) {
 	stat, err := g.Stat()
 	if err != nil {
 		return 0, 0, fmt.Errorf("read back memory: %w", err)
@@ -183,8 +183,8 @@ func (mg *migrator) migrateRemainder(in *state.InstanceStatus, nodes numa.CPUSet
 	if err != nil {
 		return err
 	}
-	left, all, err := mg.elsewhere(g, nodes)
-	if err != nil || float64(left) <= trifle*float64(all) {
+	left, all, err := mg.remoteMemory(g, nodes)
+	if err != nil || float64(left) <= negligibleShare*float64(all) {
 		return err
 	}
 	m, err := mg.startMove(&in.Instance, nodes.List()...)
@@ -206,8 +206,8 @@ func (mg *migrator) startMove(in *state.Instance, nodes ...int) (*migration, err
 	return mg.migrations.begin(in, numa.NewCPUSet(nodes...))
 }
 
-// otherThan returns the bytes of memory outside the given nodes.
-func otherThan(nodes []int, r state.Resources) int64 {
+// bytesOutside returns the bytes of memory outside the given nodes.
+func bytesOutside(nodes []int, r state.Resources) int64 {
 	var sum int64
 	for n, bytes := range r.NodeBytes {
 		if !slices.Contains(nodes, n) {
@@ -217,23 +217,23 @@ func otherThan(nodes []int, r state.Resources) int64 {
 	return sum
 }
 
-// small reports whether a pin can skip the batched migration, because the kernel would move at most
-// atOnce bytes. It checks mapped files and huge pages per process, because cgroups do not count them by
+// canSkipMigration reports whether a pin can skip the batched migration, because the kernel would move at most
+// maxSyncBytes bytes. It checks mapped files and huge pages per process, because cgroups do not count them by
 // node.
 //
 // An instance that loses no node needs no migration, even if its nodes are full. The exception is a
 // repeated manual pin to one node, which moves leftover pages.
-func (mg *migrator) small(p *pinning) bool {
-	had, err := numa.ParseCPUSet(p.had)
-	if err == nil && had.Len() > 0 && had.Minus(p.migration.nodes).Len() == 0 && (p.migration.nodes.Len() > 1 || !p.byHand && mg.host.Cgroups().Version() == 2) {
+func (mg *migrator) canSkipMigration(p *pinning) bool {
+	had, err := numa.ParseCPUSet(p.previousMems)
+	if err == nil && had.Len() > 0 && had.Minus(p.migration.nodes).Len() == 0 && (p.migration.nodes.Len() > 1 || !p.manual && mg.host.Cgroups().Version() == 2) {
 		return true
 	}
 	pids, err := p.group.Procs()
-	if err != nil || mg.host.Cgroups().Version() == 1 || p.migration.all.Load() > atOnce {
+	if err != nil || mg.host.Cgroups().Version() == 1 || p.migration.all.Load() > maxSyncBytes {
 		return false
 	}
 	for _, pid := range pids {
-		if n, err := mg.host.ProcessBytes(pid, "RssFile:", "HugetlbPages:"); err != nil || n > atOnce {
+		if n, err := mg.host.ProcessBytes(pid, "RssFile:", "HugetlbPages:"); err != nil || n > maxSyncBytes {
 			return false
 		}
 	}
@@ -242,8 +242,8 @@ func (mg *migrator) small(p *pinning) bool {
 
 // sweep migrates the pages that remain after cpuset.mems was narrowed, and adds the final state to out.
 func (mg *migrator) sweep(p *pinning, out *writer.Outcome) error {
-	left, all, err := mg.elsewhere(p.group, p.migration.nodes)
-	if err == nil && float64(left) > trifle*float64(all) {
+	left, all, err := mg.remoteMemory(p.group, p.migration.nodes)
+	if err == nil && float64(left) > negligibleShare*float64(all) {
 		_, err = mg.migrate(&p.in.Instance, p.group, p.migration)
 	}
 	if err != nil {
@@ -252,31 +252,31 @@ func (mg *migrator) sweep(p *pinning, out *writer.Outcome) error {
 	if out.Resources, err = mg.host.Stat(&p.in.Instance); err != nil {
 		return fmt.Errorf("read back %q: %w", p.in.ID, err)
 	}
-	stays := otherThan(p.migration.nodes.List(), out.Resources)
+	stays := bytesOutside(p.migration.nodes.List(), out.Resources)
 	out.Reasons = append(out.Reasons, fmt.Sprintf("%dMi of memory migrated", max(0, p.migration.all.Load()-stays)>>20))
-	if stays > 1<<20 && float64(stays) > trifle*float64(all) {
+	if stays > 1<<20 && float64(stays) > negligibleShare*float64(all) {
 		out.Reasons = append(out.Reasons, fmt.Sprintf("%dMi could not be migrated and remains on other nodes", stays>>20))
 	}
 	return nil
 }
 
-// hasRoom returns pages.ErrFull if the nodes cannot hold the additional bytes plus the instance's huge
+// checkCapacity returns pages.ErrFull if the nodes cannot hold the additional bytes plus the instance's huge
 // pages, which cgroup usage does not include.
-func (mg *migrator) hasRoom(g *cgroup.Group, to numa.CPUSet, more int64) error {
-	huge, err := mg.hugeToMake(g, to)
-	if err != nil || more+huge <= atOnce {
+func (mg *migrator) checkCapacity(g *cgroup.Group, to numa.CPUSet, more int64) error {
+	huge, err := mg.hugePagesNeeded(g, to)
+	if err != nil || more+huge <= maxSyncBytes {
 		return err
 	}
-	if _, err = mg.roomiest(to, more+huge); err != nil && huge > 0 {
+	if _, err = mg.mostAvailableNode(to, more+huge); err != nil && huge > 0 {
 		err = fmt.Errorf("%s would need %dMi of huge pages in addition to its free ones: %w", format.Nodes(to), huge>>20, err)
 	}
 	return err
 }
 
-// hugeToMake returns the bytes of huge pages that the target nodes must allocate for a migration, beyond
+// hugePagesNeeded returns the bytes of huge pages that the target nodes must allocate for a migration, beyond
 // their free huge pages. The kernel allocates them and frees the source pages (alloc_migrate_huge_page
 // in mm/hugetlb.c). It cannot do that for 1 GiB pages.
-func (mg *migrator) hugeToMake(g *cgroup.Group, to numa.CPUSet) (int64, error) {
+func (mg *migrator) hugePagesNeeded(g *cgroup.Group, to numa.CPUSet) (int64, error) {
 	on, err := mg.hugePages(g)
 	if err != nil || len(on) == 0 {
 		return 0, err
@@ -285,7 +285,7 @@ func (mg *migrator) hugeToMake(g *cgroup.Group, to numa.CPUSet) (int64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("read topology: %w", err)
 	}
-	missing := otherThan(to.List(), state.Resources{NodeBytes: on})
+	missing := bytesOutside(to.List(), state.Resources{NodeBytes: on})
 	for _, n := range t.Nodes {
 		for size, pages := range n.HugePages {
 			if to.Contains(n.ID) {

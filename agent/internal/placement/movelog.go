@@ -22,12 +22,12 @@ const (
 	// MovesFile is the state file of the last rebalancing move and of failed moves. It preserves their
 	// cooldowns across agent restarts.
 	MovesFile = "moved.json"
-	// betweenMoves is the minimum interval between two moves on a node.
-	betweenMoves = time.Hour
-	// restsFirst is an instance's cooldown after one failed move, and restsLater after repeated
+	// minMoveInterval is the minimum interval between two moves on a node.
+	minMoveInterval = time.Hour
+	// firstCooldown is an instance's cooldown after one failed move, and repeatCooldown after repeated
 	// failures.
-	restsFirst = 24 * time.Hour
-	restsLater = 7 * restsFirst
+	firstCooldown  = 24 * time.Hour
+	repeatCooldown = 7 * firstCooldown
 )
 
 // moveRecord is the content of MovesFile. A stored record is never modified, only replaced.
@@ -62,11 +62,11 @@ type failure struct {
 	Why   string    `json:"why"`
 }
 
-// rests describes an instance's cooldown after a failed move, or returns "" if it can move.
-func (m *moveRecord) rests(id string, now time.Time) string {
-	f, pause := m.Failed[id], restsFirst
+// cooldown describes an instance's cooldown after a failed move, or returns "" if it can move.
+func (m *moveRecord) cooldown(id string, now time.Time) string {
+	f, pause := m.Failed[id], firstCooldown
 	if f.Times > 1 {
-		pause = restsLater
+		pause = repeatCooldown
 	}
 	// Use the absolute value, so that setting the clock back cannot extend the cooldown without bound.
 	if now.Sub(f.Last).Abs() >= pause {
@@ -117,7 +117,7 @@ func (ml *moveLog) end(id string, why error) {
 	}
 	failed := map[string]failure{}
 	for other, f := range m.Failed {
-		if now.Sub(f.Last).Abs() < 2*restsLater {
+		if now.Sub(f.Last).Abs() < 2*repeatCooldown {
 			failed[other] = f
 		}
 	}
@@ -135,7 +135,7 @@ func (ml *moveLog) end(id string, why error) {
 
 // recordPace saves the rate of a migration, to estimate the duration of the next one.
 func (ml *moveLog) recordPace(bytes int64, took time.Duration) {
-	if bytes < atOnce || took <= 0 {
+	if bytes < maxSyncBytes || took <= 0 {
 		return
 	}
 	tx := ml.writer.Lock()

@@ -127,7 +127,7 @@ func TestAnInstanceOnSeveralNodesStaysThereUntilItOutgrowsThem(t *testing.T) {
 	require.Equal(t, []int{2, 3}, turn(t, a).Placement.Nodes(), "back to where its memory is")
 	f.SetCPULimit(t, 6)
 	require.Equal(t, []int{0, 2, 3}, turn(t, a).Placement.Nodes())
-	require.Equal(t, 1, a.tracker.held["/db/orders"].conflict.Count(), "that it grew is nobody's writing")
+	require.Equal(t, 1, a.tracker.byInstance["/db/orders"].conflict.Count(), "that it grew is nobody's writing")
 	f.SetCPULimit(t, 2)
 	require.Equal(t, []int{0, 2, 3}, turn(t, a).Placement.Nodes())
 	require.Equal(t, 2, places)
@@ -305,18 +305,18 @@ func TestMemoryFollowsToTheNodeWithTheMostRoom(t *testing.T) {
 	for n, mib := range []int{300, 1000, 600, 100} {
 		f.SetFree(t, n, mib)
 	}
-	to, err := a.migrator.roomiest(numa.NewCPUSet(0, 1, 2, 3), 0)
+	to, err := a.migrator.mostAvailableNode(numa.NewCPUSet(0, 1, 2, 3), 0)
 	require.NoError(t, err)
 	require.Equal(t, 1, to)
-	to, err = a.migrator.roomiest(numa.NewCPUSet(0, 2), 0)
+	to, err = a.migrator.mostAvailableNode(numa.NewCPUSet(0, 2), 0)
 	require.NoError(t, err)
 	require.Equal(t, 2, to)
 	// Each keeps 128 MiB free.
-	_, err = a.migrator.roomiest(numa.NewCPUSet(0, 2, 3), (300-128+600-128)<<20)
+	_, err = a.migrator.mostAvailableNode(numa.NewCPUSet(0, 2, 3), (300-128+600-128)<<20)
 	require.NoError(t, err)
-	_, err = a.migrator.roomiest(numa.NewCPUSet(0, 2, 3), (300-128+600-128+1)<<20)
+	_, err = a.migrator.mostAvailableNode(numa.NewCPUSet(0, 2, 3), (300-128+600-128+1)<<20)
 	require.ErrorIs(t, err, pages.ErrFull)
-	_, err = a.migrator.roomiest(numa.NewCPUSet(3), 0)
+	_, err = a.migrator.mostAvailableNode(numa.NewCPUSet(3), 0)
 	require.ErrorIs(t, err, pages.ErrFull)
 }
 
@@ -346,11 +346,11 @@ func TestMoreNodesThanBeforeLeaveNothingToFollow(t *testing.T) {
 	require.NoError(t, err)
 	nodetest.Write(t, filepath.Join(f.Root, "proc/4242/status"), "RssFile:\t900000 kB\n")
 	for had, small := range map[string]bool{"0": true, "0-1": true, "0,2": false} {
-		p := pinning{group: group, had: had, migration: &migration{nodes: numa.NewCPUSet(0, 1)}}
-		require.Equal(t, small, a.migrator.small(&p), had)
+		p := pinning{group: group, previousMems: had, migration: &migration{nodes: numa.NewCPUSet(0, 1)}}
+		require.Equal(t, small, a.migrator.canSkipMigration(&p), had)
 	}
 	for _, byHand := range []bool{false, true} {
-		p := pinning{group: group, had: "1", byHand: byHand, migration: &migration{nodes: numa.NewCPUSet(1)}}
-		require.Equal(t, !byHand, a.migrator.small(&p), "other CPUs of its node")
+		p := pinning{group: group, previousMems: "1", manual: byHand, migration: &migration{nodes: numa.NewCPUSet(1)}}
+		require.Equal(t, !byHand, a.migrator.canSkipMigration(&p), "other CPUs of its node")
 	}
 }

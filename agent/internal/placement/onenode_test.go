@@ -233,7 +233,7 @@ func TestOnOneNodeAListThatSomebodyChoseStays(t *testing.T) {
 	m.settles("orders", "4-5", "ledger", "1-2")
 	nodetest.Write(t, m.file("orders", "cpuset.cpus"), "6\n")
 	m.settles("orders", "6", "ledger", "1-2")
-	require.Equal(t, othersList, m.status("orders").CoresErr)
+	require.Equal(t, reasonUnmanagedCpuset, m.status("orders").CoresErr)
 }
 
 func TestOnOneNodeCoresAreOfThoseThatTheKubeletShares(t *testing.T) {

@@ -216,7 +216,7 @@ func TestGivingAllNodesBackEndsAPin(t *testing.T) {
 	}, time.Minute, time.Millisecond)
 	out, err := a.Place(t.Context(), "large", "", nil, Options{Everywhere: true})
 	require.NoError(t, err)
-	require.ErrorIs(t, <-done, errGivenBack)
+	require.ErrorIs(t, <-done, errUnpinned)
 	require.Equal(t, []string{"0-1", "0-1"}, []string{out.Resources.CPUs, out.Resources.MemoryNodes})
 	require.Positive(t, onNode(t, &in, 0))
 	_, unfinished := a.assignments.unfinished(in.Cgroup.ID)
@@ -224,7 +224,7 @@ func TestGivingAllNodesBackEndsAPin(t *testing.T) {
 }
 
 func TestPagesThatCannotMoveLeaveAnInstanceOnBothNodes(t *testing.T) {
-	const size = atOnce + 16<<20
+	const size = maxSyncBytes + 16<<20
 	in := holding(t, "large", 1)
 	// This process is one of the instance's meanwhile, and has that memory on node 0.
 	home := "/sys/fs/cgroup" + strings.TrimPrefix(nodetest.Read(t, "/proc/self/cgroup"), "0::")
@@ -251,7 +251,7 @@ func TestPagesThatCannotMoveLeaveAnInstanceOnBothNodes(t *testing.T) {
 	require.ErrorIs(t, err, errInUse)
 	require.ErrorContains(t, err, "Mi of its memory has not migrated to node 1")
 	require.Equal(t, "0-1", nodetest.Read(t, filepath.Join(in.ID, "cpuset.mems.effective")))
-	require.Greater(t, onNode(t, &in, 0), int64(atOnce))
+	require.Greater(t, onNode(t, &in, 0), int64(maxSyncBytes))
 
 	release()
 	_, err = a.Place(t.Context(), "large", "", new(1), Options{})
@@ -309,7 +309,7 @@ func TestANodePoolHasMemoryMove(t *testing.T) {
 	a := pinnerOf(t, pinConfig(t), large, small)
 	total := a.Snapshot().Nodes[0].TotalBytes
 	for _, in := range []*state.Instance{&large, &small} {
-		_, err := a.Place(t.Context(), in.Name, "", new(0), Options{held: true})
+		_, err := a.Place(t.Context(), in.Name, "", new(0), Options{byReconciler: true})
 		require.NoError(t, err)
 		require.NoError(t, os.WriteFile(filepath.Join(in.ID, "memory.max"), []byte(strconv.FormatInt(total/10*3, 10)), 0))
 	}

@@ -45,7 +45,7 @@ type pin struct {
 	Home []int `json:"home,omitempty"`
 	// On lists the nodes of the last completed pin. A restarted container returns to them.
 	On []int `json:"on,omitempty"`
-	// Gone is when the container was first found missing. The record is kept for comesBackWithin after
+	// Gone is when the container was first found missing. The record is kept for pinRetention after
 	// that.
 	Gone time.Time `json:"gone,omitzero"`
 	// Before holds the bytes on each NUMA node at the start of the migration. If the target fills up,
@@ -72,18 +72,18 @@ func (p *pin) setGoal(nodes numa.CPUSet) {
 	}
 }
 
-// comesTo returns the most recently requested nodes, to which a restarted container returns.
-func (p *pin) comesTo() numa.CPUSet {
+// requestedNodes returns the most recently requested nodes, to which a restarted container returns.
+func (p *pin) requestedNodes() numa.CPUSet {
 	if goal := p.goal(); goal.Len() > 0 {
 		return goal
 	}
 	return numa.NewCPUSet(p.On...)
 }
 
-// findOn fills in a missing On from the current cpuset, and reports whether it did. On is missing in
+// inferNodes fills in a missing On from the current cpuset, and reports whether it did. On is missing in
 // records of older releases, and for containers that were created with their placement.
-func (p *pin) findOn() bool {
-	if p.comesTo().Len() > 0 {
+func (p *pin) inferNodes() bool {
+	if p.requestedNodes().Len() > 0 {
 		return false
 	}
 	for _, f := range p.Files {
@@ -95,11 +95,11 @@ func (p *pin) findOn() bool {
 	return len(p.On) > 0
 }
 
-// migratesAgain returns the write that restores cpuset.memory_migrate to its original value. Apply it
+// restoreMemoryMigrate returns the write that restores cpuset.memory_migrate to its original value. Apply it
 // after all other writes.
-func (p *pin) migratesAgain() []change.FileChange {
+func (p *pin) restoreMemoryMigrate() []change.FileChange {
 	for _, f := range p.Files {
-		if now, err := f.read(); filepath.Base(f.Path) == migrates && err == nil && now == f.New {
+		if now, err := f.read(); filepath.Base(f.Path) == memoryMigrateFile && err == nil && now == f.New {
 			return []change.FileChange{{Path: f.Path, CgroupID: f.CgroupID, New: f.Old}}
 		}
 	}
@@ -163,9 +163,9 @@ func (f *pinFile) widened(now string) bool {
 	return false
 }
 
-// without reports whether now is the pinned list minus offline CPUs. Those are also missing from the
+// lacksOnlyOffline reports whether now is the pinned list minus offline CPUs. Those are also missing from the
 // parent cgroup, unlike CPUs that another process removed.
-func (f *pinFile) without(now string, above numa.CPUSet) bool {
+func (f *pinFile) lacksOnlyOffline(now string, above numa.CPUSet) bool {
 	wrote, err := numa.ParseCPUSet(f.New)
 	left := wrote.Intersect(above)
 	return err == nil && left.Len() > 0 && host.SameList(now, left.String())

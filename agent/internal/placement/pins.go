@@ -40,13 +40,13 @@ type pinStore struct {
 // maxPins is the maximum number of records in PinsFile.
 const maxPins = 1024
 
-// comesBackWithin is how long the pin of an exited container is remembered. The kubelet's restart
+// pinRetention is how long the pin of an exited container is remembered. The kubelet's restart
 // backoff is up to five minutes.
-const comesBackWithin = 15 * time.Minute
+const pinRetention = 15 * time.Minute
 
-// migrates is the cgroup v1 file that makes the kernel move pages when cpuset.mems changes. The agent
+// memoryMigrateFile is the cgroup v1 file that makes the kernel move pages when cpuset.mems changes. The agent
 // disables it and moves the pages itself.
-const migrates = "cpuset.memory_migrate"
+const memoryMigrateFile = "cpuset.memory_migrate"
 
 // readPins returns the records of a state directory, the oldest first.
 func readPins(dir string) ([]pin, error) {
@@ -88,7 +88,7 @@ func (ps *pinStore) record(in *state.Instance, files []change.FileChange, byHand
 		ps.assignments.setManual(in.Cgroup.ID, true)
 	}
 	for _, c := range files {
-		if name := filepath.Base(c.Path); name != "cpuset.cpus" && name != "cpuset.mems" && name != migrates {
+		if name := filepath.Base(c.Path); name != "cpuset.cpus" && name != "cpuset.mems" && name != memoryMigrateFile {
 			continue
 		}
 		if err := pins[i].add(c); err != nil {
@@ -119,7 +119,7 @@ func (ps *pinStore) recordLists(in *state.Instance, back []change.FileChange) er
 		}
 		pins[i].Files = append(pins[i].Files, f)
 	}
-	pins[i].findOn()
+	pins[i].inferNodes()
 	return ps.save(pins)
 }
 
@@ -164,7 +164,7 @@ func (ps *pinStore) pinsWith(in *state.Instance) (pins []pin, i int, err error) 
 		}
 	}
 	pins = slices.DeleteFunc(pins, func(p pin) bool {
-		return !p.Gone.IsZero() && (p.comesTo().Len() == 0 || len(pins) >= maxPins || time.Since(p.Gone) > comesBackWithin || wasPinOf(&p, in))
+		return !p.Gone.IsZero() && (p.requestedNodes().Len() == 0 || len(pins) >= maxPins || time.Since(p.Gone) > pinRetention || wasPinOf(&p, in))
 	})
 	if i = slices.IndexFunc(pins, func(p pin) bool { return isPinOf(&p, in) }); i >= 0 {
 		return pins, i, nil
@@ -173,7 +173,7 @@ func (ps *pinStore) pinsWith(in *state.Instance) (pins []pin, i int, err error) 
 		return nil, 0, fmt.Errorf("%s has reached its maximum of %d pinned cgroups: unpin some instances first", filepath.Join(ps.host.StateDir(), PinsFile), len(pins))
 	}
 	ps.assignments.setManual(in.Cgroup.ID, byHand)
-	ps.assignments.setCores(in.Cgroup.ID, ownCores{asked: cores})
+	ps.assignments.setCores(in.Cgroup.ID, coreAllocation{requested: cores})
 	return append(pins, pin{Instance: in.ID, Cgroup: in.Cgroup, BootID: ps.host.BootID(), Since: time.Now(), ByHand: byHand, Cores: cores}), len(pins), nil
 }
 
@@ -236,8 +236,8 @@ func (ps *pinStore) load() {
 		ps.assignments.setGoal(p.Cgroup.ID, p.goal())
 		ps.assignments.setManual(p.Cgroup.ID, p.ByHand)
 		ps.assignments.setHome(p.Cgroup.ID, numa.NewCPUSet(p.Home...))
-		ps.assignments.setCores(p.Cgroup.ID, ownCores{asked: p.Cores, cpus: numa.NewCPUSet(p.Own...), divided: p.Divided})
-		found = p.findOn() || found
+		ps.assignments.setCores(p.Cgroup.ID, coreAllocation{requested: p.Cores, cpus: numa.NewCPUSet(p.Own...), divided: p.Divided})
+		found = p.inferNodes() || found
 	}
 	if !found {
 		return
@@ -252,7 +252,7 @@ func (ps *pinStore) forget(in *state.Instance) error {
 	ps.assignments.setGoal(in.Cgroup.ID, numa.CPUSet{})
 	ps.assignments.setManual(in.Cgroup.ID, false)
 	ps.assignments.setHome(in.Cgroup.ID, numa.CPUSet{})
-	ps.assignments.setCores(in.Cgroup.ID, ownCores{})
+	ps.assignments.setCores(in.Cgroup.ID, coreAllocation{})
 	ps.runtime.Noted(containerOf(in))
 	pins, err := readPins(ps.host.StateDir())
 	if err != nil {
@@ -299,8 +299,8 @@ func (ps *pinStore) recordMigrated(in *state.Instance, nodes numa.CPUSet) error 
 }
 
 // recordCores saves an instance's core allocation before it is applied. The caller holds the node lock.
-func (ps *pinStore) recordCores(in *state.Instance, c ownCores) error {
-	if was := ps.assignments.coresOf(in.Cgroup.ID); was.asked == c.asked && was.cpus.Equal(c.cpus) && was.divided == c.divided {
+func (ps *pinStore) recordCores(in *state.Instance, c coreAllocation) error {
+	if was := ps.assignments.coresOf(in.Cgroup.ID); was.requested == c.requested && was.cpus.Equal(c.cpus) && was.divided == c.divided {
 		ps.assignments.setCores(in.Cgroup.ID, c)
 		return nil
 	}
@@ -308,7 +308,7 @@ func (ps *pinStore) recordCores(in *state.Instance, c ownCores) error {
 	if err != nil {
 		return err
 	}
-	pins[i].Cores, pins[i].Own, pins[i].Divided = c.asked, c.cpus.List(), c.divided
+	pins[i].Cores, pins[i].Own, pins[i].Divided = c.requested, c.cpus.List(), c.divided
 	if err := ps.save(pins); err != nil {
 		return err
 	}
@@ -380,14 +380,14 @@ func (ps *pinStore) recordOffline(in *state.Instance) error {
 	if err != nil {
 		return err
 	}
-	above, err := cpusAbove(g)
+	above, err := parentCPUs(g)
 	if err != nil {
 		return err
 	}
 	for j := range pins[i].Files {
 		f := &pins[i].Files[j]
 		now, err := f.read()
-		if filepath.Base(f.Path) == "cpuset.cpus" && err == nil && !f.ours(now) && f.without(now, above) {
+		if filepath.Base(f.Path) == "cpuset.cpus" && err == nil && !f.ours(now) && f.lacksOnlyOffline(now, above) {
 			f.New = now
 			return ps.save(pins)
 		}
@@ -395,9 +395,9 @@ func (ps *pinStore) recordOffline(in *state.Instance) error {
 	return nil
 }
 
-// formerly returns the pin of an instance's previous container: its nodes, whether it was manual, and
+// previousPin returns the pin of an instance's previous container: its nodes, whether it was manual, and
 // its core mode. It returns no nodes once the current container has a pin.
-func (ps *pinStore) formerly(in *state.Instance) (on numa.CPUSet, byHand bool, cores numa.Cores) {
+func (ps *pinStore) previousPin(in *state.Instance) (on numa.CPUSet, byHand bool, cores numa.Cores) {
 	pins, err := readPins(ps.host.StateDir())
 	if err != nil { // saving the next pin reports this error
 		return on, false, cores
@@ -407,16 +407,16 @@ func (ps *pinStore) formerly(in *state.Instance) (on numa.CPUSet, byHand bool, c
 		case isPinOf(&p, in):
 			return numa.CPUSet{}, false, cores
 		case wasPinOf(&p, in) && p.BootID == ps.host.BootID():
-			on, byHand, cores = p.comesTo(), p.ByHand, p.Cores
+			on, byHand, cores = p.requestedNodes(), p.ByHand, p.Cores
 		}
 	}
 	return on, byHand, cores
 }
 
-// formerNode returns the node to which a restarted instance should return, or nil. With the Spread
+// previousNode returns the node to which a restarted instance should return, or nil. With the Spread
 // policy only a manual pin returns, because another member of the cluster may be on that node now.
-func (ps *pinStore) formerNode(in *state.InstanceStatus) *int {
-	on, byHand, _ := ps.formerly(&in.Instance)
+func (ps *pinStore) previousNode(in *state.InstanceStatus) *int {
+	on, byHand, _ := ps.previousPin(&in.Instance)
 	wants := host.Declared(in).NUMA
 	if on.Len() != 1 || wants == state.NUMAMinimalNodes || wants == state.NUMASpread && !byHand {
 		return nil

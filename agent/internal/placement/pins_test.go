@@ -38,7 +38,7 @@ func TestAPinWithNothingBeforeItGetsWhatTheCgroupAboveHas(t *testing.T) {
 	a := f.agent(t)
 	cpus := filepath.Join(f.Root, "cgroup/db/orders/cpuset.cpus")
 	nodetest.Write(t, cpus, "2-3\n")
-	files, err := a.restorer.planBack(in, []pinFile{{Path: cpus, CgroupID: in.Cgroup.ID, New: "2-3"}})
+	files, err := a.restorer.planRestore(in, []pinFile{{Path: cpus, CgroupID: in.Cgroup.ID, New: "2-3"}})
 	require.NoError(t, err)
 	require.Equal(t, []change.FileChange{{Path: cpus, CgroupID: in.Cgroup.ID}}, files)
 }

@@ -35,8 +35,8 @@ type Options struct {
 	// Cores requests dedicated cores (a numa.Cores value), or withdraws that request (CoresShared).
 	// If it is empty, the previous request stays.
 	Cores string
-	// held is set if the reconciler requests the pin, and not a user.
-	held bool
+	// byReconciler is set if the reconciler requests the pin, and not a user.
+	byReconciler bool
 	// rebalance marks a move for the NodePool.
 	rebalance bool
 }
@@ -75,7 +75,7 @@ func (pl *placer) Place(ctx context.Context, ref, policy string, node *int, o Op
 
 // enforce implements pinner.
 func (pl *placer) enforce(ctx context.Context, in *state.InstanceStatus, node *int) (result, error) {
-	return pl.place(ctx, in.ID, placementPolicy(in), node, Options{PodUID: in.PodUID, held: true})
+	return pl.place(ctx, in.ID, placementPolicy(in), node, Options{PodUID: in.PodUID, byReconciler: true})
 }
 
 // place implements Place.
@@ -121,7 +121,7 @@ func (pl *placer) Rebalance(ctx context.Context, ref string, node int, o Options
 func (pl *placer) finishPin(ctx context.Context, p *pinning) (*writer.Outcome, error) {
 	var left int64
 	var err error
-	if !pl.migrator.small(p) {
+	if !pl.migrator.canSkipMigration(p) {
 		pl.syncRuntime(ctx, p.in)
 		began := time.Now()
 		left, err = pl.migrator.migrate(&p.in.Instance, p.group, p.migration)
@@ -150,12 +150,12 @@ type pinning struct {
 	out       *writer.Outcome
 	// resumed is set if an earlier attempt started the pin.
 	resumed bool
-	// byHand is set if a user requested the pin.
-	byHand bool
+	// manual is set if a user requested the pin.
+	manual bool
 	// cores is the desired core allocation.
-	cores ownCores
-	// had lists the memory nodes before the pin.
-	had string
+	cores coreAllocation
+	// previousMems lists the memory nodes before the pin.
+	previousMems string
 	// widen holds the writes before the migration, and narrow holds those after it.
 	widen, narrow []change.FileChange
 }
@@ -176,12 +176,12 @@ func (pl *placer) beginPin(ctx context.Context, ref, policy string, node *int, o
 	if err != nil {
 		return p, err
 	}
-	if o.held && !pl.assignments.wantsPlace(snap.Nodes, in) {
-		return p, reject.Refused(errGivenBack)
+	if o.byReconciler && !pl.assignments.needsPlacement(snap.Nodes, in) {
+		return p, reject.Refused(errUnpinned)
 	}
-	var turn *moveRecord
+	var move *moveRecord
 	if o.rebalance {
-		if turn, err = pl.rebalancer.checkMove(snap, in, *node); err != nil {
+		if move, err = pl.rebalancer.checkMove(snap, in, *node); err != nil {
 			return p, err
 		}
 		policy = placementPolicy(in)
@@ -212,15 +212,15 @@ func (pl *placer) beginPin(ctx context.Context, ref, policy string, node *int, o
 	if err := pl.kubelet.CheckPinLasts(&in.Instance); err != nil {
 		return p, err
 	}
-	p.byHand = !o.held && !o.rebalance
-	choose := pl.scheduler.chooseAnyway
+	p.manual = !o.byReconciler && !o.rebalance
+	choose := pl.scheduler.chooseWithFallback
 	if o.Cores != "" || o.rebalance { // an explicit core request or a rebalancing move must not fall back to shared cores
 		choose = pl.scheduler.choose
 	}
-	p.cores.asked = pl.cpus.asksFor(in, o.Cores)
-	in.Cores = wantedCores(in, p.cores.asked)
-	p.cores.divided = pl.cpus.divides(snap, in)
-	where, err := pl.scheduler.resumed(snap, in, node, o.held)
+	p.cores.requested = pl.cpus.requestedCores(in, o.Cores)
+	in.Cores = wantedCores(in, p.cores.requested)
+	p.cores.divided = pl.cpus.partitionsSingleNode(snap, in)
+	where, err := pl.scheduler.resumed(snap, in, node, o.byReconciler)
 	p.resumed = where != nil
 	if where == nil && err == nil {
 		var chosen numa.Placement
@@ -232,7 +232,7 @@ func (pl *placer) beginPin(ctx context.Context, ref, policy string, node *int, o
 	}
 	if where.Own {
 		p.cores.cpus = where.CPUs
-	} else if p.cores.asked != numa.SharedCores && o.Cores != "" {
+	} else if p.cores.requested != numa.SharedCores && o.Cores != "" {
 		return p, reject.Refused(fmt.Errorf("pin %q to dedicated cores: %s", in.ID, strings.Join(where.Reasons, "; ")))
 	}
 	to := numa.NewCPUSet(where.Mems...)
@@ -243,20 +243,20 @@ func (pl *placer) beginPin(ctx context.Context, ref, policy string, node *int, o
 	if err != nil {
 		return p, fmt.Errorf("read cgroup of %q: %w", in.ID, err)
 	}
-	p.had = now.MemoryNodes
-	stray := otherThan(where.Mems, now)
+	p.previousMems = now.MemoryNodes
+	stray := bytesOutside(where.Mems, now)
 	if !p.resumed {
 		// On cgroup v1, stray includes page cache, which does not migrate.
-		if err := pl.migrator.hasRoom(p.group, to, min(stray, now.MemoryInUseBytes)); err != nil {
+		if err := pl.migrator.checkCapacity(p.group, to, min(stray, now.MemoryInUseBytes)); err != nil {
 			return p, reject.Refused(fmt.Errorf("pin %q: %w", in.ID, err))
 		}
 	}
 	if o.DryRun {
-		p.out, err = pl.pins.write(ctx, tx, in, p.lists(), true)
+		p.out, err = pl.pins.write(ctx, tx, in, p.finalWrites(), true)
 		where.Reasons = append(where.Reasons, fmt.Sprintf("%dMi of its memory is on other nodes and would be migrated", stray>>20))
 	} else {
-		if turn != nil {
-			if err := pl.moves.begin(turn); err != nil {
+		if move != nil {
+			if err := pl.moves.begin(move); err != nil {
 				return p, err
 			}
 		}
@@ -271,8 +271,8 @@ func (pl *placer) beginPin(ctx context.Context, ref, policy string, node *int, o
 	return p, err
 }
 
-// lists returns the writes of a pin, without the temporary widening of cpuset.mems.
-func (p *pinning) lists() []change.FileChange {
+// finalWrites returns the writes of a pin, without the temporary widening of cpuset.mems.
+func (p *pinning) finalWrites() []change.FileChange {
 	return slices.Concat(slices.DeleteFunc(slices.Clone(p.widen), func(c change.FileChange) bool {
 		return filepath.Base(c.Path) == "cpuset.mems"
 	}), p.narrow)
@@ -284,8 +284,8 @@ func (pl *placer) unpin(ctx context.Context, tx *writer.Tx, p *pinning, dryRun b
 	if err != nil {
 		return nil, reject.Refused(fmt.Errorf("plan pin of %q: %w", p.in.ID, err))
 	}
-	if noted, err := pl.pins.find(&p.in.Instance); err == nil { // there is no record if the agent never pinned it
-		files = append(files, noted.migratesAgain()...)
+	if saved, err := pl.pins.find(&p.in.Instance); err == nil { // there is no record if the agent never pinned it
+		files = append(files, saved.restoreMemoryMigrate()...)
 	}
 	out, err := pl.pins.write(ctx, tx, p.in, files, dryRun)
 	if err != nil || dryRun {
@@ -294,7 +294,7 @@ func (pl *placer) unpin(ctx context.Context, tx *writer.Tx, p *pinning, dryRun b
 	// Cancel a migration that started after place interrupted the last one. It would confine the
 	// instance again.
 	if m := pl.migrations.of(p.in.Cgroup.ID); m != nil {
-		m.stop(errGivenBack)
+		m.stop(errUnpinned)
 	}
 	if err := pl.pins.forget(&p.in.Instance); err != nil {
 		pl.log.Warn("cannot delete the record of a removed pin", "component", "agent", "instance", p.in.ID, "err", err)
@@ -316,7 +316,7 @@ func (pl *placer) widen(ctx context.Context, tx *writer.Tx, p *pinning, to numa.
 			pl.migrations.finish(&p.in.Instance, p.migration)
 		}
 	}()
-	if err := pl.pins.record(&p.in.Instance, p.lists(), p.byHand); err != nil {
+	if err := pl.pins.record(&p.in.Instance, p.finalWrites(), p.manual); err != nil {
 		return reject.Refused(fmt.Errorf("save the pin of %q (nothing was changed): %w", p.in.ID, err))
 	}
 	if err := pl.pins.recordGoal(&p.in.Instance, to); err != nil {
@@ -326,7 +326,7 @@ func (pl *placer) widen(ctx context.Context, tx *writer.Tx, p *pinning, to numa.
 		return reject.Refused(fmt.Errorf("save the cores of %q (nothing was changed): %w", p.in.ID, err))
 	}
 	if p.out, err = pl.pins.write(ctx, tx, p.in, p.widen, false); err != nil {
-		err = errors.Join(err, pl.pins.recordCores(&p.in.Instance, ownCores{asked: p.cores.asked, divided: p.cores.divided}))
+		err = errors.Join(err, pl.pins.recordCores(&p.in.Instance, coreAllocation{requested: p.cores.requested, divided: p.cores.divided}))
 		if p.resumed {
 			return err // keep the target, so that the pin is retried
 		}
@@ -350,7 +350,7 @@ func (pl *placer) endPin(p pinning, left int64, err error) (*writer.Outcome, err
 		return nil, fmt.Errorf("pin %q: its memory has not migrated to %s: %w", p.in.ID, to, context.Cause(p.migration.ctx))
 	case errors.Is(err, cgroup.ErrGone):
 		return nil, pl.pinEnded(&p, err)
-	case err == nil && left > atOnce:
+	case err == nil && left > maxSyncBytes:
 		err = errInUse
 	}
 	if err != nil {

@@ -49,11 +49,11 @@ func TestAnInstanceThatWasGivenBackIsNotConfinedAgain(t *testing.T) {
 	_, err = a.placer.beginPin(t.Context(), "orders", "", nil, Options{Everywhere: true})
 	require.NoError(t, err)
 	_, err = a.placer.endPin(pinning{in: &state.InstanceStatus{Instance: *in}, migration: m, out: &writer.Outcome{}}, 0, nil)
-	require.ErrorIs(t, err, errGivenBack)
+	require.ErrorIs(t, err, errUnpinned)
 
 	before := f.Content(t)
 	_, err = a.place(t.Context(), &a.Snapshot().Instances[0], new(1))
-	require.ErrorIs(t, err, errGivenBack, "whoever waited for its turn to go on with the pin finds none")
+	require.ErrorIs(t, err, errUnpinned, "whoever waited for its turn to go on with the pin finds none")
 	require.Equal(t, before, f.Content(t))
 }
 
@@ -196,7 +196,7 @@ func TestOnlyASmallInstanceIsLeftToTheKernel(t *testing.T) {
 				fmt.Sprintf("Name:\tpostgres\nVmRSS:\t900000 kB\nRssFile:\t%d kB\nHugetlbPages:\t%d kB\n", tt.files, tt.huge))
 			p := pinning{group: group, migration: &migration{}}
 			p.migration.all.Store(tt.stray)
-			require.Equal(t, tt.small, a.migrator.small(&p))
+			require.Equal(t, tt.small, a.migrator.canSkipMigration(&p))
 		})
 	}
 }

@@ -42,13 +42,13 @@ func (pn *planner) Plan(snap *state.Snapshot) ([]*agentpb.PlannedMove, error) {
 		return nil, reject.Refused(err)
 	}
 	placed := pn.scheduler.placed(snap)
-	heedLines := pn.heedLines(snap, t, placed)
+	updateThresholds := pn.thresholdUpdater(snap, t, placed)
 	t = kubelet.Available(t, true)
 	budget := numa.Cautious()
-	budget.Moved = pn.whoStays(snap, placed, t, kubelet)
-	moves, err := pn.byLines(snap, placed, budget.Moved, heedLines)
+	budget.Moved = pn.immovable(snap, placed, t, kubelet)
+	moves, err := pn.thresholdMoves(snap, placed, budget.Moved, updateThresholds)
 	for err == nil {
-		if err = heedLines(); err != nil {
+		if err = updateThresholds(); err != nil {
 			break
 		}
 		next := numa.Plan(t, placed, budget)
@@ -58,7 +58,7 @@ func (pn *planner) Plan(snap *state.Snapshot) ([]*agentpb.PlannedMove, error) {
 		m := next[0]
 		budget.Moved[m.ID] = 0
 		w := &placed[slices.IndexFunc(placed, func(w numa.Workload) bool { return w.ID == m.ID })]
-		if joinsRelative(placed, w, m.To) {
+		if hasClusterMember(placed, w, m.To) {
 			continue
 		}
 		moves = append(moves, pn.planned(snap, m.ID, m.From, m.To, m.Gain))
@@ -70,10 +70,10 @@ func (pn *planner) Plan(snap *state.Snapshot) ([]*agentpb.PlannedMove, error) {
 	return nil, err
 }
 
-// heedLines returns a function that recomputes each workload's Blue field for the placements planned so
+// thresholdUpdater returns a function that recomputes each workload's Blue field for the placements planned so
 // far. Blue lists the NUMA nodes that the workload would push above the blue threshold. An instance that
 // moves there might soon have to move again.
-func (pn *planner) heedLines(snap *state.Snapshot, t *numa.Topology, placed []numa.Workload) func() error {
+func (pn *planner) thresholdUpdater(snap *state.Snapshot, t *numa.Topology, placed []numa.Workload) func() error {
 	if pn.policy.Rules().Class == "" {
 		return func() error { return nil }
 	}
@@ -101,9 +101,9 @@ func (pn *planner) heedLines(snap *state.Snapshot, t *numa.Topology, placed []nu
 	}
 }
 
-// whoStays completes the workloads for planning, and returns the instances that must not move: those
+// immovable completes the workloads for planning, and returns the instances that must not move: those
 // that cannot be pinned or are migrating. The result marks them as just moved, so numa.Plan skips them.
-func (pn *planner) whoStays(snap *state.Snapshot, placed []numa.Workload, t *numa.Topology, kubelet kubelet.Assignments) map[string]time.Duration {
+func (pn *planner) immovable(snap *state.Snapshot, placed []numa.Workload, t *numa.Topology, kubelet kubelet.Assignments) map[string]time.Duration {
 	stay := map[string]time.Duration{}
 	for i := range placed {
 		w := &placed[i]
@@ -125,17 +125,17 @@ func (pn *planner) whoStays(snap *state.Snapshot, placed []numa.Workload, t *num
 	return stay
 }
 
-// joinsRelative reports whether another member of w's database cluster is on the node. A problem on that
+// hasClusterMember reports whether another member of w's database cluster is on the node. A problem on that
 // node would affect both.
-func joinsRelative(placed []numa.Workload, w *numa.Workload, node int) bool {
+func hasClusterMember(placed []numa.Workload, w *numa.Workload, node int) bool {
 	return w.Cluster != "" && slices.ContainsFunc(placed, func(o numa.Workload) bool {
 		return o.Cluster == w.Cluster && o.ID != w.ID && o.Nodes.Contains(node)
 	})
 }
 
-// byLines returns the moves that the capacity thresholds require. It applies them to placed, and marks
+// thresholdMoves returns the moves that the capacity thresholds require. It applies them to placed, and marks
 // the instances as moved.
-func (pn *planner) byLines(snap *state.Snapshot, placed []numa.Workload, moved map[string]time.Duration, heedLines func() error) ([]*agentpb.PlannedMove, error) {
+func (pn *planner) thresholdMoves(snap *state.Snapshot, placed []numa.Workload, moved map[string]time.Duration, updateThresholds func() error) ([]*agentpb.PlannedMove, error) {
 	var moves []*agentpb.PlannedMove
 	if snap.Pool == nil {
 		return nil, nil
@@ -149,7 +149,7 @@ func (pn *planner) byLines(snap *state.Snapshot, placed []numa.Workload, moved m
 		if _, stays := moved[w.ID]; stays {
 			continue
 		}
-		if err := heedLines(); err != nil {
+		if err := updateThresholds(); err != nil {
 			return nil, err
 		}
 		if w.Blue[m.To] > 1 {
@@ -169,7 +169,7 @@ func (pn *planner) byLines(snap *state.Snapshot, placed []numa.Workload, moved m
 func (pn *planner) planned(snap *state.Snapshot, id string, from numa.CPUSet, to int, gain string) *agentpb.PlannedMove {
 	m := &agentpb.PlannedMove{Instance: id, From: from.String(), To: int32(to), Gain: gain}
 	if in, err := snap.Find(id); err == nil {
-		m.Bytes = otherThan([]int{to}, in.Resources)
+		m.Bytes = bytesOutside([]int{to}, in.Resources)
 	}
 	if pace := pn.moves.last.Load().Pace; pace > 0 {
 		m.Takes = durationpb.New(time.Duration(float64(m.Bytes) / float64(pace) * float64(time.Second)))

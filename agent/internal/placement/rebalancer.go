@@ -91,7 +91,7 @@ func (rb *rebalancer) whyNotNow(all []state.InstanceStatus, in *state.InstanceSt
 		return in.PlacementErr
 	}
 	last := rb.moves.last.Load()
-	if why := last.rests(in.ID, now); why != "" {
+	if why := last.cooldown(in.ID, now); why != "" {
 		return why
 	}
 	for i := range all {
@@ -106,7 +106,7 @@ func (rb *rebalancer) whyNotNow(all []state.InstanceStatus, in *state.InstanceSt
 			return fmt.Sprintf("%q is being resized", o.ID)
 		}
 	}
-	if last.Moving || now.Sub(last.Began).Abs() < betweenMoves {
+	if last.Moving || now.Sub(last.Began).Abs() < minMoveInterval {
 		return fmt.Sprintf("the last move on this node started at %s, and moves are at least one hour apart", last.Began.UTC().Format("15:04 UTC"))
 	}
 	from, ok := rb.profiles.Book().QuietFrom(in.ID, now)
@@ -132,7 +132,7 @@ func (rb *rebalancer) ReportMoves(next *state.Snapshot) {
 		if err != nil {
 			continue // not expected: the ID comes from this snapshot
 		}
-		m.Bytes = otherThan([]int{m.To}, in.Resources)
+		m.Bytes = bytesOutside([]int{m.To}, in.Resources)
 		m.QuietFrom, _ = rb.profiles.Book().QuietFrom(in.ID, next.Time)
 		m.NotNow = rb.whyNotNow(next.Instances, in, next.Time)
 	}

@@ -132,10 +132,10 @@ func TestWhoCannotBeMovedIsNotInTheWayOfOthers(t *testing.T) {
 					require.Empty(t, p.Moves[0].NotNow)
 					_, err = a.Rebalance(t.Context(), "orders", 1, Options{})
 					require.ErrorContains(t, err, "moves are suspended until "+until)
-					pass(t, a, restsFirst)
+					pass(t, a, firstCooldown)
 				}
 				a.Close()
-				require.Contains(t, f.agent(t).moves.last.Load().rests("/db/orders", time.Now()), why)
+				require.Contains(t, f.agent(t).moves.last.Load().cooldown("/db/orders", time.Now()), why)
 			})
 		})
 	}
@@ -178,7 +178,7 @@ func TestWhatCameOfAMoveIsSeenByWhereTheInstanceIs(t *testing.T) {
 				require.False(t, last.Moving)
 				require.Contains(t, last.Err, says)
 				require.Equal(t, says == "", last.Err == "")
-				require.Equal(t, says == "", a.moves.last.Load().rests("/db/orders", time.Now()) == "")
+				require.Equal(t, says == "", a.moves.last.Load().cooldown("/db/orders", time.Now()) == "")
 				a.Close()
 			})
 		})

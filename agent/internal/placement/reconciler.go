@@ -46,10 +46,10 @@ type reconciler struct {
 	pinner pinner
 	// known holds the cgroup ID of each instance at the last pass.
 	known map[string]uint64
-	// division is the fingerprint of the CPU allocation at the last pass. undecided postpones allocation
+	// fingerprint identifies the CPU allocation at the last pass. allocationPaused postpones allocation
 	// changes while a fault is active.
-	division  string
-	undecided bool
+	fingerprint      string
+	allocationPaused bool
 }
 
 // Reconcile places the instances that are not where they should be. It must run on the goroutine that owns the
@@ -58,8 +58,8 @@ func (rc *reconciler) Reconcile(ctx context.Context, snap *state.Snapshot) {
 	wanted := map[string]bool{}
 	moved := false
 	rc.restorePins(snap)
-	rc.division = rc.cpus.division(snap)
-	rc.undecided = rc.division != "" && rc.cpus.underFault(snap) != ""
+	rc.fingerprint = rc.cpus.fingerprint(snap)
+	rc.allocationPaused = rc.fingerprint != "" && rc.cpus.underFault(snap) != ""
 	for i := range snap.Instances {
 		in := &snap.Instances[i]
 		if ctx.Err() != nil {
@@ -69,8 +69,8 @@ func (rc *reconciler) Reconcile(ctx context.Context, snap *state.Snapshot) {
 			wanted[in.ID] = rc.reconcileCores(ctx, snap, in)
 			continue
 		}
-		if !rc.assignments.wantsPlace(snap.Nodes, in) {
-			wanted[in.ID] = rc.growByHand(ctx, snap.Nodes, in)
+		if !rc.assignments.needsPlacement(snap.Nodes, in) {
+			wanted[in.ID] = rc.refreshManualPin(ctx, snap.Nodes, in)
 			continue
 		}
 		wanted[in.ID] = true
@@ -87,18 +87,18 @@ func (rc *reconciler) Reconcile(ctx context.Context, snap *state.Snapshot) {
 func (rc *reconciler) reconcileOne(ctx context.Context, snap *state.Snapshot, in *state.InstanceStatus) bool {
 	h := rc.tracker.of(in)
 	if h.work != nil {
-		return h.look(time.Millisecond)
+		return h.await(time.Millisecond)
 	}
 	if rc.migrations.of(in.Cgroup.ID) != nil {
 		return false // another pin is in progress
 	}
 	if on, ok := rc.assignments.inPlace(snap.Nodes, in, in.Resources); ok && in.Err == "" {
-		rc.tracker.settled(h, on)
+		rc.tracker.recordInPlace(h, on)
 		rc.pins.recordHome(in, on)
 		rc.pins.recordInitial(in)
 		rc.watchCpuset(h, in)
-		rc.growCPUs(ctx, h, snap.Nodes, in, on)
-		return rc.followUp(ctx, h, in, on)
+		rc.refreshCPUs(ctx, h, snap.Nodes, in, on)
+		return rc.finishMigration(ctx, h, in, on)
 	}
 	now := time.Now()
 	if now.Before(h.conflict.Until()) || now.Before(h.next) {
@@ -112,27 +112,27 @@ func (rc *reconciler) reconcileOne(ctx context.Context, snap *state.Snapshot, in
 		// The snapshot can predate the reconciler's last change.
 		if r, err := rc.host.Stat(&in.Instance); err == nil {
 			if on, ok := rc.assignments.inPlace(snap.Nodes, in, r); ok {
-				rc.tracker.settled(h, on)
+				rc.tracker.recordInPlace(h, on)
 				return false
 			}
 			// An instance that has outgrown its nodes is still on them. Do not count that as an
 			// overwrite.
 			on, ok := host.ConfinedTo(snap.Nodes, in, r)
-			if same := ok && on.Equal(h.nodes); !same && !rc.sharedAnew(h, in, r) && rc.tracker.rewritten(h, now, r, rc.watcher.Last(in.ID)) {
+			if same := ok && on.Equal(h.nodes); !same && !rc.sharedPoolChanged(h, in, r) && rc.tracker.rewritten(h, now, r, rc.watcher.Last(in.ID)) {
 				rc.log.Error("placement suspended", "component", "agent", "instance", in.ID, "policy", h.policy, "err", h.err)
 				return h.begin(func() func() bool {
-					rc.placer.giveNodesBack(ctx, in)
+					rc.placer.unrestrictMems(ctx, in)
 					return func() bool { return false }
 				})
 			}
 		}
 	}
-	to, err := rc.goesTo(snap.Nodes, h, in)
+	to, err := rc.targetNodes(snap.Nodes, h, in)
 	if err != nil {
-		rc.tracker.refused(h, err, now)
+		rc.tracker.recordFailure(h, err, now)
 		return false
 	}
-	if !rc.assignments.wantsPlace(snap.Nodes, in) {
+	if !rc.assignments.needsPlacement(snap.Nodes, in) {
 		return false // it was pinned manually to a node that no longer exists
 	}
 	var node *int
@@ -141,13 +141,13 @@ func (rc *reconciler) reconcileOne(ctx context.Context, snap *state.Snapshot, in
 	if to.Len() == 1 && host.Declared(in).NUMA != state.NUMAMinimalNodes {
 		node = new(to.First())
 	}
-	var former *int
+	var previous *int
 	if node == nil {
-		former = rc.pins.formerNode(in)
+		previous = rc.pins.previousNode(in)
 	}
 	return h.begin(func() func() bool {
-		out, err := rc.pinner.enforce(ctx, in, cmp.Or(node, former))
-		if former != nil && errors.Is(err, reject.ErrRefused) && !errors.Is(err, errMovedBack) {
+		out, err := rc.pinner.enforce(ctx, in, cmp.Or(node, previous))
+		if previous != nil && errors.Is(err, reject.ErrRefused) && !errors.Is(err, errMovedBack) {
 			out, err = rc.pinner.enforce(ctx, in, nil) // other instances have filled its previous node
 		}
 		return func() bool { return rc.recordResult(ctx, h, in, out, err) }
@@ -157,7 +157,7 @@ func (rc *reconciler) reconcileOne(ctx context.Context, snap *state.Snapshot, in
 // recordResult records the result of a placement, and reports whether it succeeded.
 func (rc *reconciler) recordResult(ctx context.Context, h *tracked, in *state.InstanceStatus, out result, err error) bool {
 	if err != nil {
-		first := rc.tracker.refused(h, err, time.Now())
+		first := rc.tracker.recordFailure(h, err, time.Now())
 		if first && ctx.Err() == nil {
 			rc.log.Warn("instance is not placed as its policy requires", "component", "agent", "instance", in.ID, "policy", h.policy, "err", err)
 		}
@@ -171,10 +171,10 @@ func (rc *reconciler) recordResult(ctx context.Context, h *tracked, in *state.In
 	return true
 }
 
-// followUp migrates the memory that an earlier placement left on other nodes, once for each confined
+// finishMigration migrates the memory that an earlier placement left on other nodes, once for each confined
 // cgroup.
-func (rc *reconciler) followUp(ctx context.Context, h *tracked, in *state.InstanceStatus, on numa.CPUSet) bool {
-	if h.followed || in.Cgroup.Shared != "" || time.Now().Before(h.next) {
+func (rc *reconciler) finishMigration(ctx context.Context, h *tracked, in *state.InstanceStatus, on numa.CPUSet) bool {
+	if h.migrated || in.Cgroup.Shared != "" || time.Now().Before(h.next) {
 		return false
 	}
 	return h.begin(func() func() bool {
@@ -183,7 +183,7 @@ func (rc *reconciler) followUp(ctx context.Context, h *tracked, in *state.Instan
 			err = rc.pins.recordMigrated(&in.Instance, on)
 		}
 		return func() bool {
-			rc.tracker.followed(h, err == nil, time.Now())
+			rc.tracker.recordMigration(h, err == nil, time.Now())
 			if err != nil && ctx.Err() == nil {
 				rc.log.Warn("cannot migrate the memory of a placed instance", "component", "agent", "instance", in.ID, "node", on.String(), "err", err)
 			}
@@ -192,9 +192,9 @@ func (rc *reconciler) followUp(ctx context.Context, h *tracked, in *state.Instan
 	})
 }
 
-// goesTo returns the target nodes of an unfinished pin, or else the instance's last nodes. It discards a
+// targetNodes returns the target nodes of an unfinished pin, or else the instance's last nodes. It discards a
 // target with a node that is missing or has no online CPU, so that the policy can choose again.
-func (rc *reconciler) goesTo(nodes []state.Node, h *tracked, in *state.InstanceStatus) (numa.CPUSet, error) {
+func (rc *reconciler) targetNodes(nodes []state.Node, h *tracked, in *state.InstanceStatus) (numa.CPUSet, error) {
 	gone := func(on numa.CPUSet) bool {
 		return slices.ContainsFunc(on.List(), func(id int) bool {
 			return !slices.ContainsFunc(nodes, func(n state.Node) bool { return n.ID == id && n.CPUs != "" })
@@ -226,17 +226,17 @@ func (rc *reconciler) restorePins(snap *state.Snapshot) {
 		if rc.known[in.ID] == in.Cgroup.ID || in.Declared.Placed() && len(snap.Nodes) != 1 {
 			continue
 		}
-		on, byHand, cores := rc.pins.formerly(&in.Instance)
+		on, byHand, cores := rc.pins.previousPin(&in.Instance)
 		if !byHand || on.Len() == 0 {
 			continue
 		}
 		if err := rc.restorePin(snap, in, on); err != nil {
-			rc.assignments.lose(in.Cgroup.ID, fmt.Sprintf("its manual pin to %s was lost when its container restarted; pin it again: %s", format.Nodes(on), format.OneLine(err)))
+			rc.assignments.setLost(in.Cgroup.ID, fmt.Sprintf("its manual pin to %s was lost when its container restarted; pin it again: %s", format.Nodes(on), format.OneLine(err)))
 			rc.log.Warn("manual pin was lost when the container restarted; pin the instance again",
 				"component", "agent", "instance", in.ID, "node", on.String(), "err", err)
 			continue
 		}
-		rc.assignments.setCores(in.Cgroup.ID, ownCores{asked: cores})
+		rc.assignments.setCores(in.Cgroup.ID, coreAllocation{requested: cores})
 	}
 	rc.known = known
 }
@@ -268,17 +268,17 @@ func (rc *reconciler) restorePin(snap *state.Snapshot, in *state.InstanceStatus,
 		return fmt.Errorf("read cgroup: %w", err)
 	}
 	to := numa.NewCPUSet(chosen.Mems...)
-	if err := rc.migrator.hasRoom(g, to, min(otherThan(chosen.Mems, now), now.MemoryInUseBytes)); err != nil {
+	if err := rc.migrator.checkCapacity(g, to, min(bytesOutside(chosen.Mems, now), now.MemoryInUseBytes)); err != nil {
 		return err
 	}
 	rc.assignments.setGoal(in.Cgroup.ID, to)
 	return nil
 }
 
-// sharedAnew reports whether a confined instance's CPUs changed only because the kubelet's shared pool
+// sharedPoolChanged reports whether a confined instance's CPUs changed only because the kubelet's shared pool
 // changed. The kubelet then rewrites each shared cpuset once, which is not a conflict. Kubelets up to
 // 1.21 also rewrite an unchanged pool every ten seconds, which is a conflict.
-func (rc *reconciler) sharedAnew(h *tracked, in *state.InstanceStatus, r state.Resources) bool {
+func (rc *reconciler) sharedPoolChanged(h *tracked, in *state.InstanceStatus, r state.Resources) bool {
 	has, err := numa.ParseCPUSet(r.CPUs)
 	if err != nil || !h.confined || !rc.kubelet.InPod(&in.Instance) || !host.SameList(r.MemoryNodes, h.nodes.String()) {
 		return false

@@ -161,7 +161,7 @@ func TestARefusedPlacementIsTriedAgainLaterAndLater(t *testing.T) {
 		}
 		require.Equal(t, []time.Duration{0, 10 * time.Second, 20 * time.Second, 40 * time.Second, 80 * time.Second, 160 * time.Second, 300 * time.Second, 300 * time.Second, 300 * time.Second}, waits)
 
-		a.tracker.held["/db/orders"].policy = "db/before"
+		a.tracker.byInstance["/db/orders"].policy = "db/before"
 		turn(t, a)
 		require.Len(t, k.asked, 10, "another policy is tried at once")
 		k.err = nil
@@ -178,7 +178,7 @@ func TestMemoryThatNeverFollowsIsTriedLessAndLess(t *testing.T) {
 		for n := range 16 {
 			require.Contains(t, turn(t, a).PlacementErr, "100 MiB stay: the pages were busy during every migration attempt")
 			require.Len(t, k.asked, n+1)
-			waits = append(waits, time.Until(a.tracker.held["/db/orders"].next))
+			waits = append(waits, time.Until(a.tracker.byInstance["/db/orders"].next))
 			time.Sleep(waits[n])
 		}
 		require.Equal(t, 10*time.Second<<13, waits[13])
@@ -207,7 +207,7 @@ func TestMemoryThatMovedInVainStaysForAWhile(t *testing.T) {
 func TestAContainerMadeAgainIsPlacedAnew(t *testing.T) {
 	_, a, k := heldInstance(t, state.NUMASingleNode)
 	turn(t, a)
-	a.tracker.held["/db/orders"].cgroupID++
+	a.tracker.byInstance["/db/orders"].cgroupID++
 	k.set("0-3", "0-1")
 	turn(t, a)
 	require.Equal(t, []int{-1, -1}, k.asked, "where its former container was does not bind it")
@@ -247,7 +247,7 @@ func TestAFightIsGivenUp(t *testing.T) {
 				k.set("0-3", "0-1")
 				turn(t, a)
 			}
-			require.Equal(t, pause, time.Until(a.tracker.held["/db/orders"].conflict.Until()))
+			require.Equal(t, pause, time.Until(a.tracker.byInstance["/db/orders"].conflict.Until()))
 			time.Sleep(pause)
 			require.Empty(t, turn(t, a).PlacementErr)
 		}
@@ -448,18 +448,18 @@ func TestAPinThatWasFinishedButNotNotedSoIsLeftAlone(t *testing.T) {
 func TestANodeKeepsSomeMemoryFree(t *testing.T) {
 	f := newFixture(t)
 	a := f.agent(t)
-	require.NoError(t, a.migrator.roomOn(1, 0))
+	require.NoError(t, a.migrator.checkNodeMemory(1, 0))
 	meminfo := filepath.Join(f.Root, "sys/devices/system/node/node1/meminfo")
 	const text = "Node 1 MemTotal: 4194304 kB\nNode 1 MemFree: %d kB\nNode 1 Active(file): 1024 kB\nNode 1 Inactive(file): 1024 kB\n"
 	nodetest.Write(t, meminfo, fmt.Sprintf(text, 126<<10))
-	require.NoError(t, a.migrator.roomOn(1, 0), "page cache gives way")
+	require.NoError(t, a.migrator.checkNodeMemory(1, 0), "page cache gives way")
 	nodetest.Write(t, meminfo, fmt.Sprintf(text, 125<<10))
-	require.ErrorIs(t, a.migrator.roomOn(1, 0), pages.ErrFull)
+	require.ErrorIs(t, a.migrator.checkNodeMemory(1, 0), pages.ErrFull)
 	nodetest.Write(t, meminfo, fmt.Sprintf(text, 326<<10))
-	require.NoError(t, a.migrator.roomOn(1, 200<<20))
-	require.ErrorIs(t, a.migrator.roomOn(1, 201<<20), pages.ErrFull)
+	require.NoError(t, a.migrator.checkNodeMemory(1, 200<<20))
+	require.ErrorIs(t, a.migrator.checkNodeMemory(1, 201<<20), pages.ErrFull)
 	nodetest.Write(t, meminfo, "Node 1 MemFree: much kB\n")
-	require.ErrorContains(t, a.migrator.roomOn(1, 0), "much")
+	require.ErrorContains(t, a.migrator.checkNodeMemory(1, 0), "much")
 }
 
 // otherWriter is one that writes an instance's cpuset again and again, after each of its pauses in turn.
@@ -511,7 +511,7 @@ func TestADayBesideOtherWriters(t *testing.T) {
 					{pauses: row.oldKubelet, write: func(int) { nodetest.Write(t, filepath.Join(k.dir, "cpuset.cpus.effective"), shared+"\n") }},
 					{pauses: row.kubelet, write: shares},
 					{pauses: row.other, write: func(int) { k.set("0-3", "0-1") }},
-					{pauses: row.restarts, write: func(int) { a.tracker.held["/db/orders"].cgroupID++; k.set("0-3", "0-1") }},
+					{pauses: row.restarts, write: func(int) { a.tracker.byInstance["/db/orders"].cgroupID++; k.set("0-3", "0-1") }},
 				}
 				writers = slices.DeleteFunc(writers, func(w *otherWriter) bool { return w.pauses == nil })
 				writes := 0
@@ -524,7 +524,7 @@ func TestADayBesideOtherWriters(t *testing.T) {
 					time.Sleep(time.Second)
 					turn(t, a)
 					// What happens while it is left alone changes nothing.
-					time.Sleep(min(time.Until(end), time.Until(a.tracker.held["/db/orders"].conflict.Until())))
+					time.Sleep(min(time.Until(end), time.Until(a.tracker.byInstance["/db/orders"].conflict.Until())))
 				}
 				in := turn(t, a)
 				if row.givenUp {

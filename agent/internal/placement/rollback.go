@@ -18,11 +18,11 @@ import (
 	"github.com/mooring-dev/mooring/numa"
 )
 
-// retreat migrates memory from the full target nodes back to the instance's other previous nodes, until
+// migrateBack migrates memory from the full target nodes back to the instance's other previous nodes, until
 // each has its original share. Target nodes that are new to the instance come first and are emptied
 // completely: the last destination takes the remainder. It returns the bytes that could not move.
-func (mg *migrator) retreat(p *pinning, before map[int]int64) (left int64, err error) {
-	had, err := numa.ParseCPUSet(p.had)
+func (mg *migrator) migrateBack(p *pinning, before map[int]int64) (left int64, err error) {
+	had, err := numa.ParseCPUSet(p.previousMems)
 	if err != nil {
 		return 0, fmt.Errorf("read its previous memory nodes: %w", err)
 	}
@@ -48,7 +48,7 @@ func (mg *migrator) moveBack(p *pinning, full, node int, enough func(now map[int
 	c := mg.snapshots.Backpressure(p.in.ID, mg.log)
 	var looked time.Time
 	mover := pages.Mover{ProcRoot: mg.host.ProcRoot(), To: node, From: &full, Before: func(ctx context.Context) error {
-		if time.Since(looked) > glance {
+		if time.Since(looked) > progressInterval {
 			now, err := p.group.Stat()
 			if err != nil {
 				return fmt.Errorf("read back memory: %w", err)
@@ -56,7 +56,7 @@ func (mg *migrator) moveBack(p *pinning, full, node int, enough func(now map[int
 			if enough(now.NodeBytes) {
 				return errEnough
 			}
-			if err := mg.roomOn(node, 0); err != nil {
+			if err := mg.checkNodeMemory(node, 0); err != nil {
 				return err
 			}
 			looked = time.Now()
@@ -64,7 +64,7 @@ func (mg *migrator) moveBack(p *pinning, full, node int, enough func(now map[int
 		c.Wait(ctx)
 		return nil
 	}}
-	for range passes {
+	for range maxPasses {
 		pids, perr := p.group.Procs()
 		if perr != nil {
 			return left, fmt.Errorf("list processes: %w", perr)
@@ -95,16 +95,16 @@ var (
 // The pin stays unfinished until then. If the agent restarts, it resumes the pin, and rolls it back
 // again if the nodes are still full.
 func (pl *placer) rollBack(p *pinning, why error) error {
-	p.migration.back.Store(true)
+	p.migration.rollingBack.Store(true)
 	why = fmt.Errorf("pin %q to %s: %w", p.in.ID, format.Nodes(p.migration.nodes), why)
-	before, err := pl.returnCPUs(p)
+	before, err := pl.restoreCPUs(p)
 	if err != nil {
 		err = fmt.Errorf("restore its previous CPUs: %w", err)
 	} else {
 		pl.syncRuntime(context.Background(), p.in)
 		var left int64
-		left, err = pl.migrator.retreat(p, before)
-		err = errors.Join(err, pl.returnNodes(p, left))
+		left, err = pl.migrator.migrateBack(p, before)
+		err = errors.Join(err, pl.restoreMems(p, left))
 		pl.syncRuntime(context.Background(), p.in)
 	}
 	if errors.Is(err, cgroup.ErrGone) {
@@ -123,29 +123,29 @@ func (pl *placer) pinEnded(p *pinning, err error) error {
 	return reject.Refused(fmt.Errorf("pin %q: the instance stopped during the pin: %w", p.in.ID, err))
 }
 
-// returnCPUs restores an instance's previous CPUs, and returns its memory by node from before the pin.
-func (pl *placer) returnCPUs(p *pinning) (before map[int]int64, err error) {
+// restoreCPUs restores an instance's previous CPUs, and returns its memory by node from before the pin.
+func (pl *placer) restoreCPUs(p *pinning) (before map[int]int64, err error) {
 	tx := pl.writer.LockInstance(p.in.ID)
 	defer tx.Unlock()
 	if err := context.Cause(p.migration.ctx); err != nil {
 		return nil, err
 	}
-	noted, err := pl.pins.find(&p.in.Instance)
+	saved, err := pl.pins.find(&p.in.Instance)
 	if err != nil {
 		return nil, err
 	}
 	if p.resumed {
-		p.recall(noted)
+		p.loadWrites(saved)
 	}
-	if _, err = pl.pins.write(context.Background(), tx, p.in, p.former("cpuset.cpus"), false); err == nil {
-		err = pl.pins.recordCores(&p.in.Instance, ownCores{asked: p.cores.asked}) // the reconciler reallocates dedicated cores
+	if _, err = pl.pins.write(context.Background(), tx, p.in, p.undoWrites("cpuset.cpus"), false); err == nil {
+		err = pl.pins.recordCores(&p.in.Instance, coreAllocation{requested: p.cores.requested}) // the reconciler reallocates dedicated cores
 	}
-	return noted.Before, err
+	return saved.Before, err
 }
 
-// returnNodes restores an instance's previous cpuset.mems and ends the pin. left is the memory that
+// restoreMems restores an instance's previous cpuset.mems and ends the pin. left is the memory that
 // could not leave the full nodes.
-func (pl *placer) returnNodes(p *pinning, left int64) error {
+func (pl *placer) restoreMems(p *pinning, left int64) error {
 	tx := pl.writer.LockInstance(p.in.ID)
 	defer tx.Unlock()
 	if err := context.Cause(p.migration.ctx); err != nil {
@@ -155,33 +155,33 @@ func (pl *placer) returnNodes(p *pinning, left int64) error {
 	if err != nil {
 		return fmt.Errorf("read back %q: %w", p.in.ID, err)
 	}
-	had, err := numa.ParseCPUSet(p.had)
+	had, err := numa.ParseCPUSet(p.previousMems)
 	if err != nil {
 		return fmt.Errorf("read its previous memory nodes: %w", err)
 	}
-	if left = max(left, otherThan(had.List(), now)); left > atOnce {
+	if left = max(left, bytesOutside(had.List(), now)); left > maxSyncBytes {
 		err = fmt.Errorf("%dMi of its memory remains on %s, which it can continue to use", left>>20, format.Nodes(p.migration.nodes))
-	} else if _, err = pl.pins.write(context.Background(), tx, p.in, p.former("cpuset.mems", migrates), false); err != nil {
+	} else if _, err = pl.pins.write(context.Background(), tx, p.in, p.undoWrites("cpuset.mems", memoryMigrateFile), false); err != nil {
 		return fmt.Errorf("restore its previous memory nodes: %w", err)
 	}
 	return errors.Join(err, pl.pins.recordGoal(&p.in.Instance, numa.CPUSet{}))
 }
 
-// recall loads the writes of an earlier attempt from the saved pin, because a resumed attempt does not
+// loadWrites loads the writes of an earlier attempt from the saved pin, because a resumed attempt does not
 // see the original values.
-func (p *pinning) recall(noted *pin) {
+func (p *pinning) loadWrites(saved *pin) {
 	p.widen = nil
-	for _, f := range noted.Files {
+	for _, f := range saved.Files {
 		had := cmp.Or(f.Prior, f.Old)
 		p.widen = append(p.widen, change.FileChange{Path: f.Path, CgroupID: f.CgroupID, Old: had, New: f.New})
 		if filepath.Base(f.Path) == "cpuset.mems" && had != "" {
-			p.had = had
+			p.previousMems = had
 		}
 	}
 }
 
-// former returns the writes that revert p.widen for the given files.
-func (p *pinning) former(files ...string) []change.FileChange {
+// undoWrites returns the writes that revert p.widen for the given files.
+func (p *pinning) undoWrites(files ...string) []change.FileChange {
 	var back []change.FileChange
 	for _, c := range slices.Backward(p.widen) {
 		if slices.Contains(files, filepath.Base(c.Path)) {
@@ -200,10 +200,10 @@ func shareOn(node int, bytes map[int]int64) float64 {
 	return float64(bytes[node]) / float64(max(1, all))
 }
 
-// giveNodesBack removes the agent's cpuset.mems restriction while placement is suspended. The competing
+// unrestrictMems removes the agent's cpuset.mems restriction while placement is suspended. The competing
 // writer might reset only the CPUs, as kubelets up to 1.21 do. The server would then run on all nodes,
 // but could run out of memory on one. No memory moves.
-func (pl *placer) giveNodesBack(ctx context.Context, in *state.InstanceStatus) {
+func (pl *placer) unrestrictMems(ctx context.Context, in *state.InstanceStatus) {
 	wrote, err := func() (bool, error) {
 		tx := pl.writer.LockInstance(in.ID)
 		defer tx.Unlock()

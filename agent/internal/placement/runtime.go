@@ -36,11 +36,11 @@ func (pl *placer) publishPlaces(nodes []state.Node, instances []state.InstanceSt
 			all[c] = cri.Place{}
 			continue
 		}
-		p, ok := pl.placeNow(nodes, in, in.Resources)
+		p, ok := pl.currentCpuset(nodes, in, in.Resources)
 		if ok && p != pl.runtime.Now(c) {
 			// Read again: either the cpuset has changed, or the snapshot predates the last pin.
 			r, err := pl.host.Stat(&in.Instance)
-			p, ok = pl.placeNow(nodes, in, r)
+			p, ok = pl.currentCpuset(nodes, in, r)
 			ok = ok && err == nil
 		}
 		if ok {
@@ -50,9 +50,9 @@ func (pl *placer) publishPlaces(nodes []state.Node, instances []state.InstanceSt
 	pl.runtime.Keep(all, time.Now())
 }
 
-// placeNow returns the current cpuset, which the container runtime must preserve. ok is false if the
+// currentCpuset returns the current cpuset, which the container runtime must preserve. ok is false if the
 // instance was never pinned or has exited.
-func (pl *placer) placeNow(nodes []state.Node, in *state.InstanceStatus, r state.Resources) (p cri.Place, ok bool) {
+func (pl *placer) currentCpuset(nodes []state.Node, in *state.InstanceStatus, r state.Resources) (p cri.Place, ok bool) {
 	_, settled := pl.assignments.inPlace(nodes, in, r)
 	_, unfinished := pl.assignments.unfinished(in.Cgroup.ID)
 	known := pl.runtime.Now(containerOf(&in.Instance)).CPUs != ""

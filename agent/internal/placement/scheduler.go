@@ -22,10 +22,10 @@ type scheduler struct {
 	migrator    *migrator
 }
 
-// choose runs the placement policy against the current state of all instances. With byLines it ignores
+// choose runs the placement policy against the current state of all instances. ignoreCPU skips the check of
 // CPU demand, because the pool's thresholds have admitted the instance and may overcommit CPUs.
-func (sc *scheduler) choose(snap *state.Snapshot, in *state.InstanceStatus, policy string, node *int, byLines bool) (numa.Placement, error) {
-	t, err := sc.cpus.within(&in.Instance)
+func (sc *scheduler) choose(snap *state.Snapshot, in *state.InstanceStatus, policy string, node *int, ignoreCPU bool) (numa.Placement, error) {
+	t, err := sc.cpus.availableTopology(&in.Instance)
 	if err != nil {
 		return numa.Placement{}, err
 	}
@@ -44,16 +44,16 @@ func (sc *scheduler) choose(snap *state.Snapshot, in *state.InstanceStatus, poli
 		if why := sc.cpus.mustShare(snap, in); why != "" {
 			return numa.Placement{}, reject.Refused(fmt.Errorf("place %q on dedicated cores: %s", in.ID, why))
 		}
-		sc.cpus.whoStaysPut(snap, placed)
+		sc.cpus.markUnmanagedCPUs(snap, placed)
 	}
-	home := sc.assignments.stillOn(in, node, fewest)
-	if sc.cpus.divides(snap, in) && (node == nil || *node == snap.Nodes[0].ID) {
+	home := sc.assignments.reusableNodes(in, node, fewest)
+	if sc.cpus.partitionsSingleNode(snap, in) && (node == nil || *node == snap.Nodes[0].ID) {
 		// Skip the memory check: the memory is already on the only node.
 		home, r.MemoryBytes, r.InUse, r.HugePages = numa.NewCPUSet(snap.Nodes[0].ID), 0, nil, nil
 	}
-	if p, ok := comesBack(t, &r, home); ok {
-		var c ownCores
-		p.CPUs, c = sc.cpus.divide(snap, in, t, numa.NewCPUSet(p.Mems...))
+	if p, ok := fitsPreviousNodes(t, &r, home); ok {
+		var c coreAllocation
+		p.CPUs, c = sc.cpus.allocate(snap, in, t, numa.NewCPUSet(p.Mems...))
 		if p.Own = c.cpus.Len() > 0; c.why != "" {
 			return p, reject.Refused(fmt.Errorf("place %q on dedicated cores: %s", in.ID, c.why))
 		}
@@ -64,7 +64,7 @@ func (sc *scheduler) choose(snap *state.Snapshot, in *state.InstanceStatus, poli
 			return numa.Placement{}, err
 		}
 	}
-	if byLines && r.Cores == numa.SharedCores {
+	if ignoreCPU && r.Cores == numa.SharedCores {
 		r.CPUMillicores = 0
 		for i := range placed {
 			placed[i].CPUMillicores = 0
@@ -81,13 +81,13 @@ func (sc *scheduler) choose(snap *state.Snapshot, in *state.InstanceStatus, poli
 	return p, nil
 }
 
-// chooseAnyway is like choose, but falls back to shared cores if dedicated ones are unavailable.
-func (sc *scheduler) chooseAnyway(snap *state.Snapshot, in *state.InstanceStatus, policy string, node *int, byLines bool) (numa.Placement, error) {
-	p, err := sc.choose(snap, in, policy, node, byLines)
+// chooseWithFallback is like choose, but falls back to shared cores if dedicated ones are unavailable.
+func (sc *scheduler) chooseWithFallback(snap *state.Snapshot, in *state.InstanceStatus, policy string, node *int, ignoreCPU bool) (numa.Placement, error) {
+	p, err := sc.choose(snap, in, policy, node, ignoreCPU)
 	if err != nil && in.Cores != "" {
 		shares := *in
 		shares.Cores = ""
-		p, err = sc.choose(snap, &shares, policy, node, byLines)
+		p, err = sc.choose(snap, &shares, policy, node, ignoreCPU)
 	}
 	return p, err
 }
@@ -95,19 +95,19 @@ func (sc *scheduler) chooseAnyway(snap *state.Snapshot, in *state.InstanceStatus
 // resumed returns the placement of an unfinished pin, or nil if the request starts a new one. It does
 // not check capacity again, because some memory has already moved. A manual request resumes a pin only
 // if it names the same node. A single-node policy does not resume a multi-node pin.
-func (sc *scheduler) resumed(snap *state.Snapshot, in *state.InstanceStatus, node *int, held bool) (*numa.Placement, error) {
+func (sc *scheduler) resumed(snap *state.Snapshot, in *state.InstanceStatus, node *int, byReconciler bool) (*numa.Placement, error) {
 	begun, ok := sc.assignments.unfinished(in.Cgroup.ID)
-	if !ok || !held && (node == nil || !begun.Equal(numa.NewCPUSet(*node))) || begun.Len() > 1 && in.Declared.OneNode() {
+	if !ok || !byReconciler && (node == nil || !begun.Equal(numa.NewCPUSet(*node))) || begun.Len() > 1 && in.Declared.OneNode() {
 		return nil, nil
 	}
-	t, err := sc.cpus.within(&in.Instance)
+	t, err := sc.cpus.availableTopology(&in.Instance)
 	if err != nil {
 		return nil, err
 	}
 	if gone := begun.Minus(t.NodeIDs()); gone.Len() > 0 {
 		return nil, reject.Refused(fmt.Errorf("NUMA node %d, the target of the pin of %q, no longer exists", gone.First(), in.ID))
 	}
-	cpus, cores := sc.cpus.divide(snap, in, t, begun)
+	cpus, cores := sc.cpus.allocate(snap, in, t, begun)
 	p := &numa.Placement{CPUs: cpus, Own: cores.cpus.Len() > 0, Mems: begun.List(), Reasons: []string{fmt.Sprintf("resuming its pin to %s", format.Nodes(begun))}}
 	if cores.why != "" {
 		p.Reasons = append(p.Reasons, "it uses shared cores: "+cores.why)
@@ -164,10 +164,10 @@ func (sc *scheduler) placed(snap *state.Snapshot) []numa.Workload {
 	return placed
 }
 
-// comesBack sets the request's nodes to the instance's last nodes, and reports whether they are large
+// fitsPreviousNodes sets the request's nodes to the instance's last nodes, and reports whether they are large
 // enough. It ignores other instances, because the memory is already there, even if the cpuset was
 // overwritten.
-func comesBack(t *numa.Topology, r *numa.Request, home numa.CPUSet) (numa.Placement, bool) {
+func fitsPreviousNodes(t *numa.Topology, r *numa.Request, home numa.CPUSet) (numa.Placement, bool) {
 	if home.Len() == 0 {
 		return numa.Placement{}, false
 	}
@@ -176,9 +176,9 @@ func comesBack(t *numa.Topology, r *numa.Request, home numa.CPUSet) (numa.Placem
 	return p, err == nil && home.Equal(numa.NewCPUSet(p.Mems...))
 }
 
-// fewest returns the minimum number of NUMA nodes that a workload needs on an empty machine, or
+// minNodes returns the minimum number of NUMA nodes that a workload needs on an empty machine, or
 // len(nodes)+1 if it does not fit. Like package numa, it splits the workload evenly.
-func fewest(nodes []state.Node, w numa.Workload) int {
+func minNodes(nodes []state.Node, w numa.Workload) int {
 	for parts := 1; parts <= len(nodes); parts++ {
 		able := 0
 		for _, n := range nodes {

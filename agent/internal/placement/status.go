@@ -39,7 +39,7 @@ func (rp *reporter) placementErr(nodes []state.Node, in *state.InstanceStatus) s
 	if len(nodes) == 1 {
 		return cmp.Or(rp.tracker.why(in), rp.assignments.whyLost(in.Cgroup.ID))
 	}
-	if !rp.assignments.wantsPlace(nodes, in) {
+	if !rp.assignments.needsPlacement(nodes, in) {
 		return rp.assignments.whyLost(in.Cgroup.ID)
 	}
 	if _, ok := rp.assignments.inPlace(nodes, in, in.Resources); ok && in.Err == "" {
@@ -83,7 +83,7 @@ func (rp *reporter) ReportImpact(next *state.Snapshot) {
 			continue
 		}
 		there[in.Cgroup.ID] = f
-		for _, s := range rp.trends.Since(in.ID, f.heard) {
+		for _, s := range rp.trends.Since(in.ID, f.lastStep) {
 			f.add(&s)
 		}
 		in.LastMove = new(f.LastMove)

@@ -18,16 +18,16 @@ const (
 	// The delay before a rejected placement is retried doubles from firstBackoff to lastBackoff.
 	firstBackoff = 10 * time.Second
 	lastBackoff  = 5 * time.Minute
-	// patience is how long the reconciler waits for one instance before it continues with the next. A
+	// foregroundWait is how long the reconciler waits for one instance before it continues with the next. A
 	// large migration takes minutes, and is polled after each tick.
-	patience = 3 * time.Second
+	foregroundWait = 3 * time.Second
 )
 
 // tracker holds the reconciler's state of each instance, by instance ID. Any goroutine can read it.
 type tracker struct {
-	watcher *writer.Watcher
-	mu      sync.Mutex
-	held    map[string]*tracked
+	watcher    *writer.Watcher
+	mu         sync.Mutex
+	byInstance map[string]*tracked
 }
 
 // tracked is the reconciler's state of one instance. Only the reconciler writes it. The tracker's lock
@@ -42,19 +42,19 @@ type tracked struct {
 	// next is the time of the next attempt, and wait is the backoff after the next failure.
 	next time.Time
 	wait time.Duration
-	// followed is set once the memory of the confined instance has migrated. The previous agent may have
+	// migrated is set once the memory of the confined instance has migrated. The previous agent may have
 	// stopped before that.
-	followed bool
+	migrated bool
 	// conflict suspends placement after repeated overwrites, or after a migration was rolled back.
 	conflict writer.Conflict
 	// shared is the kubelet's shared CPU pool when it last rewrote the cpuset.
 	shared numa.CPUSet
-	// grew is when the instance's CPUs were last checked.
-	grew time.Time
-	// division is the fingerprint of the CPU allocation at that check.
-	division string
-	// lacks is the error of that check, and cpus is the last observed CPU list.
-	lacks, cpus string
+	// cpusCheckedAt is when the instance's CPUs were last checked.
+	cpusCheckedAt time.Time
+	// fingerprint identifies the CPU allocation at that check.
+	fingerprint string
+	// cpusErr is the error of that check, and cpus is the last observed CPU list.
+	cpusErr, cpus string
 	// share holds the CPUs last assigned on a machine with one NUMA node.
 	share numa.CPUSet
 	err   string
@@ -70,11 +70,11 @@ func (e *tracked) begin(do func() func() bool) bool {
 	work := make(chan func() bool, 1)
 	e.work = work
 	go func() { work <- do() }()
-	return e.look(patience)
+	return e.await(foregroundWait)
 }
 
-// look waits for the background task and returns the result of its callback, or false on timeout.
-func (e *tracked) look(wait time.Duration) bool {
+// await waits for the background task and returns the result of its callback, or false on timeout.
+func (e *tracked) await(wait time.Duration) bool {
 	select {
 	case done := <-e.work:
 		e.work = nil
@@ -88,16 +88,16 @@ func (e *tracked) look(wait time.Duration) bool {
 func (h *tracker) of(in *state.InstanceStatus) *tracked {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	e := h.held[in.ID]
-	if e == nil || !e.fits(in) {
+	e := h.byInstance[in.ID]
+	if e == nil || !e.matches(in) {
 		d := host.Declared(in)
 		e = &tracked{cgroupID: in.Cgroup.ID, policy: d.Policy, numa: d.NUMA, wait: firstBackoff}
-		h.held[in.ID] = e
+		h.byInstance[in.ID] = e
 	}
 	return e
 }
 
-func (e *tracked) fits(in *state.InstanceStatus) bool {
+func (e *tracked) matches(in *state.InstanceStatus) bool {
 	d := host.Declared(in)
 	return e.cgroupID == in.Cgroup.ID && e.policy == d.Policy && e.numa == d.NUMA
 }
@@ -106,7 +106,7 @@ func (e *tracked) fits(in *state.InstanceStatus) bool {
 func (h *tracker) why(in *state.InstanceStatus) string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if e := h.held[in.ID]; e != nil && e.fits(in) {
+	if e := h.byInstance[in.ID]; e != nil && e.matches(in) {
 		return e.err
 	}
 	return ""
@@ -116,20 +116,20 @@ func (h *tracker) why(in *state.InstanceStatus) string {
 func (h *tracker) forget(wanted map[string]bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for id := range h.held {
+	for id := range h.byInstance {
 		if !wanted[id] {
-			delete(h.held, id)
+			delete(h.byInstance, id)
 			h.watcher.Forget(id)
 		}
 	}
 }
 
-// settled records that an instance is correctly placed.
-func (h *tracker) settled(e *tracked, on numa.CPUSet) {
+// recordInPlace records that an instance is correctly placed.
+func (h *tracker) recordInPlace(e *tracked, on numa.CPUSet) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	e.nodes, e.confined = on, true
-	if e.followed {
+	if e.migrated {
 		e.wait, e.next = firstBackoff, time.Time{}
 	}
 	if !time.Now().Before(e.conflict.Until()) {
@@ -137,11 +137,11 @@ func (h *tracker) settled(e *tracked, on numa.CPUSet) {
 	}
 }
 
-// followed records whether an instance's remaining memory has migrated, and backs off if not.
-func (h *tracker) followed(e *tracked, done bool, now time.Time) {
+// recordMigration records whether an instance's remaining memory has migrated, and backs off if not.
+func (h *tracker) recordMigration(e *tracked, done bool, now time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	e.followed = done
+	e.migrated = done
 	if !done {
 		e.next = now.Add(e.wait)
 		e.wait = min(2*e.wait, lastBackoff)
@@ -152,7 +152,7 @@ func (h *tracker) followed(e *tracked, done bool, now time.Time) {
 func (h *tracker) placed(e *tracked, on numa.CPUSet) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	e.nodes, e.confined, e.followed, e.wait, e.next, e.err = on, true, true, firstBackoff, time.Time{}, ""
+	e.nodes, e.confined, e.migrated, e.wait, e.next, e.err = on, true, true, firstBackoff, time.Time{}, ""
 }
 
 // rewritten records that a confined instance's cpuset was overwritten, and reports whether that suspends
@@ -182,9 +182,9 @@ func (h *tracker) wait(e *tracked, why string, now time.Time) {
 	e.err, e.next = why, now.Add(time.Second)
 }
 
-// refused records a failed placement and backs off. It reports whether this is the first of consecutive
+// recordFailure records a failed placement and backs off. It reports whether this is the first of consecutive
 // failures.
-func (h *tracker) refused(e *tracked, why error, now time.Time) bool {
+func (h *tracker) recordFailure(e *tracked, why error, now time.Time) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	first := e.wait == firstBackoff
@@ -208,6 +208,6 @@ func (h *tracker) refused(e *tracked, why error, now time.Time) bool {
 func (h *tracker) suspended(in *state.InstanceStatus) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	e := h.held[in.ID]
-	return e != nil && e.fits(in) && time.Now().Before(e.conflict.Until())
+	e := h.byInstance[in.ID]
+	return e != nil && e.matches(in) && time.Now().Before(e.conflict.Until())
 }

@@ -57,7 +57,7 @@ func (rs *restorer) restore(ctx context.Context, tx *writer.Tx, p pin, w io.Writ
 		switch {
 		case err != nil:
 			return err
-		case filepath.Base(f.Path) == migrates: // restored last, below
+		case filepath.Base(f.Path) == memoryMigrateFile: // restored last, below
 		case host.SameList(now, f.Old): // the pin's write failed or was already reverted
 		case f.ours(now):
 			back = append(back, f)
@@ -66,7 +66,7 @@ func (rs *restorer) restore(ctx context.Context, tx *writer.Tx, p pin, w io.Writ
 			return rs.pins.forget(&in.Instance)
 		}
 	}
-	files, err := rs.planBack(&in.Instance, back)
+	files, err := rs.planRestore(&in.Instance, back)
 	var stays int64
 	if err == nil {
 		files, stays, err = rs.leaveMemory(&in.Instance, files)
@@ -80,7 +80,7 @@ func (rs *restorer) restore(ctx context.Context, tx *writer.Tx, p pin, w io.Writ
 	if stays > 0 {
 		fmt.Fprintf(w, "%s: keeps its pinned memory nodes in addition to its original ones: %dMi is on them, and migrating it would block container starts on the node\n", p.Instance, stays>>20)
 	}
-	if files = append(files, p.migratesAgain()...); len(files) > 0 {
+	if files = append(files, p.restoreMemoryMigrate()...); len(files) > 0 {
 		out, err := rs.pins.write(ctx, tx, in, files, false)
 		if errors.Is(err, cgroup.ErrGone) {
 			return rs.pins.forget(&in.Instance)
@@ -98,9 +98,9 @@ func (rs *restorer) restore(ctx context.Context, tx *writer.Tx, p pin, w io.Writ
 	return rs.pins.forget(&in.Instance)
 }
 
-// planBack returns the writes that restore the original lists. It uses the parent's list if the original
+// planRestore returns the writes that restore the original lists. It uses the parent's list if the original
 // was empty, which the kernel rejects for a cgroup with processes, or if none of it is still available.
-func (rs *restorer) planBack(in *state.Instance, back []pinFile) ([]change.FileChange, error) {
+func (rs *restorer) planRestore(in *state.Instance, back []pinFile) ([]change.FileChange, error) {
 	if len(back) == 0 {
 		return nil, nil
 	}
@@ -118,7 +118,7 @@ func (rs *restorer) planBack(in *state.Instance, back []pinFile) ([]change.FileC
 		if filepath.Base(f.Path) == "cpuset.mems" {
 			allowed = mems
 		}
-		if old := stillThere(f.Old, allowed); old != "" {
+		if old := stillAllowed(f.Old, allowed); old != "" {
 			files = append(files, change.FileChange{Path: f.Path, CgroupID: f.CgroupID, New: old})
 			continue
 		}
@@ -136,7 +136,7 @@ func (rs *restorer) planBack(in *state.Instance, back []pinFile) ([]change.FileC
 	return files, nil
 }
 
-// leaveMemory keeps the pinned nodes in the restored cpuset.mems if more than atOnce bytes would have to
+// leaveMemory keeps the pinned nodes in the restored cpuset.mems if more than maxSyncBytes bytes would have to
 // leave them, because the kernel would move those synchronously. It returns the adjusted writes and the
 // bytes that stay.
 func (rs *restorer) leaveMemory(in *state.Instance, files []change.FileChange) ([]change.FileChange, int64, error) {
@@ -151,21 +151,21 @@ func (rs *restorer) leaveMemory(in *state.Instance, files []change.FileChange) (
 	huge, errHuge := rs.migrator.hugePages(g)
 	now, errNow := host.ReadCgroup(g)
 	has, errHas := numa.ParseCPUSet(now.MemoryNodes)
-	former, errFormer := numa.ParseCPUSet(files[i].New)
-	stray, _, errStray := rs.migrator.elsewhere(g, former)
-	if err := errors.Join(errHuge, errNow, errHas, errFormer, errStray); err != nil {
+	original, errOriginal := numa.ParseCPUSet(files[i].New)
+	stray, _, errStray := rs.migrator.remoteMemory(g, original)
+	if err := errors.Join(errHuge, errNow, errHas, errOriginal, errStray); err != nil {
 		return nil, 0, fmt.Errorf("read its memory placement: %w", err)
 	}
-	if stray += otherThan(former.List(), state.Resources{NodeBytes: huge}); stray <= atOnce {
+	if stray += bytesOutside(original.List(), state.Resources{NodeBytes: huge}); stray <= maxSyncBytes {
 		return files, 0, nil
 	}
-	files[i].New = former.Union(has).String()
+	files[i].New = original.Union(has).String()
 	return files, stray, nil
 }
 
-// stillThere removes from an original list what the parent cgroup no longer allows, such as offline
+// stillAllowed removes from an original list what the parent cgroup no longer allows, such as offline
 // CPUs. The kernel would reject the list otherwise.
-func stillThere(old, allowed string) string {
+func stillAllowed(old, allowed string) string {
 	was, errWas := numa.ParseCPUSet(old)
 	is, errIs := numa.ParseCPUSet(allowed)
 	if errors.Join(errWas, errIs) != nil || was.Minus(is).Len() == 0 {

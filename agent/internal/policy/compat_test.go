@@ -28,7 +28,7 @@ func TestCompatPolicyFiles(t *testing.T) {
 		local.Pod, local.PodUID = "orders-1", "uid-1"
 		local.Probe.Secret, local.Probe.SocketUser, local.Probe.TLS = "", "postgres", state.TLSDisable
 		p.Declared = append(p.Declared, local, state.Declared{Pod: "invalid"})
-		p.sift()
+		p.dropInvalid()
 		require.NoError(t, p.write((&Store{host: host.New(host.Config{StateDir: dir})}).policyPath()))
 	}, func(t *testing.T, dir string) {
 		p := compatPolicy(t, dir)
@@ -42,7 +42,7 @@ func TestCompatPolicyFiles(t *testing.T) {
 	compat.Fixture(t, "seen.json", func(t *testing.T, dir string) {
 		seen := compat.Filled[pods.Seen]()
 		seen.Container = "postgres"
-		require.NoError(t, new(seenFile).save((&Store{host: host.New(host.Config{StateDir: dir})}).seenPath(), map[string]pods.Seen{"uid-0": *seen}))
+		require.NoError(t, new(locationsFile).save((&Store{host: host.New(host.Config{StateDir: dir})}).seenPath(), map[string]pods.Seen{"uid-0": *seen}))
 	}, func(t *testing.T, dir string) {
 		require.Equal(t, "postgres", compatSeen(t, dir)["uid-0"].Container)
 	})
@@ -58,9 +58,9 @@ func compatPolicy(t *testing.T, dir string) *document {
 }
 
 func compatSeen(t *testing.T, dir string) map[string]pods.Seen {
-	seen, err := new(seenFile).read((&Store{host: host.New(host.Config{StateDir: dir})}).seenPath())
+	seen, err := new(locationsFile).read((&Store{host: host.New(host.Config{StateDir: dir})}).seenPath())
 	require.NoError(t, err)
-	compat.Whole(t, compat.Read(t, dir, "seen.json"), keptSeen{Version: 1, Seen: seen})
+	compat.Whole(t, compat.Read(t, dir, "seen.json"), savedLocations{Version: 1, Seen: seen})
 	return seen
 }
 

@@ -15,15 +15,15 @@ import (
 	"github.com/mooring-dev/mooring/agent/pods"
 )
 
-// keptVersion is the format version of policy.json and seen.json. A file with another version counts as
+// fileVersion is the format version of policy.json and seen.json. A file with another version counts as
 // corrupted, because this agent cannot interpret it.
-const keptVersion = 1
+const fileVersion = 1
 
-// retrySeen is the delay before a failed write of seen.json is retried.
-const retrySeen = 30 * time.Second
+// saveRetryInterval is the delay before a failed write of seen.json is retried.
+const saveRetryInterval = 30 * time.Second
 
-// keptPolicy is the content of policy.json.
-type keptPolicy struct {
+// savedPolicy is the content of policy.json.
+type savedPolicy struct {
 	Version int `json:"version"`
 	// Sum is the SHA-256 of the raw Policy. Validation alone could miss a flipped bit that produces
 	// another valid name.
@@ -42,7 +42,7 @@ func (p *document) write(path string) error {
 	if err != nil {
 		return fmt.Errorf("encode policy: %w", err)
 	}
-	data, err := json.Marshal(keptPolicy{Version: keptVersion, Sum: sumOf(content), Policy: content})
+	data, err := json.Marshal(savedPolicy{Version: fileVersion, Sum: sumOf(content), Policy: content})
 	if err != nil {
 		return fmt.Errorf("encode policy: %w", err)
 	}
@@ -69,12 +69,12 @@ func readPolicy(path string) (*document, error) {
 // parsePolicy decodes a saved policy and validates it again. It ignores declarations that another agent
 // version accepted but this one does not support.
 func parsePolicy(data []byte) (*document, error) {
-	var kept keptPolicy
+	var kept savedPolicy
 	if err := json.Unmarshal(data, &kept); err != nil {
 		return nil, fmt.Errorf("decode policy: %w", err)
 	}
-	if kept.Version != keptVersion {
-		return nil, fmt.Errorf("its version is %d, not %d", kept.Version, keptVersion)
+	if kept.Version != fileVersion {
+		return nil, fmt.Errorf("its version is %d, not %d", kept.Version, fileVersion)
 	}
 	if kept.Sum != sumOf(kept.Policy) {
 		return nil, errors.New("checksum mismatch")
@@ -86,27 +86,27 @@ func parsePolicy(data []byte) (*document, error) {
 	if err := p.check(); err != nil {
 		return nil, err
 	}
-	p.sift()
+	p.dropInvalid()
 	return p, nil
 }
 
-// seenFile saves where the servers of declared pods were found. It writes only after a change, and is
+// locationsFile saves where the servers of declared pods were found. It writes only after a change, and is
 // not safe for concurrent use.
-type seenFile struct {
+type locationsFile struct {
 	saved map[string]pods.Seen
 	// failed is when the last write failed, or zero if it succeeded.
 	failed time.Time
 }
 
-// keptSeen is the content of seen.json.
-type keptSeen struct {
+// savedLocations is the content of seen.json.
+type savedLocations struct {
 	Version int                  `json:"version"`
 	Seen    map[string]pods.Seen `json:"seen"`
 }
 
 // read returns the locations saved at path. An error is not fatal: the agent rediscovers them when the
 // API server is reachable.
-func (f *seenFile) read(path string) (map[string]pods.Seen, error) {
+func (f *locationsFile) read(path string) (map[string]pods.Seen, error) {
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -114,25 +114,25 @@ func (f *seenFile) read(path string) (map[string]pods.Seen, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	}
-	var kept keptSeen
+	var kept savedLocations
 	if err := json.Unmarshal(data, &kept); err != nil {
 		return nil, fmt.Errorf("decode %s: %w", path, err)
 	}
-	if kept.Version != keptVersion {
-		return nil, fmt.Errorf("version of %s is %d, not %d", path, kept.Version, keptVersion)
+	if kept.Version != fileVersion {
+		return nil, fmt.Errorf("version of %s is %d, not %d", path, kept.Version, fileVersion)
 	}
 	f.saved = maps.Clone(kept.Seen)
 	maps.DeleteFunc(kept.Seen, func(_ string, s pods.Seen) bool { return !isName(s.Container) })
 	return kept.Seen, nil
 }
 
-// save writes seen to path if it has changed. After a failure, it does nothing until retrySeen has
+// save writes seen to path if it has changed. After a failure, it does nothing until saveRetryInterval has
 // passed.
-func (f *seenFile) save(path string, seen map[string]pods.Seen) error {
-	if maps.Equal(f.saved, seen) || !f.failed.IsZero() && time.Since(f.failed) < retrySeen {
+func (f *locationsFile) save(path string, seen map[string]pods.Seen) error {
+	if maps.Equal(f.saved, seen) || !f.failed.IsZero() && time.Since(f.failed) < saveRetryInterval {
 		return nil
 	}
-	data, err := json.Marshal(keptSeen{Version: keptVersion, Seen: seen})
+	data, err := json.Marshal(savedLocations{Version: fileVersion, Seen: seen})
 	if err == nil {
 		err = host.WriteState(path, append(data, '\n'))
 	}

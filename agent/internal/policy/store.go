@@ -26,8 +26,8 @@ const (
 	maxCluster = 253
 	// Limits for the messages about ignored declarations: the bytes per message, and the messages per
 	// snapshot.
-	maxLeftOutText  = 1024
-	maxLeftOutNotes = 128
+	maxIgnoredText  = 1024
+	maxIgnoredNotes = 128
 )
 
 // PodSource is the part of pods.Kubernetes that discovers declared pods.
@@ -47,8 +47,8 @@ type Store struct {
 
 	// mu serializes Set, which waits for the disk.
 	mu sync.Mutex
-	// unsure is set if the file might differ from the active policy. Guarded by mu.
-	unsure bool
+	// dirty is set if the file might differ from the active policy. Guarded by mu.
+	dirty bool
 	// active is nil before the first policy.
 	active atomic.Pointer[document]
 	// note describes a problem with the saved policy.
@@ -56,7 +56,7 @@ type Store struct {
 	// changed is set until TakeChanged reports a new policy.
 	changed atomic.Bool
 	// seen is the content of seen.json. Only SaveLocations changes it.
-	seen seenFile
+	seen locationsFile
 }
 
 // Declarations is the complete policy of a node.
@@ -102,7 +102,7 @@ func (st *Store) Set(ctx context.Context, all Declarations, dryRun bool) error {
 	if strings.HasSuffix(digest, agentpb.Partial) {
 		return reject.Invalid(fmt.Errorf("policy %q: the digest must not end in %q", digest, agentpb.Partial))
 	}
-	next.sift()
+	next.dropInvalid()
 	if dryRun {
 		if len(next.LeftOut) > 0 {
 			return reject.Invalid(fmt.Errorf("policy %q: %s", digest, strings.Join(next.notes(), "; ")))
@@ -114,14 +114,14 @@ func (st *Store) Set(ctx context.Context, all Declarations, dryRun bool) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if st.active.Load().equal(next) && !st.unsure {
+	if st.active.Load().equal(next) && !st.dirty {
 		return nil
 	}
 	if err := next.write(st.policyPath()); err != nil {
-		st.unsure = true
+		st.dirty = true
 		return reject.Refused(fmt.Errorf("save policy %q: %w; the previous policy stays active; check that %s is writable and has free space", digest, err, st.host.StateDir()))
 	}
-	st.unsure = false
+	st.dirty = false
 	st.note.Store(nil)
 	st.log.Info("policy applied", "component", "agent", "digest", next.Digest, "instances", len(next.Declared))
 	st.activate(next)

@@ -117,7 +117,7 @@ func TestADeclarationThatIsWrongIsLeftOutAlone(t *testing.T) {
 
 func TestWhatIsLeftOutDoesNotFloodTheSnapshot(t *testing.T) {
 	a := newStore(t)
-	many := make([]state.Declared, maxLeftOutNotes+3)
+	many := make([]state.Declared, maxIgnoredNotes+3)
 	for i := range many {
 		many[i] = nodetest.Ledger(func(d *state.Declared) {
 			d.Pod, d.PodUID, d.Container = fmt.Sprintf("p-%d", i), fmt.Sprintf("u-%d", i), strings.Repeat("X", 1<<16)
@@ -125,9 +125,9 @@ func TestWhatIsLeftOutDoesNotFloodTheSnapshot(t *testing.T) {
 	}
 	require.NoError(t, a.Set(t.Context(), Declarations{Digest: "d1", Pods: many}, false))
 	notes := a.Notes()
-	require.Len(t, notes, maxLeftOutNotes+1)
-	require.Equal(t, "3 more declarations are ignored", notes[maxLeftOutNotes])
-	require.Len(t, notes[0], maxLeftOutText)
+	require.Len(t, notes, maxIgnoredNotes+1)
+	require.Equal(t, "3 more declarations are ignored", notes[maxIgnoredNotes])
+	require.Len(t, notes[0], maxIgnoredText)
 }
 
 func TestAPolicyThatCannotBeKeptIsRefusedAndTheOneBeforeStays(t *testing.T) {

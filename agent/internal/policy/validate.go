@@ -41,17 +41,17 @@ func CoresValues() []string { return slices.Clone(coresValues) }
 
 // Ignored explains why a declaration is ignored.
 func Ignored(d state.Declared, why error) string {
-	return state.Truncate(fmt.Sprintf("pod %q, declared by policy %q, is ignored: %s", d.Namespace+"/"+d.Pod, d.Policy, format.OneLine(why)), maxLeftOutText, "")
+	return state.Truncate(fmt.Sprintf("pod %q, declared by policy %q, is ignored: %s", d.Namespace+"/"+d.Pod, d.Policy, format.OneLine(why)), maxIgnoredText, "")
 }
 
 func (p *document) equal(o *document) bool {
 	return p != nil && p.Digest == o.Digest && slices.Equal(p.Declared, o.Declared) && slices.Equal(p.LeftOut, o.LeftOut) && reflect.DeepEqual(p.Lines, o.Lines)
 }
 
-// notes returns up to maxLeftOutNotes messages about ignored declarations, and a count of the rest.
+// notes returns up to maxIgnoredNotes messages about ignored declarations, and a count of the rest.
 func (p *document) notes() []string {
-	if more := len(p.LeftOut) - maxLeftOutNotes; more > 0 {
-		return append(slices.Clone(p.LeftOut[:maxLeftOutNotes]), fmt.Sprintf("%d more declarations are ignored", more))
+	if more := len(p.LeftOut) - maxIgnoredNotes; more > 0 {
+		return append(slices.Clone(p.LeftOut[:maxIgnoredNotes]), fmt.Sprintf("%d more declarations are ignored", more))
 	}
 	return p.LeftOut
 }
@@ -67,9 +67,9 @@ func (p *document) check() error {
 	return nil
 }
 
-// sift moves invalid declarations from Declared to LeftOut, so that one tenant's mistake does not block
+// dropInvalid moves invalid declarations from Declared to LeftOut, so that one tenant's mistake does not block
 // other tenants. It drops invalid thresholds in the same way.
-func (p *document) sift() {
+func (p *document) dropInvalid() {
 	uids, names := map[string]int{}, map[string]int{}
 	for _, d := range p.Declared {
 		uids[d.PodUID]++
@@ -91,7 +91,7 @@ func (p *document) sift() {
 	})
 	if p.Lines != nil {
 		if err := p.Lines.Check(); err != nil || p.Lines.Class == "" {
-			p.LeftOut = append(p.LeftOut, state.Truncate(fmt.Sprintf("the thresholds of NodePool %q are ignored: %s", p.Lines.From, format.OneLine(cmp.Or(err, errors.New("no density class is specified")))), maxLeftOutText, ""))
+			p.LeftOut = append(p.LeftOut, state.Truncate(fmt.Sprintf("the thresholds of NodePool %q are ignored: %s", p.Lines.From, format.OneLine(cmp.Or(err, errors.New("no density class is specified")))), maxIgnoredText, ""))
 			p.Lines = nil
 		}
 	}

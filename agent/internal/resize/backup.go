@@ -24,9 +24,9 @@ var backupPrograms = map[state.Wire][]string{
 // backupPause is the longest expected idle time between the statements of one backup.
 const backupPause = time.Minute
 
-// backedUp describes a running backup of a server, or returns "" if none is detected. own lists the
+// runningBackup describes a running backup of a server, or returns "" if none is detected. own lists the
 // processes in the server's cgroup.
-func (si *serverInspector) backedUp(in *state.Instance, own []int) string {
+func (si *serverInspector) runningBackup(in *state.Instance, own []int) string {
 	programs := backupPrograms[in.Engine.Wire()]
 	if programs == nil {
 		return ""
@@ -39,7 +39,7 @@ func (si *serverInspector) backedUp(in *state.Instance, own []int) string {
 	if in.Engine.Wire() != state.WireMySQL || si.statements.Digests() == nil {
 		return ""
 	}
-	text, at := si.statements.Digests().Latest(in.ID, begunByBackup)
+	text, at := si.statements.Digests().Latest(in.ID, isBackupStatement)
 	ago := time.Since(at)
 	if text == "" || ago > backupPause && !si.openSince(in, ago) {
 		return ""
@@ -68,9 +68,9 @@ func (si *serverInspector) podProcesses(in *state.Instance) []int {
 	return pids
 }
 
-// begunByBackup reports whether a normalized statement is one that MySQL and MariaDB backup tools use to
+// isBackupStatement reports whether a normalized statement is one that MySQL and MariaDB backup tools use to
 // dump a table or lock the server.
-func begunByBackup(text string) bool {
+func isBackupStatement(text string) bool {
 	if rest, ok := strings.CutPrefix(text, "select sql_no_cache "); ok {
 		// mysqldump and mydumper read whole tables, and quote all names.
 		return strings.HasPrefix(rest, "* from `") || strings.HasPrefix(rest, "`")

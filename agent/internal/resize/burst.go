@@ -62,7 +62,7 @@ func (rz *resizer) Burst(ctx context.Context, ref string, percent int64, o Optio
 // whose kubelet has started to manage its limits.
 func (en *enforcer) EnforceBursts(ctx context.Context, snap *state.Snapshot) {
 	tx := en.writer.Lock()
-	all := slices.DeleteFunc(slices.Clone(en.sizes.all), func(s savedSize) bool { return s.BurstPercent == 0 || time.Now().Before(s.burst) })
+	all := slices.DeleteFunc(slices.Clone(en.sizes.all), func(s savedSize) bool { return s.BurstPercent == 0 || time.Now().Before(s.nextBurstWrite) })
 	tx.Unlock()
 	for _, s := range all {
 		in := s.find(snap)
@@ -88,7 +88,7 @@ func (en *enforcer) enforceBurst(ctx context.Context, in *state.InstanceStatus) 
 	if _, faulted := en.faults.ActiveOn(in.ID); faulted || tx.Closed() || s == nil || s.BurstPercent == 0 {
 		return nil
 	}
-	s.burst = time.Now().Add(burstAgain)
+	s.nextBurstWrite = time.Now().Add(burstRetryInterval)
 	if !en.kubeletWrites(s) {
 		_, err := en.resizer.setBurst(context.WithoutCancel(ctx), tx, in, s.BurstPercent, true, false)
 		return err
@@ -105,8 +105,8 @@ func (en *enforcer) kubeletWrites(s *savedSize) bool {
 	return s.Service == "" && en.kubelet.LimitsWriter() == kubelet.WriterKubelet
 }
 
-// burstAgain is the minimum interval between attempts to restore a CPU burst.
-const burstAgain = 20 * time.Second
+// burstRetryInterval is the minimum interval between attempts to restore a CPU burst.
+const burstRetryInterval = 20 * time.Second
 
 // setBurst writes a CPU burst. If lost is set, it restores only bursts that were cleared, and preserves
 // values that another process set. The caller holds the instance lock and the node lock.
@@ -128,14 +128,14 @@ func (rz *resizer) setBurst(ctx context.Context, tx *writer.Tx, in *state.Instan
 	return tx.Apply(ctx, "burst", in, files, dryRun)
 }
 
-// liftBurst clears the configured burst before a CPU limit changes. EnforceBursts restores it, even
+// clearBurst clears the configured burst before a CPU limit changes. EnforceBursts restores it, even
 // after an agent restart. The caller holds the instance lock and the node lock.
-func (rz *resizer) liftBurst(ctx context.Context, tx *writer.Tx, in *state.InstanceStatus) error {
+func (rz *resizer) clearBurst(ctx context.Context, tx *writer.Tx, in *state.InstanceStatus) error {
 	s := rz.sizes.of(&in.Instance)
 	if s == nil || s.BurstPercent == 0 {
 		return nil
 	}
-	s.burst = time.Time{}
+	s.nextBurstWrite = time.Time{}
 	_, err := rz.setBurst(ctx, tx, in, 0, false, false)
 	return err
 }

@@ -46,10 +46,10 @@ func TestABurstKeepsItsShareOfTheLimit(t *testing.T) {
 
 		nodetest.Write(t, file, "160\n") // as after a container runtime has written the same limit again
 		require.Equal(t, "160", has(), "nobody is fought")
-		time.Sleep(burstAgain)
+		time.Sleep(burstRetryInterval)
 		require.Equal(t, "160000", has())
 		nodetest.Write(t, file, "50000\n")
-		time.Sleep(burstAgain)
+		time.Sleep(burstRetryInterval)
 		require.Equal(t, "50000", has(), "what somebody else sets is theirs")
 
 		a.Close()
@@ -58,7 +58,7 @@ func TestABurstKeepsItsShareOfTheLimit(t *testing.T) {
 		require.Equal(t, "160000", has(), "the next agent knows of it")
 		_, err = a.Burst(t.Context(), "orders", 0, Options{})
 		require.NoError(t, err)
-		time.Sleep(burstAgain)
+		time.Sleep(burstRetryInterval)
 		require.Equal(t, "0", has())
 	})
 }

@@ -241,7 +241,7 @@ func (ck *cacheKeeper) restore(ctx context.Context, in *state.InstanceStatus, ke
 		return false, false, err
 	}
 	limit := cmp.Or(ck.sizes.savedMemory(&in.Instance), has.MemoryLimitBytes)
-	_, outgrows := mayFill(limit, c.Bytes, c.Full(has.MemoryInUseBytes, c.Bytes))
+	_, outgrows := checkFullCache(limit, c.Bytes, c.Full(has.MemoryInUseBytes, c.Bytes))
 	asBefore := c.Bytes == kept.Was && host.SameMemory(limit, kept.Limit)
 	if limit == 0 || !asBefore && (outgrows == nil || kept.Bytes > c.Bytes) {
 		return false, false, nil
@@ -267,7 +267,7 @@ func (ck *cacheKeeper) forgetCaches(snap *state.Snapshot, now time.Time) {
 		}
 	}
 	maps.DeleteFunc(ck.by, func(_ string, c savedCache) bool {
-		return now.Sub(c.seen) > serviceGone || !c.Service && now.Sub(c.seen) > podGone
+		return now.Sub(c.seen) > serviceRetention || !c.Service && now.Sub(c.seen) > podRetention
 	})
 	if len(ck.by) == before {
 		return

@@ -105,7 +105,7 @@ func TestAServerWhoseCacheCannotBeMadeSmallerAgainKeepsItsLargerLimit(t *testing
 	_, limit = s.held()
 	require.Equal(t, "805306368\n", limit, "until it can")
 
-	s.a.caches.forgetCaches(&state.Snapshot{}, time.Now().Add(serviceGone+time.Hour))
+	s.a.caches.forgetCaches(&state.Snapshot{}, time.Now().Add(serviceRetention+time.Hour))
 	s.a.caches.load()
 	require.Empty(t, s.a.caches.by, "until it is gone")
 }

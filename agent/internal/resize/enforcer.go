@@ -127,9 +127,9 @@ func (en *enforcer) obsolete(s *savedSize, in *state.InstanceStatus, now time.Ti
 	if s.Service == "" {
 		// A kubelet that resizes pods also preserves their size, but the burst must be cleared first. A
 		// kubelet of unknown version may be older than its API server.
-		return now.Sub(s.Seen) > podGone || en.kubelet.LimitsWriter() == kubelet.WriterKubelet && en.kubelet.MinorVersion() > 0 && s.BurstPercent == 0
+		return now.Sub(s.Seen) > podRetention || en.kubelet.LimitsWriter() == kubelet.WriterKubelet && en.kubelet.MinorVersion() > 0 && s.BurstPercent == 0
 	}
-	return now.Sub(s.Seen) > serviceGone || in != nil && in.Cgroup.ID != s.CgroupID && in.Err == "" && s.changed(&in.Resources, en.host.BootID())
+	return now.Sub(s.Seen) > serviceRetention || in != nil && in.Cgroup.ID != s.CgroupID && in.Err == "" && s.changed(&in.Resources, en.host.BootID())
 }
 
 // reverted returns a copy of s with only the limits that were reset to their original values, for
@@ -143,21 +143,21 @@ func (en *enforcer) reverted(s *savedSize, in *state.InstanceStatus, now time.Ti
 		return none
 	}
 	has := in.Resources
-	if _, ok := s.lostIn(&has, en.host.BootID()); ok {
+	if _, ok := s.revertedLimits(&has, en.host.BootID()); ok {
 		// The snapshot may be older than the last resize.
 		var err error
 		has, err = en.host.Stat(&in.Instance)
-		if _, broken := en.faults.ActiveOn(in.ID); err != nil || broken { // a fault lowers limits, too
+		if _, faulted := en.faults.ActiveOn(in.ID); err != nil || faulted { // a fault lowers limits, too
 			return none
 		}
 	}
-	lost, ok := s.lostIn(&has, en.host.BootID())
+	lost, ok := s.revertedLimits(&has, en.host.BootID())
 	ok = ok && !en.watcher.ByOthers(s.key())
 	switch {
 	case !ok:
-		s.inForce, s.lost = s.given(has.CPUMillicores, has.MemoryLimitBytes), false
-	case s.inForce:
-		s.inForce, s.lost = false, true
+		s.applied, s.lost = s.matches(has.CPUMillicores, has.MemoryLimitBytes), false
+	case s.applied:
+		s.applied, s.lost = false, true
 		if s.conflict.Record(now) {
 			s.why = fmt.Sprintf("%s keeps restoring the previous limits of %q (%d times in %v), so the agent stops enforcing them until %s: find the component responsible and change its configuration",
 				en.limitsWrittenBy(s), in.ID, s.conflict.Count(), writer.ConflictWindow, format.Time(s.conflict.Until()))

@@ -208,7 +208,7 @@ func TestSystemdKeepsNoLimitThatWasTakenBack(t *testing.T) {
 		s := newSizedService(t)
 		s.a.capabilities = append(s.a.capabilities, state.Capability{Name: "service-stop", OK: true})
 		s.set(t, givenCPU, givenMemory)
-		_, err := s.a.Resize(t.Context(), "orders", cgroup.Size{CPUMillicores: new(int64(0))}, Options{GivesBack: true, noted: true})
+		_, err := s.a.Resize(t.Context(), "orders", cgroup.Size{CPUMillicores: new(int64(0))}, Options{GivesBack: true, saved: true})
 		require.NoError(t, err)
 		time.Sleep(writer.RetryInterval)
 		cpu, _ := s.set(t, "max 100000\n", givenMemory)

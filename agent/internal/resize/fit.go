@@ -74,14 +74,14 @@ type fitAttempt struct {
 	ended  chan struct{}
 	// dropped is set if the attempt was abandoned. fitter.mu guards it.
 	dropped bool
-	// unasked cancels the attempt unless the request is repeated in time.
-	unasked *time.Timer
+	// idleTimer cancels the attempt unless the request is repeated in time.
+	idleTimer *time.Timer
 
-	mu    sync.Mutex
-	now   Fitting
-	sized time.Time // when the server's cache reached the requested size
-	err   error
-	told  bool // whether err was returned to a caller
+	mu          sync.Mutex
+	now         Fitting
+	sized       time.Time // when the server's cache reached the requested size
+	err         error
+	errReported bool // whether err was returned to a caller
 }
 
 // Fit resizes the server's cache if requested, and reclaims page cache in small steps. See Agent.Fit.
@@ -114,7 +114,7 @@ func (ft *fitter) Fit(ctx context.Context, ref string, want Fit, o FitOptions) (
 	if err != nil {
 		return nil, err
 	}
-	t := time.NewTimer(fitAnswer)
+	t := time.NewTimer(fitReplyWait)
 	defer t.Stop()
 	select {
 	case <-f.ended:
@@ -125,7 +125,7 @@ func (ft *fitter) Fit(ctx context.Context, ref string, want Fit, o FitOptions) (
 	defer f.mu.Unlock()
 	now := f.now
 	if f.err != nil {
-		f.told = true
+		f.errReported = true
 		return nil, reject.Refused(fmt.Errorf("prepare to shrink %q: %w", in.ID, f.err))
 	}
 	return &now, nil
@@ -143,13 +143,13 @@ func (ft *fitter) Close() {
 }
 
 const (
-	// fitWithin is the timeout of one attempt; shrinking a large buffer pool takes minutes. fitAnswer is
+	// fitTimeout is the timeout of one attempt; shrinking a large buffer pool takes minutes. fitReplyWait is
 	// how long Fit waits before it returns the progress.
-	fitWithin = 15 * time.Minute
-	fitAnswer = 2 * time.Second
-	// fitUnasked is how long an attempt continues without a repeated request. A caller might disappear
+	fitTimeout   = 15 * time.Minute
+	fitReplyWait = 2 * time.Second
+	// fitIdleTimeout is how long an attempt continues without a repeated request. A caller might disappear
 	// without canceling it.
-	fitUnasked = 30 * time.Second
+	fitIdleTimeout = 30 * time.Second
 	// cachedFor is how long a repeated request skips a cache resize that has already succeeded.
 	cachedFor = time.Minute
 )
@@ -165,7 +165,7 @@ func (ft *fitter) step(cgroupID uint64) string {
 	ft.mu.Lock()
 	f := ft.by[cgroupID]
 	ft.mu.Unlock()
-	if f == nil || f.over() {
+	if f == nil || f.finished() {
 		return ""
 	}
 	f.mu.Lock()
@@ -177,7 +177,7 @@ func (ft *fitter) step(cgroupID uint64) string {
 func (ft *fitter) running(cgroupID uint64) (Fit, bool) {
 	ft.mu.Lock()
 	defer ft.mu.Unlock()
-	if f := ft.by[cgroupID]; f != nil && !f.dropped && !f.over() {
+	if f := ft.by[cgroupID]; f != nil && !f.dropped && !f.finished() {
 		return f.want, true
 	}
 	return Fit{}, false
@@ -193,7 +193,7 @@ func (ft *fitter) drop(cgroupID uint64) {
 	}
 }
 
-func (f *fitAttempt) over() bool {
+func (f *fitAttempt) finished() bool {
 	select {
 	case <-f.ended:
 		return true
@@ -286,21 +286,21 @@ func (ft *fitter) startAttempt(in *state.Instance, g *cgroup.Group, want Fit) (*
 	case was == nil:
 	case was.want != want || was.dropped:
 		was.cancel()
-	case !was.over():
-		was.unasked.Reset(fitUnasked)
+	case !was.finished():
+		was.idleTimer.Reset(fitIdleTimeout)
 		return was, nil
 	default:
 		was.mu.Lock()
 		sized = was.sized
-		untold := was.err != nil && !was.told
+		unreported := was.err != nil && !was.errReported
 		was.mu.Unlock()
-		if untold {
+		if unreported {
 			return was, nil
 		}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), fitWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), fitTimeout)
 	f := &fitAttempt{want: want, cancel: cancel, ended: make(chan struct{}), sized: sized, now: Fitting{Instance: in.ID, Step: "begins"}}
-	f.unasked = time.AfterFunc(fitUnasked, func() {
+	f.idleTimer = time.AfterFunc(fitIdleTimeout, func() {
 		ft.mu.Lock()
 		defer ft.mu.Unlock()
 		f.dropped = true
@@ -309,12 +309,12 @@ func (ft *fitter) startAttempt(in *state.Instance, g *cgroup.Group, want Fit) (*
 	if ft.by == nil {
 		ft.by = map[uint64]*fitAttempt{}
 	}
-	maps.DeleteFunc(ft.by, func(_ uint64, old *fitAttempt) bool { return old.over() })
+	maps.DeleteFunc(ft.by, func(_ uint64, old *fitAttempt) bool { return old.finished() })
 	ft.by[in.Cgroup.ID] = f
 	ft.all.Go(func() {
 		defer close(f.ended)
 		defer cancel()
-		defer f.unasked.Stop()
+		defer f.idleTimer.Stop()
 		if was != nil {
 			<-was.ended // the previous attempt is finished or canceled
 		}

@@ -20,7 +20,7 @@ type Spec struct {
 	AtOnce bool `json:"atOnce,omitempty"`
 	// Soak specifies how long the new size is monitored, and with which guards.
 	Soak *v1alpha1.Soak `json:"soak,omitempty"`
-	// Timeout bounds the resize apart from its soak. 0 means resizeWithin.
+	// Timeout bounds the resize apart from its soak. 0 means defaultTimeout.
 	Timeout time.Duration `json:"timeout,omitempty"`
 }
 
@@ -37,7 +37,7 @@ type Operation struct {
 	Container string `json:"container,omitempty"`
 	CgroupID  uint64 `json:"cgroupId"`
 	BootID    string `json:"bootId"`
-	// Was is the original size (see sizeIn), Has is the last applied size, and Next is the size being
+	// Was is the original size (see effectiveSize), Has is the last applied size, and Next is the size being
 	// applied. NoCPU and NoMemory are set if the resource was originally unlimited.
 	Was      cgroup.Size `json:"was"`
 	Has      cgroup.Size `json:"has"`
@@ -61,10 +61,10 @@ type Operation struct {
 
 	// When this agent started to track the resize, when the instance was last discovered, and when to
 	// retry a failed rollback.
-	heard, seen, again time.Time
+	trackedSince, seen, retryAt time.Time
 	// The initial memory usage, and the fraction of the excess memory that has been reclaimed.
-	charged int64
-	gone    float64
+	initialUsage   int64
+	reclaimedShare float64
 }
 
 // Former returns the limits that a rollback restores. A limit of 0 means unlimited.
@@ -89,8 +89,8 @@ func (r *Operation) copy() *Operation {
 	return &c
 }
 
-// lowers reports whether the CPU limit is lowered in steps.
-func (r *Operation) lowers() bool {
+// lowersCPU reports whether the CPU limit is lowered in steps.
+func (r *Operation) lowersCPU() bool {
 	want := r.Asked.Size.CPUMillicores
 	return !r.Asked.AtOnce && want != nil && *want < value(r.Was.CPUMillicores)
 }
@@ -102,13 +102,13 @@ func (r *Operation) lowersMemory() bool {
 
 // plan describes how the resize is monitored.
 func (r *Operation) plan() soak.Plan {
-	return soak.Plan{Soak: r.Asked.Soak, LowersCPU: r.lowers(), LowersMemory: r.lowersMemory()}
+	return soak.Plan{Soak: r.Asked.Soak, LowersCPU: r.lowersCPU(), LowersMemory: r.lowersMemory()}
 }
 
-// after returns the size of the step that follows the given size.
-func (r *Operation) after(has cgroup.Size) cgroup.Size {
+// nextSize returns the size of the step that follows the given size.
+func (r *Operation) nextSize(has cgroup.Size) cgroup.Size {
 	next := r.Asked.Size
-	if r.lowers() {
+	if r.lowersCPU() {
 		next.CPUMillicores = new(soak.NextCPU(value(has.CPUMillicores), *next.CPUMillicores))
 	}
 	return next
@@ -119,10 +119,10 @@ func (r *Operation) cacheFor(limit int64) int64 {
 	return int64(float64(r.CacheWas) * (float64(limit) / float64(max(1, value(r.Was.MemoryBytes)))))
 }
 
-// knows reports whether the instance's current size is one that this resize has applied or was about to
+// expectsSize reports whether the instance's current size is one that this resize has applied or was about to
 // apply. The original size is compared by its limits, because the effective size of an unlimited
 // instance changes when it is pinned.
-func (r *Operation) knows(has, limits cgroup.Size) bool {
+func (r *Operation) expectsSize(has, limits cgroup.Size) bool {
 	cpu, memory := false, false // a rollback restores CPU and memory separately
 	known := func(has, s cgroup.Size) {
 		cpu = cpu || hasSize(has, cgroup.Size{CPUMillicores: s.CPUMillicores})
@@ -156,13 +156,13 @@ func (r *Operation) worst() string {
 	return ": " + strings.Join(all, ", ")
 }
 
-// gaveUp updates the reclaim progress from the current memory usage.
-func (r *Operation) gaveUp(charged int64) {
-	if r.charged == 0 {
-		r.charged = charged
+// updateReclaimProgress updates the reclaim progress from the current memory usage.
+func (r *Operation) updateReclaimProgress(charged int64) {
+	if r.initialUsage == 0 {
+		r.initialUsage = charged
 	}
-	if over := r.charged - value(r.Asked.Size.MemoryBytes); over > 0 {
-		r.gone = min(1, max(0, float64(r.charged-charged)/float64(over)))
+	if over := r.initialUsage - value(r.Asked.Size.MemoryBytes); over > 0 {
+		r.reclaimedShare = min(1, max(0, float64(r.initialUsage-charged)/float64(over)))
 	}
 }
 
@@ -179,20 +179,20 @@ func (r *Operation) percent(now time.Time) int {
 	}
 	var behind, all time.Duration
 	for has, last := r.Was, false; !last; {
-		to := r.after(has)
+		to := r.nextSize(has)
 		last = value(to.CPUMillicores) == value(r.Asked.Size.CPUMillicores)
 		fit, watch := time.Duration(0), time.Duration(0)
 		if (r.CacheWas > 0 || r.lowersMemory()) && all == 0 {
-			fit = cacheTakes
+			fit = cacheResizeEstimate
 		}
-		if r.lowers() {
+		if r.lowersCPU() {
 			watch = soak.StepEstimate
 		}
 		if last {
 			watch = max(watch, r.soak())
 		}
 		if value(to.CPUMillicores) == value(r.Next.CPUMillicores) {
-			behind = all + time.Duration(r.gone*float64(fit))
+			behind = all + time.Duration(r.reclaimedShare*float64(fit))
 			if r.State == v1alpha1.TargetSoaking {
 				behind = all + fit + min(watch, now.Sub(r.Since))
 			}

@@ -16,20 +16,20 @@ type reclaimer struct {
 	reclaim func(g *cgroup.Group, bytes int64, limit time.Duration) error
 	step    int64
 	// The lowest memory usage so far, and when it was reached.
-	least   int64
-	headway time.Time
+	minUsage     int64
+	lastProgress time.Time
 	// The bytes reclaimed by the last step, and the total bytes refaulted from disk before that step.
-	taken, readBack int64
+	reclaimed, refaulted int64
 }
 
 const (
-	// givesBackWithin is how long a server may take to release memory after its cache shrinks.
-	givesBackWithin = time.Minute
+	// memoryReleaseTimeout is how long a server may take to release memory after its cache shrinks.
+	memoryReleaseTimeout = time.Minute
 	// Bounds for the bytes of page cache that one step reclaims.
-	mostTaken  = 64 << 20
-	leastTaken = 4 << 20
-	// noHeadway is how long reclaim continues if the server refills the page cache equally fast.
-	noHeadway = 30 * time.Second
+	maxReclaimStep = 64 << 20
+	minReclaimStep = 4 << 20
+	// reclaimProgressTimeout is how long reclaim continues if the server refills the page cache equally fast.
+	reclaimProgressTimeout = 30 * time.Second
 )
 
 // reclaimPageCache reclaims page cache until the instance's usage is slightly below the new limit. The
@@ -38,8 +38,8 @@ const (
 func (ft *fitter) reclaimPageCache(ctx context.Context, f *fitAttempt, in *state.Instance, g *cgroup.Group) error {
 	limit := f.want.MemoryBytes
 	spare := max(limit/32, 2<<20)
-	began, calm := time.Now(), ft.snapshots.Backpressure(in.ID, ft.log)
-	t := reclaimer{group: g, reclaim: ft.reclaim, step: mostTaken}
+	began, backpressure := time.Now(), ft.snapshots.Backpressure(in.ID, ft.log)
+	t := reclaimer{group: g, reclaim: ft.reclaim, step: maxReclaimStep}
 	for {
 		s, err := g.Stat()
 		if err != nil {
@@ -53,7 +53,7 @@ func (ft *fitter) reclaimPageCache(ctx context.Context, f *fitAttempt, in *state
 		rest := 500 * time.Millisecond
 		if err := cgroup.CheckMemory(s, limit, false); err != nil {
 			// A server releases memory with some delay after its cache shrinks.
-			if !f.want.Sized || time.Since(began) > givesBackWithin {
+			if !f.want.Sized || time.Since(began) > memoryReleaseTimeout {
 				return err
 			}
 			f.update(func(n *Fitting) {
@@ -63,7 +63,7 @@ func (ft *fitter) reclaimPageCache(ctx context.Context, f *fitAttempt, in *state
 			f.update(func(n *Fitting) {
 				n.Step = fmt.Sprintf("reclaiming page cache: %dMi above the target", over>>20)
 			})
-			rest, err = t.take(over, s.MemoryUsageBytes)
+			rest, err = t.reclaimNext(over, s.MemoryUsageBytes)
 			if errors.Is(err, cgroup.ErrNoReclaim) {
 				f.update(func(n *Fitting) { n.Step = err.Error() })
 				return nil
@@ -71,10 +71,10 @@ func (ft *fitter) reclaimPageCache(ctx context.Context, f *fitAttempt, in *state
 			if err != nil {
 				return err
 			}
-			if time.Since(t.headway) > noHeadway {
+			if time.Since(t.lastProgress) > reclaimProgressTimeout {
 				return fmt.Errorf("the server refills the page cache as fast as it is reclaimed: memory usage is %dMi, and the target is %dMi", s.MemoryUsageBytes>>20, limit>>20)
 			}
-			calm.Wait(ctx)
+			backpressure.Wait(ctx)
 		}
 		select {
 		case <-ctx.Done():
@@ -84,32 +84,32 @@ func (ft *fitter) reclaimPageCache(ctx context.Context, f *fitAttempt, in *state
 	}
 }
 
-// take reclaims one step of the excess bytes, given the current usage. It returns how long to pause
+// reclaimNext reclaims one step of the excess bytes, given the current usage. It returns how long to pause
 // before the next step.
-func (t *reclaimer) take(over, charged int64) (rest time.Duration, err error) {
-	if t.least == 0 || charged < t.least {
-		t.least, t.headway = charged, time.Now()
+func (t *reclaimer) reclaimNext(over, charged int64) (rest time.Duration, err error) {
+	if t.minUsage == 0 || charged < t.minUsage {
+		t.minUsage, t.lastProgress = charged, time.Now()
 	}
 	readBack, err := t.group.Refaulted()
 	if err != nil {
 		return 0, err
 	}
-	suffers := readBack-t.readBack > t.taken/10 && t.taken > 0
+	suffers := readBack-t.refaulted > t.reclaimed/10 && t.reclaimed > 0
 	if suffers {
-		t.step = max(t.step/2, leastTaken)
+		t.step = max(t.step/2, minReclaimStep)
 	}
 	took, stalled, err := t.reclaimStep(min(over, t.step))
 	if err != nil {
 		return 0, err
 	}
 	if stalled > took/10 {
-		t.step, suffers = max(t.step/2, leastTaken), true
+		t.step, suffers = max(t.step/2, minReclaimStep), true
 	}
 	after, err := t.group.Stat()
 	if err != nil {
 		return 0, fmt.Errorf("read cgroup: %w", err)
 	}
-	t.taken, t.readBack = charged-after.MemoryUsageBytes, readBack
+	t.reclaimed, t.refaulted = charged-after.MemoryUsageBytes, readBack
 	rest = max(took, 20*time.Millisecond)
 	if suffers {
 		rest *= 4

@@ -67,7 +67,7 @@ func TestPageCacheIsTakenAsFastAsTheServerBears(t *testing.T) {
 		}},
 		"that reads all of it again": {cached: cached{back: 1}, check: func(t *testing.T, c *cached, took time.Duration, err error) {
 			require.ErrorContains(t, err, "the server refills the page cache as fast as it is reclaimed: memory usage is 900Mi, and the target is 512Mi")
-			require.InDelta(t, noHeadway, took, float64(time.Second))
+			require.InDelta(t, reclaimProgressTimeout, took, float64(time.Second))
 		}},
 		"that waits for memory": {cached: cached{stalls: 5 * time.Millisecond}, check: func(t *testing.T, c *cached, _ time.Duration, err error) {
 			require.NoError(t, err)
@@ -113,7 +113,7 @@ func TestNoInstanceIsMadeToFitForLongerThanItMayTake(t *testing.T) {
 				began, want := time.Now(), Fit{MemoryBytes: int64(300+draw.IntN(500)) << 20}
 				now, err := a.Fit(t.Context(), "orders", want, FitOptions{})
 				for err == nil && !now.Done {
-					require.Less(t, time.Since(began), fitWithin+time.Minute, now.Step)
+					require.Less(t, time.Since(began), fitTimeout+time.Minute, now.Step)
 					now, err = a.Fit(t.Context(), "orders", want, FitOptions{})
 				}
 				synctest.Wait()
@@ -175,7 +175,7 @@ func TestWhatNobodyAsksForAnyMoreTakesNoPageCache(t *testing.T) {
 			return now
 		}
 		require.Contains(t, ask().Step, "waiting: a snapshot is being saved")
-		time.Sleep(fitUnasked)
+		time.Sleep(fitIdleTimeout)
 		nodetest.Write(t, c.dir+"/cgroup.procs", "4242\n")
 		time.Sleep(time.Minute)
 		require.Empty(t, c.asked)

@@ -32,8 +32,8 @@ type Options struct {
 	PodUID string `json:"podUid,omitempty"`
 	// step marks a step of a stepwise resize.
 	step bool
-	// noted marks a saved size, in which 0 removes a limit.
-	noted bool
+	// saved marks a saved size, in which 0 removes a limit.
+	saved bool
 }
 
 // resizer checks and applies one change of limits.
@@ -53,7 +53,7 @@ type resizer struct {
 
 // Restore is Resize for a saved size. It skips the capacity checks, and a limit of 0 removes the limit.
 func (rz *resizer) Restore(ctx context.Context, ref string, size cgroup.Size, o Options) (*writer.Outcome, error) {
-	o.GivesBack, o.noted = true, true
+	o.GivesBack, o.saved = true, true
 	return rz.Resize(ctx, ref, size, o)
 }
 
@@ -115,7 +115,7 @@ func (rz *resizer) apply(ctx context.Context, ref string, want cgroup.Size, o Op
 	if c := want.CPUMillicores; c != nil && *c != in.Resources.CPUMillicores && rz.writer.Units().Manages(&in.Instance) {
 		want.CPUMillicores = new(cgroup.RoundCPU(*c))
 	}
-	growth := capacity.GrowthOptions{AboveRed: o.AboveRed, GivesBack: o.GivesBack, Unlimited: o.noted}
+	growth := capacity.GrowthOptions{AboveRed: o.AboveRed, GivesBack: o.GivesBack, Unlimited: o.saved}
 	if err := rz.capacity.CheckGrowth(snap, in, want, growth); err != nil {
 		return nil, err
 	}
@@ -127,7 +127,7 @@ func (rz *resizer) apply(ctx context.Context, ref string, want cgroup.Size, o Op
 	if err != nil {
 		return nil, fmt.Errorf("read cgroup of %q: %w", in.ID, err)
 	}
-	if o.step && !rz.operations.stillKnown(snap.Nodes, in.ID, stat) {
+	if o.step && !rz.operations.hasExpectedSize(snap.Nodes, in.ID, stat) {
 		return nil, reject.Later(fmt.Errorf("resize %q: another process changed its limits concurrently", in.ID))
 	}
 	if c := want.CPUMillicores; c != nil && !host.SameCPU(stat.CPUMillicores, *c) && rz.kubelet.InPod(&in.Instance) && !o.Raw && !o.GivesBack {
@@ -151,7 +151,7 @@ func (rz *resizer) apply(ctx context.Context, ref string, want cgroup.Size, o Op
 		return nil, reject.Refused(fmt.Errorf("resize %q: %w", in.ID, err))
 	}
 	if c := want.CPUMillicores; c != nil && *c != stat.CPUMillicores && !o.DryRun {
-		if err := rz.liftBurst(ctx, tx, in); err != nil {
+		if err := rz.clearBurst(ctx, tx, in); err != nil {
 			return nil, err
 		}
 	}

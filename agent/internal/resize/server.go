@@ -44,36 +44,36 @@ func (si *serverInspector) checkShrink(in *state.Instance, g *cgroup.Group, s cg
 	if !shrinks(limit, s.MemoryLimitBytes) {
 		return nil
 	}
-	why, err := si.forked(in, g)
+	why, err := si.backgroundJob(in, g)
 	if err != nil {
 		return err
 	}
 	if why != "" {
-		return whileBusy(why, s.MemoryInUseBytes)
+		return busyError(why, s.MemoryInUseBytes)
 	}
 	return si.avoidSwap(g, s, limit, dryRun)
 }
 
-func whileBusy(why string, inUse int64) error {
+func busyError(why string, inUse int64) error {
 	return reject.Later(fmt.Errorf("%s, so the server might need more than the %dMi in use: retry later, or use --force", why, inUse>>20))
 }
 
 // activity describes a server activity that might need extra memory, or returns "". It inspects
 // processes and files, and needs no login.
 func (si *serverInspector) activity(in *state.Instance, g *cgroup.Group) (string, error) {
-	if why := si.starts(in); why != "" {
+	if why := si.startupState(in); why != "" {
 		return why, nil
 	}
-	return si.forked(in, g)
+	return si.backgroundJob(in, g)
 }
 
-// forked describes a running backup or snapshot, or returns "".
-func (si *serverInspector) forked(in *state.Instance, g *cgroup.Group) (string, error) {
+// backgroundJob describes a running backup or snapshot, or returns "".
+func (si *serverInspector) backgroundJob(in *state.Instance, g *cgroup.Group) (string, error) {
 	pids, err := g.Procs()
 	if err != nil {
 		return "", fmt.Errorf("list processes: %w", err)
 	}
-	if why := si.backedUp(in, pids); why != "" {
+	if why := si.runningBackup(in, pids); why != "" {
 		return why, nil
 	}
 	server := si.process(in.MainPID)
@@ -115,18 +115,18 @@ func (si *serverInspector) process(pid int) (p process) {
 	return p
 }
 
-// starts describes a server startup or shutdown in progress, or returns "". MySQL and MongoDB need no
+// startupState describes a server startup or shutdown in progress, or returns "". MySQL and MongoDB need no
 // check: they listen, and are discovered, only after recovery.
-func (si *serverInspector) starts(in *state.Instance) string {
+func (si *serverInspector) startupState(in *state.Instance) string {
 	if in.Engine.Wire() == state.WireRedis {
-		return si.loads(in)
+		return si.redisLoading(in)
 	}
-	return si.postmaster(in)
+	return si.postmasterState(in)
 }
 
-// loads returns a message if Redis is loading its data, at startup or during a replica sync. Only then
+// redisLoading returns a message if Redis is loading its data, at startup or during a replica sync. Only then
 // does it have a read-only file open in its data directory.
-func (si *serverInspector) loads(in *state.Instance) string {
+func (si *serverInspector) redisLoading(in *state.Instance) string {
 	if in.DataDir == "" {
 		return ""
 	}
@@ -147,10 +147,10 @@ func (si *serverInspector) loads(in *state.Instance) string {
 	return ""
 }
 
-// postmaster returns a message if PostgreSQL is starting or stopping, according to line 8 of
+// postmasterState returns a message if PostgreSQL is starting or stopping, according to line 8 of
 // postmaster.pid (AddToDataDirLockFile in src/backend/utils/init/miscinit.c). It returns "" if that is
 // unknown, and for other engines.
-func (si *serverInspector) postmaster(in *state.Instance) string {
+func (si *serverInspector) postmasterState(in *state.Instance) string {
 	if in.Engine != state.PostgreSQL {
 		return ""
 	}
@@ -194,8 +194,8 @@ func (si *serverInspector) checkServerNow(ctx context.Context, in *state.Instanc
 //
 // It can block on the server and its volume, so the caller must hold no lock.
 func (si *serverInspector) checkServer(ctx context.Context, in *state.Instance, s cgroup.Stat, limit int64) (least string, err error) {
-	if why := si.starts(in); why != "" {
-		return "", whileBusy(why, s.MemoryInUseBytes)
+	if why := si.startupState(in); why != "" {
+		return "", busyError(why, s.MemoryInUseBytes)
 	}
 	inUse := s.MemoryInUseBytes + s.SwappedBytes // swapped pages will be needed again
 	var cache, full int64                        // 0 if unknown
@@ -205,7 +205,7 @@ func (si *serverInspector) checkServer(ctx context.Context, in *state.Instance, 
 		full = inUse + max(0, cache-used)
 	}
 	if !si.canLogIn(in) {
-		return mayFill(limit, cache, full)
+		return checkFullCache(limit, cache, full)
 	}
 	server, err := si.session(ctx, in)
 	unread := err // why the cache size is unknown
@@ -235,14 +235,14 @@ func (si *serverInspector) checkServer(ctx context.Context, in *state.Instance, 
 		return "", reject.Refused(fmt.Errorf("the server's cache might not fit in %dMi, and the agent cannot query its size: %w, or use --force", limit>>20, err))
 	}
 	if unread != nil && limit > 0 && servercache.Able(in.Engine) == nil {
-		return notKnown(unread), nil
+		return unknownCacheMessage(unread), nil
 	}
-	return mayFill(limit, cache, full)
+	return checkFullCache(limit, cache, full)
 }
 
-// mayFill rejects a limit that is too low for the server with a full cache. The cache can be almost
+// checkFullCache rejects a limit that is too low for the server with a full cache. The cache can be almost
 // empty now, for example after a start, and the server would be OOM-killed when it fills.
-func mayFill(limit, cache, full int64) (text string, err error) {
+func checkFullCache(limit, cache, full int64) (text string, err error) {
 	least := cgroup.MemoryFloor(cgroup.Stat{MemoryInUseBytes: full})
 	switch {
 	case limit == 0 || cache == 0:
@@ -267,15 +267,15 @@ func (si *serverInspector) cacheUnknown(in *state.Instance) string {
 	if err == nil {
 		return ""
 	}
-	return "; " + notKnown(err)
+	return "; " + unknownCacheMessage(err)
 }
 
-func notKnown(why error) string {
+func unknownCacheMessage(why error) string {
 	return fmt.Sprintf("the maximum size of the server's cache is unknown: %v", why)
 }
 
-// reclaimWithin is the timeout for reclaiming page cache before a limit is lowered.
-const reclaimWithin = 10 * time.Second
+// reclaimTimeout is the timeout for reclaiming page cache before a limit is lowered.
+const reclaimTimeout = 10 * time.Second
 
 // avoidSwap prevents a shrink from swapping the server out. To meet a lower limit, the kernel swaps even
 // if it could drop page cache. avoidSwap therefore reclaims page cache first, and rejects the limit if
@@ -296,7 +296,7 @@ func (si *serverInspector) avoidSwap(g *cgroup.Group, s cgroup.Stat, limit int64
 	if dryRun {
 		over = 0 // only test whether reclaim is supported
 	}
-	err = g.Reclaim(over, reclaimWithin)
+	err = g.Reclaim(over, reclaimTimeout)
 	if err == nil && !dryRun {
 		s, err = g.Stat()
 	}

@@ -128,7 +128,7 @@ func TestAServerThatKeepsWhatItsCacheGaveUp(t *testing.T) {
 				attempt.update(func(now *Fitting) {
 					require.Equal(t, "waiting for the server to release memory: 900Mi in use", now.Step)
 				})
-				if frees < givesBackWithin {
+				if frees < memoryReleaseTimeout {
 					time.Sleep(frees)
 					synctest.Wait() // or the files are read as they change
 					nodetest.Write(t, stat, "anon 209715200\nfile 0\nshmem 0\n")
@@ -137,7 +137,7 @@ func TestAServerThatKeepsWhatItsCacheGaveUp(t *testing.T) {
 					return
 				}
 				require.ErrorContains(t, <-ended, "memory limit 512Mi is below what the database has in use (900Mi) plus headroom (64Mi)")
-				require.InDelta(t, givesBackWithin, time.Since(began), float64(time.Second))
+				require.InDelta(t, memoryReleaseTimeout, time.Since(began), float64(time.Second))
 				require.Equal(t, before, f.Content(t), "the limit is never written")
 				require.ErrorContains(t, shrunk(t, a, 512, Options{}), "(900Mi)")
 			})

@@ -12,9 +12,9 @@ import (
 	"github.com/mooring-dev/mooring/numa"
 )
 
-// sizeIn returns an instance's effective size for the requested resources. Without a limit, that is the
+// effectiveSize returns an instance's effective size for the requested resources. Without a limit, that is the
 // capacity of the machine, or of the part that the instance is pinned to.
-func sizeIn(nodes []state.Node, has *state.Resources, of cgroup.Size) (s cgroup.Size, err error) {
+func effectiveSize(nodes []state.Node, has *state.Resources, of cgroup.Size) (s cgroup.Size, err error) {
 	may, errCPUs := numa.ParseCPUSet(has.CPUs)
 	on, errNodes := numa.ParseCPUSet(has.MemoryNodes)
 	if err := errors.Join(errCPUs, errNodes); err != nil {

@@ -24,10 +24,10 @@ const (
 	SizesFile = "sizes.json"
 	// maxSizes is the maximum number of entries in SizesFile and in CachesFile.
 	maxSizes = 1024
-	// podGone is how long a container can be absent before its saved size is deleted.
-	podGone = time.Hour
-	// serviceGone is the same for a service outside Kubernetes, which keeps its ID when it returns.
-	serviceGone = 30 * 24 * time.Hour
+	// podRetention is how long a container can be absent before its saved size is deleted.
+	podRetention = time.Hour
+	// serviceRetention is the same for a service outside Kubernetes, which keeps its ID when it returns.
+	serviceRetention = 30 * 24 * time.Hour
 )
 
 // savedSize holds the limits that the agent set for a service, or for a container that the kubelet cannot resize. They
@@ -59,19 +59,19 @@ type savedSize struct {
 
 	next time.Time
 	wait time.Duration
-	// inForce is set if the size was active at the last check, and lost if the original limits have
+	// applied is set if the size was active at the last check, and lost if the original limits have
 	// returned since. conflict counts such overwrites, and why is the message while enforcement is
 	// suspended.
-	inForce, lost bool
+	applied, lost bool
 	conflict      writer.Conflict
 	why           string
 	// watched is the ID of the cgroup whose limit files are watched for other writers.
 	watched uint64
 	// The earliest time of the next systemd update, and the error of the last one.
-	tell   time.Time
-	untold string
-	// burst is the earliest time at which the CPU burst can be written again.
-	burst time.Time
+	nextUnitSync time.Time
+	unitSyncErr  string
+	// nextBurstWrite is the earliest time at which the CPU burst can be written again.
+	nextBurstWrite time.Time
 	// adopted is set once this agent has scheduled a check of systemd's record of the pod. podRetry is
 	// the earliest time at which the pod's limits are raised again.
 	adopted  bool
@@ -105,9 +105,9 @@ func (s *savedSize) find(snap *state.Snapshot) *state.InstanceStatus {
 	return &snap.Instances[i]
 }
 
-// unitHas returns the configured limits of the systemd unit or container. A restart or a systemd reload
+// configuredLimits returns the configured limits of the systemd unit or container. A restart or a systemd reload
 // applies them.
-func (s *savedSize) unitHas(bootID string) (cpu, memory int64) {
+func (s *savedSize) configuredLimits(bootID string) (cpu, memory int64) {
 	if s.Unit != nil && s.Unit.BootID == bootID {
 		return s.Unit.CPUMillicores, s.Unit.MemoryBytes
 	}
@@ -116,7 +116,7 @@ func (s *savedSize) unitHas(bootID string) (cpu, memory int64) {
 
 // changed reports whether the limits of a service's unit have changed since the resize.
 func (s *savedSize) changed(has *state.Resources, bootID string) bool {
-	cpu, memory := s.unitHas(bootID)
+	cpu, memory := s.configuredLimits(bootID)
 	return s.Service != "" && (s.CPUMillicores != nil && !host.SameCPU(has.CPUMillicores, cpu) || s.MemoryBytes != nil && !host.SameMemory(has.MemoryLimitBytes, memory))
 }
 
@@ -171,7 +171,7 @@ func (ss *sizeStore) record(in *state.Instance, was cgroup.Stat, want cgroup.Siz
 	if has := host.ResourcesOf(was); s.CgroupID != in.Cgroup.ID && (s.Unit == nil || s.changed(&has, ss.host.BootID())) {
 		s.WasCPU, s.WasMemory, s.Unit = was.CPUMillicores, was.MemoryLimitBytes, nil
 	}
-	s.CgroupID, s.Seen, s.wait, s.tell, s.inForce = in.Cgroup.ID, time.Now(), 0, time.Time{}, true
+	s.CgroupID, s.Seen, s.wait, s.nextUnitSync, s.applied = in.Cgroup.ID, time.Now(), 0, time.Time{}, true
 	s.AboveRed = s.AboveRed || aboveRed
 	if want.CPUMillicores != nil {
 		s.CPUMillicores = want.CPUMillicores
@@ -204,15 +204,15 @@ func (ss *sizeStore) save() error {
 	return host.WriteState(ss.path(), b)
 }
 
-// given reports whether the limits match the saved size.
-func (s *savedSize) given(cpu, memory int64) bool {
+// matches reports whether the limits match the saved size.
+func (s *savedSize) matches(cpu, memory int64) bool {
 	return (s.CPUMillicores == nil || host.SameCPU(cpu, *s.CPUMillicores)) && (s.MemoryBytes == nil || host.SameMemory(memory, *s.MemoryBytes))
 }
 
-// lostIn returns a copy of s with only the limits that were reset to their configured values, and
+// revertedLimits returns a copy of s with only the limits that were reset to their configured values, and
 // reports whether there are any.
-func (s *savedSize) lostIn(has *state.Resources, bootID string) (lost savedSize, ok bool) {
-	cpu, memory := s.unitHas(bootID)
+func (s *savedSize) revertedLimits(has *state.Resources, bootID string) (lost savedSize, ok bool) {
+	cpu, memory := s.configuredLimits(bootID)
 	lost = *s
 	if s.CPUMillicores == nil || host.SameCPU(has.CPUMillicores, *s.CPUMillicores) || !host.SameCPU(has.CPUMillicores, cpu) {
 		lost.CPUMillicores = nil

@@ -69,7 +69,7 @@ func TestAContainerThatIsStartedAgainKeepsItsSize(t *testing.T) {
 		*f.API = nodetest.APIServer{ServesResize: new(false)}
 	})
 	t.Run("until its pod is gone", func(t *testing.T) {
-		require.Empty(t, a.enforcer.sizesDue(&state.Snapshot{}, time.Now().Add(podGone+time.Minute)))
+		require.Empty(t, a.enforcer.sizesDue(&state.Snapshot{}, time.Now().Add(podRetention+time.Minute)))
 		require.Empty(t, a.sizes.all)
 		b, err := os.ReadFile(a.sizes.path())
 		require.NoError(t, err)
@@ -112,7 +112,7 @@ func TestAServiceThatIsStartedAgainKeepsItsSize(t *testing.T) {
 	a.sizes.all = nil
 	a.sizes.load() // as the next agent does
 	require.Contains(t, start("50000 100000\n"), "150000 ")
-	require.Empty(t, a.enforcer.sizesDue(&state.Snapshot{}, time.Now().Add(podGone+time.Minute)))
+	require.Empty(t, a.enforcer.sizesDue(&state.Snapshot{}, time.Now().Add(podRetention+time.Minute)))
 	require.Len(t, a.sizes.all, 1, "it may be stopped for longer")
 	older := a.sizes.all[0]
 	older.Service = ""

@@ -36,11 +36,11 @@ func (sp *stepper) Start(ctx context.Context, uid, ref string, want Spec, o Opti
 	now := sp.operations.now()
 	r := &Operation{
 		UID: uid, Asked: want, Options: o, Instance: in.ID, PodUID: in.PodUID, Container: in.Container, CgroupID: in.Cgroup.ID, BootID: sp.host.BootID(),
-		State: v1alpha1.TargetResizing, Since: now, Began: now, heard: now, seen: now,
+		State: v1alpha1.TargetResizing, Since: now, Began: now, trackedSince: now, seen: now,
 	}
 	has, err := sp.host.Stat(&in.Instance)
 	if err == nil {
-		r.Was, err = sizeIn(snap.Nodes, &has, want.Size)
+		r.Was, err = effectiveSize(snap.Nodes, &has, want.Size)
 		r.NoCPU = want.Size.CPUMillicores != nil && has.CPUMillicores == 0
 		r.NoMemory = want.Size.MemoryBytes != nil && has.MemoryLimitBytes == 0
 	}
@@ -76,7 +76,7 @@ func (sp *stepper) dryRunSteps(ctx context.Context, r *Operation) (*writer.Outco
 	if err != nil {
 		return nil, err
 	}
-	r.Has, r.Next = r.Was, r.after(r.Was)
+	r.Has, r.Next = r.Was, r.nextSize(r.Was)
 	r.Step = "applying " + format.Size(r.Next)
 	if r.Asked.Cache {
 		err = sp.dryRunCache(ctx, r, out)

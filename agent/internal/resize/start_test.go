@@ -110,7 +110,7 @@ func TestAResizeOfWhatCannotBeReadComesToAnEnd(t *testing.T) {
 	c.look()
 	nodetest.Write(t, c.Root+"/cgroup/db/orders/cpu.max", "nonsense\n")
 	c.a.tick(t.Context())
-	for range (resizeWithin + backWithin + time.Minute) / (10 * time.Second) {
+	for range (defaultTimeout + rollbackTimeout + time.Minute) / (10 * time.Second) {
 		c.look()
 	}
 	require.Equal(t, v1alpha1.TargetFailed, c.last().State)

@@ -23,8 +23,8 @@ import (
 const (
 	// retryUndo is the delay before a failed rollback is retried.
 	retryUndo = 5 * time.Second
-	// foundBy is how long an instance can be missing before its resize ends.
-	foundBy = 10 * time.Minute
+	// missingTimeout is how long an instance can be missing before its resize ends.
+	missingTimeout = 10 * time.Minute
 )
 
 // preparer is the part of fitter that stepper uses.
@@ -73,29 +73,29 @@ func (sp *stepper) Advance(ctx context.Context, id string) {
 }
 
 const (
-	// cacheTakes is about how long it takes to resize a server's cache.
-	cacheTakes = 15 * time.Second
-	// keepRoom is the duration of the capacity reservation for a rollback. Each check renews it.
-	keepRoom = 10 * time.Minute
-	// resizeWithin is the default timeout of a resize, excluding its soak.
-	resizeWithin = 30 * time.Minute
-	// backWithin is how long a failed rollback is retried.
-	backWithin = 15 * time.Minute
+	// cacheResizeEstimate is about how long it takes to resize a server's cache.
+	cacheResizeEstimate = 15 * time.Second
+	// rollbackReservation is the duration of the capacity reservation for a rollback. Each check renews it.
+	rollbackReservation = 10 * time.Minute
+	// defaultTimeout is the default timeout of a resize, excluding its soak.
+	defaultTimeout = 30 * time.Minute
+	// rollbackTimeout is how long a failed rollback is retried.
+	rollbackTimeout = 15 * time.Minute
 )
 
 // advanceOnce checks a resize and takes its next action. It reports whether another action can follow
 // immediately.
 func (sp *stepper) advanceOnce(ctx context.Context, snap *state.Snapshot, r *Operation) (more bool) {
 	now := sp.operations.now()
-	forward, within := r.State != v1alpha1.TargetRollingBack, cmp.Or(r.Asked.Timeout, resizeWithin)
+	forward, within := r.State != v1alpha1.TargetRollingBack, cmp.Or(r.Asked.Timeout, defaultTimeout)
 	in, err := snap.Find(r.Instance)
 	switch {
-	case err != nil && now.Sub(r.seen) > foundBy:
+	case err != nil && now.Sub(r.seen) > missingTimeout:
 		return sp.endAfterRestart(r, "the instance has been missing since "+r.seen.UTC().Format("15:04 UTC"))
-	case forward && now.Sub(r.heard) > within+r.soak():
+	case forward && now.Sub(r.trackedSince) > within+r.soak():
 		sp.startRollback(r, fmt.Sprintf("the resize did not finish within %v (%s)", within, r.Step))
 		return true
-	case err == nil && in.Err != "" && !forward && now.Sub(latest(r.Since, r.heard)) > backWithin:
+	case err == nil && in.Err != "" && !forward && now.Sub(latest(r.Since, r.trackedSince)) > rollbackTimeout:
 		sp.finish(r, v1alpha1.TargetFailed, fmt.Sprintf("%s; the rollback to %s failed: %s", r.Why, format.Size(r.Former()), in.Err))
 		return false
 	case err != nil || in.Err != "":
@@ -105,19 +105,19 @@ func (sp *stepper) advanceOnce(ctx context.Context, snap *state.Snapshot, r *Ope
 		return sp.endAfterRestart(r, "the instance restarted")
 	}
 	r.seen = now
-	sp.reserveFormer(r) // also while waiting for a fault, which can last an hour
+	sp.reserveForRollback(r) // also while waiting for a fault, which can last an hour
 	fault, faulted := sp.faults.ActiveOn(in.ID)
 	has, err := sp.host.Stat(&in.Instance)
 	if err != nil {
 		return false // the instance has exited; the next snapshot will show that
 	}
-	size, err := sizeIn(snap.Nodes, &has, r.Asked.Size)
+	size, err := effectiveSize(snap.Nodes, &has, r.Asked.Size)
 	if err != nil {
 		r.Step = format.OneLine(err)
 		return false
 	}
 	limits := limitsIn(&has, r.Asked.Size)
-	known := r.knows(size, limits)
+	known := r.expectsSize(size, limits)
 	if !known && !faulted {
 		fault, faulted = sp.faults.ActiveOn(in.ID) // a fault may have started meanwhile
 	}
@@ -135,7 +135,7 @@ func (sp *stepper) advanceOnce(ctx context.Context, snap *state.Snapshot, r *Ope
 		sp.finish(r, v1alpha1.TargetFailed, fmt.Sprintf("another process changed the limits of %s from %s to %s, so the resize was stopped", r.Instance, format.Size(r.Has), format.Size(size)))
 		return false
 	}
-	r.gaveUp(has.MemoryUsageBytes)
+	r.updateReclaimProgress(has.MemoryUsageBytes)
 	r.Percent = r.percent(now)
 	switch r.State {
 	case v1alpha1.TargetResizing:
@@ -147,8 +147,8 @@ func (sp *stepper) advanceOnce(ctx context.Context, snap *state.Snapshot, r *Ope
 	return false
 }
 
-// reserveFormer reserves the capacity that a rollback would need.
-func (sp *stepper) reserveFormer(r *Operation) {
+// reserveForRollback reserves the capacity that a rollback would need.
+func (sp *stepper) reserveForRollback(r *Operation) {
 	room := r.Was
 	if r.NoCPU { // without a limit, its peak CPU usage counted; see capacity.Ledger.Member
 		room.CPUMillicores = new(max(10, sp.profiles.Book().CPUPeak(r.Instance)))
@@ -157,7 +157,7 @@ func (sp *stepper) reserveFormer(r *Operation) {
 		room.MemoryBytes = nil
 	}
 	if less(r.Asked.Size.CPUMillicores, room.CPUMillicores) || less(r.Asked.Size.MemoryBytes, room.MemoryBytes) {
-		_, _ = sp.capacity.Reserve(r.Instance, room, keepRoom, capacity.ReserveOptions{}) // the instance already had this size on this node
+		_, _ = sp.capacity.Reserve(r.Instance, room, rollbackReservation, capacity.ReserveOptions{}) // the instance already had this size on this node
 	}
 }
 
@@ -169,7 +169,7 @@ func (sp *stepper) applyNext(ctx context.Context, r *Operation, has cgroup.Size)
 	if r.CacheWas > 0 && value(r.Has.MemoryBytes) != value(r.Next.MemoryBytes) {
 		cache = r.cacheFor(value(r.Next.MemoryBytes))
 	}
-	done, err := sp.bring(ctx, r, has, r.Next, cache, r.Options)
+	done, err := sp.applySize(ctx, r, has, r.Next, cache, r.Options)
 	_, faulted := sp.faults.ActiveOn(r.Instance) // also wait for a fault that has started meanwhile
 	switch {
 	case ctx.Err() != nil || errors.Is(err, reject.ErrClosing):
@@ -193,11 +193,11 @@ func (sp *stepper) applyNext(ctx context.Context, r *Operation, has cgroup.Size)
 	return false
 }
 
-// bring moves an instance toward a size, and reports whether it has reached it. The server's cache
+// applySize moves an instance toward a size, and reports whether it has reached it. The server's cache
 // shrinks before the limit and grows after it; a cache size of 0 leaves it unchanged. Page cache is also
 // reclaimed first. Otherwise the limit write would reclaim everything in one step, and block all other
 // resizes on the node.
-func (sp *stepper) bring(ctx context.Context, r *Operation, has, to cgroup.Size, cache int64, o Options) (done bool, err error) {
+func (sp *stepper) applySize(ctx context.Context, r *Operation, has, to cgroup.Size, cache int64, o Options) (done bool, err error) {
 	before := shrinks(value(to.MemoryBytes), value(has.MemoryBytes))
 	if before && (cache > 0 || !r.Asked.AtOnce && !o.Force) {
 		done, err := sp.fitStep(ctx, r, *to.MemoryBytes, cache)
@@ -237,7 +237,7 @@ func (sp *stepper) fitStep(ctx context.Context, r *Operation, memory, cache int6
 // soakStep checks the guards at the current size. If the soak has passed, it saves the next step.
 func (sp *stepper) soakStep(r *Operation, now time.Time) (more bool) {
 	o := &soak.Observation{
-		Plan: r.plan(), Guards: r.Limits, Since: r.Since, HistoryStart: r.heard, FaultEnded: sp.faults.LastEnded(r.Instance),
+		Plan: r.plan(), Guards: r.Limits, Since: r.Since, HistoryStart: r.trackedSince, FaultEnded: sp.faults.LastEnded(r.Instance),
 		Final: value(r.Has.CPUMillicores) == value(r.Asked.Size.CPUMillicores),
 	}
 	o.Steps = sp.history.Measured(r.Instance, o.From(now), now)
@@ -262,7 +262,7 @@ func (sp *stepper) soakStep(r *Operation, now time.Time) (more bool) {
 		sp.succeed(r)
 		return false
 	}
-	next.State, next.Since, next.Next = v1alpha1.TargetResizing, now, r.after(r.Has)
+	next.State, next.Since, next.Next = v1alpha1.TargetResizing, now, r.nextSize(r.Has)
 	next.Step = "applying " + format.Size(next.Next)
 	if err := sp.operations.save(next); err != nil { // never apply a step that is not saved
 		r.Step = "waiting: " + format.OneLine(err)
@@ -276,7 +276,7 @@ func (sp *stepper) soakStep(r *Operation, now time.Time) (more bool) {
 // because the existing record has that size.
 func (sp *stepper) startRollback(r *Operation, why string) {
 	sp.fitter.drop(r.CgroupID) // stop the background reclaim, which is no longer needed
-	r.State, r.Since, r.Why, r.again = v1alpha1.TargetRollingBack, sp.operations.now(), why, time.Time{}
+	r.State, r.Since, r.Why, r.retryAt = v1alpha1.TargetRollingBack, sp.operations.now(), why, time.Time{}
 	r.Step = "rolling back to " + format.Size(r.Former()) + ": " + why
 	sp.log.Warn("rolling back resize", "component", "agent", "uid", r.UID, "instance", r.Instance, "reason", why)
 	sp.operations.trySave(r)
@@ -284,24 +284,24 @@ func (sp *stepper) startRollback(r *Operation, why string) {
 
 // rollBack restores the original size. CPU comes first, because added memory may already be in use.
 func (sp *stepper) rollBack(ctx context.Context, r *Operation, has cgroup.Size, now time.Time) {
-	if now.Before(r.again) {
+	if now.Before(r.retryAt) {
 		return
 	}
 	o := r.Options
-	o.AboveRed, o.GivesBack, o.noted = true, true, true
+	o.AboveRed, o.GivesBack, o.saved = true, true, true
 	was := r.Former()
-	done, err := sp.bring(ctx, r, has, cgroup.Size{CPUMillicores: was.CPUMillicores}, 0, o)
+	done, err := sp.applySize(ctx, r, has, cgroup.Size{CPUMillicores: was.CPUMillicores}, 0, o)
 	if err == nil && was.MemoryBytes != nil {
-		done, err = sp.bring(ctx, r, has, cgroup.Size{MemoryBytes: was.MemoryBytes}, r.CacheWas, o)
+		done, err = sp.applySize(ctx, r, has, cgroup.Size{MemoryBytes: was.MemoryBytes}, r.CacheWas, o)
 	}
 	switch {
 	case ctx.Err() != nil || errors.Is(err, reject.ErrClosing): // the next agent resumes the rollback
 	case done && err == nil:
 		sp.finish(r, v1alpha1.TargetRolledBack, fmt.Sprintf("%s; rolled back to %s", r.Why, format.Size(was)))
-	case err != nil && now.Sub(r.Since) > backWithin:
+	case err != nil && now.Sub(r.Since) > rollbackTimeout:
 		sp.finish(r, v1alpha1.TargetFailed, fmt.Sprintf("%s; the rollback to %s failed: %s", r.Why, format.Size(was), format.OneLine(err)))
 	case err != nil:
-		r.again, r.Step = now.Add(retryUndo), fmt.Sprintf("retrying the rollback to %s: %s", format.Size(was), format.OneLine(err))
+		r.retryAt, r.Step = now.Add(retryUndo), fmt.Sprintf("retrying the rollback to %s: %s", format.Size(was), format.OneLine(err))
 	}
 }
 
@@ -318,23 +318,23 @@ func (sp *stepper) endAfterRestart(r *Operation, why string) (more bool) {
 
 func (sp *stepper) succeed(r *Operation) {
 	if r.CacheWas > 0 {
-		says := "after a restart, the agent restores this cache size once the server is ready: update the server configuration as well"
+		message := "after a restart, the agent restores this cache size once the server is ready: update the server configuration as well"
 		if _, err := sp.caches.KeepCache(r.Instance, r.CacheWas, r.cacheFor(value(r.Asked.Size.MemoryBytes)), FitOptions{PodUID: r.PodUID}); err != nil {
-			says = "after a restart, the server uses its configured cache size: update the server configuration as well (" + format.OneLine(err) + ")"
+			message = "after a restart, the server uses its configured cache size: update the server configuration as well (" + format.OneLine(err) + ")"
 		}
-		r.Done = append(r.Done, says)
+		r.Done = append(r.Done, message)
 	}
 	sp.finish(r, v1alpha1.TargetVerified, "has "+format.Size(r.Asked.Size))
 }
 
-func (sp *stepper) finish(r *Operation, how v1alpha1.ResizeState, says string) {
+func (sp *stepper) finish(r *Operation, how v1alpha1.ResizeState, message string) {
 	sp.fitter.drop(r.CgroupID)
-	r.State, r.Step, r.Ended = how, says, sp.operations.now()
+	r.State, r.Step, r.Ended = how, message, sp.operations.now()
 	r.Percent = r.percent(r.Ended)
 	sp.operations.count(state.ResizeEnd{Phase: string(how)}, r.Ended.Sub(r.Began))
 	sp.operations.trySave(r)
 	_, _ = sp.capacity.Reserve(r.Instance, cgroup.Size{}, 0, capacity.ReserveOptions{}) // if the instance is gone, the reservation expires
-	sp.log.Info("resize finished", "component", "agent", "uid", r.UID, "instance", r.Instance, "phase", string(how), "reason", says)
+	sp.log.Info("resize finished", "component", "agent", "uid", r.UID, "instance", r.Instance, "phase", string(how), "reason", message)
 }
 
 func latest(a, b time.Time) time.Time {

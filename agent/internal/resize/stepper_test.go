@@ -503,7 +503,7 @@ func TestWhoHasNoLimitHasWhatItIsPinnedTo(t *testing.T) {
 		{state.Resources{CPUs: "0-7", MemoryNodes: "0"}, 8000, 4 << 30},
 		{state.Resources{CPUs: "0-7", MemoryNodes: "0", CPUMillicores: 1500, MemoryLimitBytes: 1 << 30}, 1500, 1 << 30},
 	} {
-		s, err := sizeIn(nodes, &c.has, lower(1, 1).Size)
+		s, err := effectiveSize(nodes, &c.has, lower(1, 1).Size)
 		require.NoError(t, err)
 		require.Equal(t, []int64{c.millicores, c.bytes}, []int64{*s.CPUMillicores, *s.MemoryBytes}, "%v", c.has)
 	}
@@ -513,7 +513,7 @@ func TestALimitThatTheRuntimeHasRoundedUpIsNobodyElses(t *testing.T) {
 	r := &Operation{Was: cgroup.Size{CPUMillicores: new(int64(1000))}, Has: cgroup.Size{CPUMillicores: new(int64(505))}, State: v1alpha1.TargetSoaking}
 	r.Next = r.Has
 	for has, knows := range map[int64]bool{505: true, 510: true, 504: false, 506: false, 520: false} {
-		require.Equal(t, knows, r.knows(cgroup.Size{CPUMillicores: &has}, cgroup.Size{CPUMillicores: &has}), has)
+		require.Equal(t, knows, r.expectsSize(cgroup.Size{CPUMillicores: &has}, cgroup.Size{CPUMillicores: &has}), has)
 	}
 }
 

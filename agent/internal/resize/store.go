@@ -122,7 +122,7 @@ func (st *operationStore) load() {
 	now := time.Now()
 	for i := range all {
 		r := &all[i]
-		r.heard, r.seen = now, now
+		r.trackedSince, r.seen = now, now
 		st.put(r)
 		if r.open() {
 			st.log.Info("resize resumed", "component", "agent", "uid", r.UID, "instance", r.Instance, "step", r.Step)
@@ -178,12 +178,12 @@ func (st *operationStore) checkIdle(in *state.Instance, o Options) error {
 		in.ID, format.Size(r.Former()), format.Size(r.Asked.Size), r.Percent, in.ID))
 }
 
-// stillKnown reports whether the instance still has a size that its resize expects. The last check can
+// hasExpectedSize reports whether the instance still has a size that its resize expects. The last check can
 // be stale, because shrinking the cache or querying the server takes time.
-func (st *operationStore) stillKnown(nodes []state.Node, id string, now cgroup.Stat) bool {
+func (st *operationStore) hasExpectedSize(nodes []state.Node, id string, now cgroup.Stat) bool {
 	r, has := st.of(id), host.ResourcesOf(now)
-	size, err := sizeIn(nodes, &has, r.Asked.Size)
-	return err == nil && r.knows(size, limitsIn(&has, r.Asked.Size))
+	size, err := effectiveSize(nodes, &has, r.Asked.Size)
+	return err == nil && r.expectsSize(size, limitsIn(&has, r.Asked.Size))
 }
 
 // tally counts resizes by result. The main results start at 0, because Prometheus detects no increase in

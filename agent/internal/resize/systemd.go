@@ -55,12 +55,12 @@ func (us *unitSync) unsynced(snap *state.Snapshot, now time.Time) (all []savedSi
 		s := &us.sizes.all[i]
 		in := s.find(snap)
 		// On cgroup version 1 systemd would write the limits of other services, too.
-		if in == nil || s.Service == "" || in.Cgroup.ID != s.CgroupID || in.Cgroup.Version != 2 || service.UnitOf(in.Cgroup.Path) == "" || now.Before(s.tell) {
+		if in == nil || s.Service == "" || in.Cgroup.ID != s.CgroupID || in.Cgroup.Version != 2 || service.UnitOf(in.Cgroup.Path) == "" || now.Before(s.nextUnitSync) {
 			continue
 		}
-		cpu, memory := s.unitHas(us.host.BootID())
-		if !s.given(cpu, memory) && s.given(in.Resources.CPUMillicores, in.Resources.MemoryLimitBytes) {
-			s.tell = now.Add(writer.RetryInterval)
+		cpu, memory := s.configuredLimits(us.host.BootID())
+		if !s.matches(cpu, memory) && s.matches(in.Resources.CPUMillicores, in.Resources.MemoryLimitBytes) {
+			s.nextUnitSync = now.Add(writer.RetryInterval)
 			all = append(all, *s)
 		}
 	}
@@ -78,7 +78,7 @@ func (us *unitSync) syncUnit(in *state.InstanceStatus, s *savedSize) (*unitLimit
 	if uid, ok := us.faults.ActiveOn(in.ID); ok { // systemd would overwrite the fault's limits
 		return nil, fmt.Errorf("waiting for fault %q to end", uid)
 	}
-	if !s.given(before.CPUMillicores, before.MemoryLimitBytes) {
+	if !s.matches(before.CPUMillicores, before.MemoryLimitBytes) {
 		return nil, errors.New("another process changed its limits")
 	}
 	err = us.systemd.Keep(service.Limits{
@@ -100,18 +100,18 @@ func (us *unitSync) recordSync(in *state.InstanceStatus, was *savedSize, limits 
 	tx := us.writer.Lock()
 	defer tx.Unlock()
 	s := us.sizes.of(&in.Instance)
-	if s == nil || !s.tell.Equal(was.tell) {
+	if s == nil || !s.nextUnitSync.Equal(was.nextUnitSync) {
 		return
 	}
 	unit := service.UnitOf(in.Cgroup.Path)
 	if err != nil {
-		if s.untold != err.Error() { // log each error once
-			s.untold = err.Error()
+		if s.unitSyncErr != err.Error() { // log each error once
+			s.unitSyncErr = err.Error()
 			us.log.Warn("cannot update the systemd unit; `systemctl daemon-reload` will restore the previous limits until the agent reapplies them", "component", "agent", "instance", in.ID, "unit", unit, "err", err)
 		}
 		return
 	}
-	s.Unit, s.untold = limits, ""
+	s.Unit, s.unitSyncErr = limits, ""
 	us.log.Info("systemd keeps the service's new limits until the node restarts", "component", "agent", "instance", in.ID, "unit", unit)
 	if err := us.sizes.save(); err != nil {
 		us.log.Warn("cannot save the unit's limits; the agent sends them to systemd again after a restart", "component", "agent", "instance", in.ID, "err", err)

@@ -8,15 +8,15 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// signs lists the indicators of pressure on an instance. Each is a wait time divided by the elapsed time
+// indicators lists the indicators of pressure on an instance. Each is a wait time divided by the elapsed time
 // or by the number of statements. It triggers when it exceeds both an absolute minimum and a multiple of
 // its baseline.
-var signs = []struct {
+var indicators = []struct {
 	name string
 	of   func(in *state.InstanceStatus, at time.Time) (waited time.Duration, over float64)
 	// The minimum is a fraction of time for memory pressure, and a duration for latency. It filters out
 	// the normal variation of fast statements.
-	least, times float64
+	minimum, factor float64
 }{
 	{"memory pressure", func(in *state.InstanceStatus, at time.Time) (time.Duration, float64) {
 		if in.Usage == nil || in.Usage.Group == nil || in.Usage.Group.Pressure == nil {
@@ -40,16 +40,16 @@ type Backpressure struct {
 	id        string
 	last      *state.Snapshot
 	// The value of each indicator during the last tick, and its baseline.
-	shown, usual []float64
+	current, baseline []float64
 }
 
 // Backpressure starts to monitor an instance. Its averages so far are the baseline.
 func (st *Store) Backpressure(id string, log *slog.Logger) *Backpressure {
-	c := &Backpressure{snapshots: st, log: log, id: id, last: st.Latest(), shown: make([]float64, len(signs)), usual: make([]float64, len(signs))}
+	c := &Backpressure{snapshots: st, log: log, id: id, last: st.Latest(), current: make([]float64, len(indicators)), baseline: make([]float64, len(indicators))}
 	if in := c.find(c.last); in != nil {
-		for i, s := range signs {
+		for i, s := range indicators {
 			if waited, over := s.of(in, c.last.Time); over > 0 {
-				c.usual[i] = float64(waited) / over
+				c.baseline[i] = float64(waited) / over
 			}
 		}
 	}
@@ -75,8 +75,8 @@ func (c *Backpressure) Wait(ctx context.Context) {
 			return
 		}
 	}
-	for i := range signs {
-		c.usual[i] = max(c.usual[i], c.shown[i])
+	for i := range indicators {
+		c.baseline[i] = max(c.baseline[i], c.current[i])
 	}
 }
 
@@ -101,14 +101,14 @@ func (c *Backpressure) check() string {
 		return ""
 	}
 	sign := ""
-	for i, s := range signs {
+	for i, s := range indicators {
 		waited, over := s.of(is, now.Time)
 		waitedBefore, overBefore := s.of(was, before.Time)
-		c.shown[i] = 0
+		c.current[i] = 0
 		if over > overBefore {
-			c.shown[i] = float64(waited-waitedBefore) / (over - overBefore)
+			c.current[i] = float64(waited-waitedBefore) / (over - overBefore)
 		}
-		if sign == "" && c.shown[i] > s.least && c.shown[i] > s.times*c.usual[i] {
+		if sign == "" && c.current[i] > s.minimum && c.current[i] > s.factor*c.baseline[i] {
 			sign = s.name
 		}
 	}

@@ -80,11 +80,11 @@ func (st *Store) Refresh(ctx context.Context) {
 
 // Watch calls handle with the latest snapshot and again after each tick, until ctx ends. A slow handler skips
 // snapshots and delays no other goroutine.
-func (st *Store) Watch(ctx context.Context, tell func(context.Context, *state.Snapshot)) {
+func (st *Store) Watch(ctx context.Context, handle func(context.Context, *state.Snapshot)) {
 	for ctx.Err() == nil {
 		next := st.Next()
 		if snap := st.Latest(); snap != nil {
-			tell(ctx, snap)
+			handle(ctx, snap)
 		}
 		select {
 		case <-ctx.Done():

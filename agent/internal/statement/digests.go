@@ -13,23 +13,23 @@ import (
 // dialect implements digest.Lexer for one SQL dialect.
 type dialect sqltext.Dialect
 
-func (d dialect) Key(text []byte) uint64 { return sqltext.Key(sqltext.Dialect(d), d.whole(text)) }
+func (d dialect) Key(text []byte) uint64 { return sqltext.Key(sqltext.Dialect(d), d.trim(text)) }
 
 func (d dialect) AppendNormalized(dst, text []byte, limit int) []byte {
-	return sqltext.AppendShortened(dst, sqltext.Dialect(d), d.whole(text), limit)
+	return sqltext.AppendShortened(dst, sqltext.Dialect(d), d.trim(text), limit)
 }
 
 func (d dialect) Sensitive(text []byte) bool {
-	return sqltext.Sensitive(sqltext.Dialect(d), d.whole(text))
+	return sqltext.Sensitive(sqltext.Dialect(d), d.trim(text))
 }
 
 func (d dialect) Privileges(text []byte) bool {
-	return sqltext.Privileges(sqltext.Dialect(d), d.whole(text))
+	return sqltext.Privileges(sqltext.Dialect(d), d.trim(text))
 }
 
 // Holds implements digest.Lexer.
 func (d dialect) Holds(text []byte) state.Audit {
-	does := sqltext.Does(sqltext.Dialect(d), d.whole(text))
+	does := sqltext.Does(sqltext.Dialect(d), d.trim(text))
 	var holds state.Audit
 	for deed, class := range map[sqltext.Deeds]state.Audit{
 		sqltext.Reads: state.AuditRead, sqltext.Writes: state.AuditWrite, sqltext.Defines: state.AuditDDL, sqltext.Unclear: state.AuditAll,
@@ -44,9 +44,9 @@ func (d dialect) Holds(text []byte) state.Audit {
 // complete is the dialect for texts that the kernel did not truncate.
 func (d dialect) complete() dialect { return d | dialect(sqltext.Complete) }
 
-// whole removes the protocol bytes after a PostgreSQL statement: the terminating zero byte and, in a
+// trim removes the protocol bytes after a PostgreSQL statement: the terminating zero byte and, in a
 // Parse message, the parameter types.
-func (d dialect) whole(text []byte) []byte {
+func (d dialect) trim(text []byte) []byte {
 	if sqltext.Dialect(d).Engine() != sqltext.PostgreSQL {
 		return text
 	}

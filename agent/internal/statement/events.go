@@ -23,7 +23,7 @@ type eventHealth struct {
 	// err is why the event reader has stopped, or nil while it runs.
 	err error
 	// The number of events that caused a panic, and its value at the last call to report.
-	bugs, told uint64
+	panics, reported uint64
 }
 
 // events passes kernel events to the digest table and the recorder.
@@ -36,7 +36,7 @@ type events struct {
 
 // Text implements bpf.EventHandler.
 func (e events) Text(t *bpf.Text) {
-	defer e.health.caught()
+	defer e.health.recoverPanic()
 	x := digest.Text{
 		ID: t.ID, Hash: t.Hash, Text: t.Text, Operation: t.Operation, Prepared: t.Prepared,
 		Truncated: t.Truncated, MoreMembers: t.MoreMembers,
@@ -49,7 +49,7 @@ func (e events) Text(t *bpf.Text) {
 
 // Record implements bpf.EventHandler.
 func (e events) Record(r *bpf.Record) {
-	defer e.health.caught()
+	defer e.health.recoverPanic()
 	known := e.digests.Count(digest.Statement{
 		ID: r.ID, Hash: r.Hash, Number: r.Digest, Uncounted: r.Uncounted, Operation: r.Operation,
 		Failed: r.Error, Duration: r.Duration, Rows: r.Rows,
@@ -105,7 +105,7 @@ func classOf(holds state.Audit) string {
 
 // Session implements bpf.EventHandler.
 func (e events) Session(s *bpf.Session) {
-	defer e.health.caught()
+	defer e.health.recoverPanic()
 	kind, code := record.KindLogin, s.Code
 	if s.Unclear {
 		code = record.CodeUnknown
@@ -127,20 +127,20 @@ func (e events) Session(s *bpf.Session) {
 
 // Bounds of the exponential backoff after the event reader fails.
 const (
-	firstRest   = time.Second
-	longestRest = 5 * time.Minute
+	initialBackoff = time.Second
+	maxBackoff     = 5 * time.Minute
 )
 
-// caught must be deferred by handlers that parse client-supplied bytes. A panic there must not crash the
+// recoverPanic must be deferred by handlers that parse client-supplied bytes. A panic there must not crash the
 // agent, which also manages faults and pins. Only the first panic is logged, without the input.
-func (h *eventHealth) caught() {
+func (h *eventHealth) recoverPanic() {
 	v := recover()
 	if v == nil {
 		return
 	}
 	h.mu.Lock()
-	h.bugs++
-	first := h.bugs == 1
+	h.panics++
+	first := h.panics == 1
 	h.mu.Unlock()
 	if first {
 		h.log.Error("internal error while processing a statement event; further errors are only counted", "component", "statements",
@@ -160,29 +160,29 @@ func (h *eventHealth) setError(err error) {
 func (h *eventHealth) report() (bugs uint64, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	more := h.bugs - h.told
-	h.told = h.bugs
+	more := h.panics - h.reported
+	h.reported = h.panics
 	switch {
 	case h.err != nil:
-		return h.bugs, h.err
+		return h.panics, h.err
 	case more > 0:
-		return h.bugs, fmt.Errorf("%d events caused an internal error; see the agent log for the first one", more)
+		return h.panics, fmt.Errorf("%d events caused an internal error; see the agent log for the first one", more)
 	}
-	return h.bugs, nil
+	return h.panics, nil
 }
 
 // keepReading runs the blocking function read until ctx ends, and restarts it with backoff after a
 // failure.
 func (h *eventHealth) keepReading(ctx context.Context, read func(context.Context) error) {
-	for rest := firstRest; ; rest = min(2*rest, longestRest) {
+	for rest := initialBackoff; ; rest = min(2*rest, maxBackoff) {
 		began := time.Now()
 		h.setError(nil)
-		err := unpanicked(ctx, read)
+		err := readWithRecover(ctx, read)
 		if ctx.Err() != nil {
 			return
 		}
-		if time.Since(began) > longestRest {
-			rest = firstRest
+		if time.Since(began) > maxBackoff {
+			rest = initialBackoff
 		}
 		h.setError(err)
 		h.log.Error("cannot read statement events", "component", "statements", "err", err, "duration", rest)
@@ -194,8 +194,8 @@ func (h *eventHealth) keepReading(ctx context.Context, read func(context.Context
 	}
 }
 
-// unpanicked calls read, and converts a panic or an unexpected nil result to an error.
-func unpanicked(ctx context.Context, read func(context.Context) error) (err error) {
+// readWithRecover calls read, and converts a panic or an unexpected nil result to an error.
+func readWithRecover(ctx context.Context, read func(context.Context) error) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			err = fmt.Errorf("panic: %v", v)

@@ -25,8 +25,8 @@ const (
 	// maxHandover limits the file's size in bytes. To meet it, statement texts are dropped first, and
 	// then sessions.
 	maxHandover = 8 << 20
-	// foundBy is the time after startup by which all instances are assumed to be discovered.
-	foundBy = 10 * time.Minute
+	// discoveryGrace is the time after startup by which all instances are assumed to be discovered.
+	discoveryGrace = 10 * time.Minute
 )
 
 // HandOver saves the prepared statements and users of open connections for the next agent.
@@ -132,7 +132,7 @@ func (mo *Monitor) resumeDigests(servers []digest.Server) {
 // that this agent has not discovered yet.
 func (mo *Monitor) keepSessions() map[string][]record.Kept {
 	all := map[string][]record.Kept{}
-	if time.Since(mo.tookOver) < foundBy {
+	if time.Since(mo.tookOver) < discoveryGrace {
 		maps.Copy(all, mo.sessions)
 	}
 	for i := range mo.instances {

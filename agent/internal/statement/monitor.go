@@ -69,13 +69,13 @@ func (mo *Monitor) Watch(instances []state.Instance) error {
 	}
 	mo.forgetTLS(instances)
 	var w []bpf.Watched
-	for _, in := range byClaim(instances) {
+	for _, in := range byPriority(instances) {
 		if protocolOf(in.Engine) == 0 {
 			continue
 		}
 		w = append(w, watched(in, mo.policyOf(in)))
 	}
-	w = mo.together(w)
+	w = mo.dropConflicting(w)
 	// Update the digest table before the kernel, so that no event arrives for an unknown server.
 	if err := mo.watchDigests(instances); err != nil {
 		return fmt.Errorf("set digests: %w", err)
@@ -131,10 +131,10 @@ func (mo *Monitor) forgetCodes(instances []state.Instance) {
 	mo.codes = kept
 }
 
-// byClaim sorts instances by priority: declared pods, then pods recognized by their metadata, then the
+// byPriority sorts instances by priority: declared pods, then pods recognized by their metadata, then the
 // rest, each oldest first. Process names rank last, because any pod can run a program named like a
 // database server.
-func byClaim(instances []state.Instance) []*state.Instance {
+func byPriority(instances []state.Instance) []*state.Instance {
 	claim := func(in *state.Instance) int {
 		switch {
 		case in.Declared != nil:
@@ -154,8 +154,8 @@ func byClaim(instances []state.Instance) []*state.Instance {
 	return all
 }
 
-// together drops the servers that the probe cannot time together with those earlier in the list.
-func (mo *Monitor) together(w []bpf.Watched) []bpf.Watched {
+// dropConflicting drops the servers that the probe cannot time together with those earlier in the list.
+func (mo *Monitor) dropConflicting(w []bpf.Watched) []bpf.Watched {
 	timed, refused := bpf.Together(w)
 	mo.untimed, mo.untimedNote = map[string]bool{}, nil
 	if len(refused) == 0 {

@@ -49,16 +49,16 @@ func TestDeclaredServersAreTimedWhoeverElseListens(t *testing.T) {
 	}
 	var c Monitor
 	var list []bpf.Watched
-	for _, in := range byClaim(found) {
+	for _, in := range byPriority(found) {
 		list = append(list, bpf.Watched{ID: in.ID, Protocol: bpf.ProtocolRedis, PIDs: []int{42}})
 	}
-	timed := c.together(list)
+	timed := c.dropConflicting(list)
 	require.Equal(t, []bpf.Watched{{ID: "d", Protocol: bpf.ProtocolRedis, PIDs: []int{42}}}, timed)
 	require.Equal(t, map[string]bool{"a": true, "b": true, "c": true}, c.untimed)
 	require.Equal(t, []string{`statements of 3 instances are not timed; first error: servers "d" and "c" have the same process 42`}, c.untimedNote)
 	require.Equal(t, "b", list[2].ID, "who has run for longer")
 
-	c.together(timed)
+	c.dropConflicting(timed)
 	require.Empty(t, c.untimed)
 	require.Empty(t, c.untimedNote)
 }

@@ -31,25 +31,25 @@ type pendingUpdate struct {
 	Placed bool `json:"placed,omitempty"`
 	// The error of the last attempt and the time of the next. Both are zero if the update was only
 	// postponed.
-	why   string
-	again time.Time
+	lastErr string
+	retryAt time.Time
 }
 
 // add queues an update and saves the queue, so that it survives a restart. err is the error of a failed
 // attempt, or nil. add reports whether that error differs from the previous one.
-func (t *pendingUpdates) add(in *state.Instance, placed bool, err error) (news bool, _ error) {
+func (t *pendingUpdates) add(in *state.Instance, placed bool, err error) (newErr bool, _ error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	unread := t.read()
+	readErr := t.read()
 	was, now := t.by[in.ID], pendingUpdate{Cgroup: in.Cgroup, Placed: placed}
 	if was.Cgroup.ID == in.Cgroup.ID {
 		now.Placed = placed || was.Placed
 	}
 	if err != nil {
-		now.why, now.again = err.Error(), time.Now().Add(RetryInterval)
+		now.lastErr, now.retryAt = err.Error(), time.Now().Add(RetryInterval)
 	}
 	t.by[in.ID] = now
-	return now.why != was.why, errors.Join(unread, t.write())
+	return now.lastErr != was.lastErr, errors.Join(readErr, t.write())
 }
 
 // remove drops a queued update that the runtime has received.
@@ -70,7 +70,7 @@ func (t *pendingUpdates) due(now time.Time) (map[string]pendingUpdate, error) {
 	defer t.mu.Unlock()
 	err := t.read()
 	all := maps.Clone(t.by)
-	maps.DeleteFunc(all, func(_ string, o pendingUpdate) bool { return now.Before(o.again) })
+	maps.DeleteFunc(all, func(_ string, o pendingUpdate) bool { return now.Before(o.retryAt) })
 	return all, err
 }
 

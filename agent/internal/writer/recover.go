@@ -18,12 +18,12 @@ import (
 // retryUndo is the delay before a failed rollback is retried.
 const retryUndo = 5 * time.Second
 
-// yielding reverts a limit only if it still has the value that the agent wrote. A different value was
+// revertIfUnchanged reverts a limit only if it still has the value that the agent wrote. A different value was
 // set on purpose by another process. Cpusets are always reverted, because they cannot be compared: after
 // an empty list is written, the file reads back as a non-empty list.
-type yielding struct{ cgroup.Files }
+type revertIfUnchanged struct{ cgroup.Files }
 
-func (y yielding) Revert(c change.Change) error {
+func (y revertIfUnchanged) Revert(c change.Change) error {
 	y.Yield = !isCpuset(c.File.Path)
 	return y.Files.Revert(c)
 }
@@ -31,7 +31,7 @@ func (y yielding) Revert(c change.Change) error {
 // Recover rolls back the interrupted changes in the given journal records. A change whose writes had all completed
 // stays, because the database may already use it. A reclaim step is always rolled back.
 func (wr *Writer) Recover(records [][]byte) error {
-	var halves [][]byte
+	var partial [][]byte
 	var replaced []string // IDs of operations that a completed one superseded
 	var errs []error
 	for _, r := range slices.Backward(records) {
@@ -49,14 +49,14 @@ func (wr *Writer) Recover(records [][]byte) error {
 			errs = append(errs, wr.journal.Done(op.ID))
 			continue
 		}
-		halves = append(halves, r)
+		partial = append(partial, r)
 	}
-	slices.Reverse(halves)
-	undone, err := wr.rollback.Recover(halves, wr.host.BootID())
+	slices.Reverse(partial)
+	undone, err := wr.rollback.Recover(partial, wr.host.BootID())
 	for _, op := range undone {
 		wr.logRollback(op)
 	}
-	for _, r := range halves {
+	for _, r := range partial {
 		op, derr := change.Decode(r)
 		if derr == nil && !slices.ContainsFunc(undone, func(u *change.Operation) bool { return u.ID == op.ID }) {
 			wr.retryRollback(op, err)
@@ -83,7 +83,7 @@ func complete(op *change.Operation) bool {
 // operation overwrites all of their remaining files. The caller holds the node lock.
 func (wr *Writer) superseded(by *change.Operation) (ids []string) {
 	for id, op := range wr.interrupted {
-		rest := slices.DeleteFunc(slices.Clone(op.Changes), func(c change.Change) bool { return !owed(c.File) })
+		rest := slices.DeleteFunc(slices.Clone(op.Changes), func(c change.Change) bool { return !needsRollback(c.File) })
 		if !slices.ContainsFunc(rest, func(c change.Change) bool {
 			return !slices.ContainsFunc(by.Changes, func(n change.Change) bool { return n.File.Path == c.File.Path })
 		}) {
@@ -93,9 +93,9 @@ func (wr *Writer) superseded(by *change.Operation) (ids []string) {
 	return ids
 }
 
-// owed reports whether an interrupted write still needs a rollback. It uses the same rules as the type
-// yielding.
-func owed(f *change.FileChange) bool {
+// needsRollback reports whether an interrupted write still needs a rollback. It uses the same rules as the type
+// revertIfUnchanged.
+func needsRollback(f *change.FileChange) bool {
 	now, err := cgroup.Read(*f)
 	if err != nil {
 		return !errors.Is(err, cgroup.ErrGone)

@@ -49,7 +49,7 @@ func NewRuntimeSync(w *Writer, runtime *cri.Runtime, faults Faults) *RuntimeSync
 // Sync updates systemd and then calls send with the container's current limits, including its cpuset if
 // placed is set. If that fails or a fault is active, the update is queued for Retry. An error means that
 // the runtime wrote different limits.
-func (rs *RuntimeSync) Sync(ctx context.Context, in *state.Instance, placed bool, tell func(context.Context, string, cri.Place, cri.Limits) error) error {
+func (rs *RuntimeSync) Sync(ctx context.Context, in *state.Instance, placed bool, send func(context.Context, string, cri.Place, cri.Limits) error) error {
 	rs.syncUnits(in)
 	id := pods.ContainerID(in.Cgroup.Path)
 	// Docker needs no update, because it writes only the values that a request changes. Any other CRI
@@ -90,7 +90,7 @@ func (rs *RuntimeSync) Sync(ctx context.Context, in *state.Instance, placed bool
 		if placed {
 			at = cri.Place{CPUs: now.CPUs, Mems: now.MemoryNodes}
 		}
-		err = tell(context.WithoutCancel(ctx), id, at, l)
+		err = send(context.WithoutCancel(ctx), id, at, l)
 		rewritten = rs.checkUnchanged(in, g, now)
 		if _, ok := rs.runtime.How(); err == nil && ok { // without a connection, nothing was sent
 			err = rs.pending.remove(in, placed)
@@ -104,9 +104,9 @@ func (rs *RuntimeSync) Sync(ctx context.Context, in *state.Instance, placed bool
 		_, err = rs.pending.add(in, placed, nil)
 	}
 	if err != nil {
-		news, unkept := rs.pending.add(in, placed, err)
-		if news || unkept != nil {
-			rs.log.Warn("cannot notify the container runtime; it might revert a resize or pin when it updates the container", "component", "cri", "instance", in.ID, "err", errors.Join(err, unkept))
+		newErr, saveErr := rs.pending.add(in, placed, err)
+		if newErr || saveErr != nil {
+			rs.log.Warn("cannot notify the container runtime; it might revert a resize or pin when it updates the container", "component", "cri", "instance", in.ID, "err", errors.Join(err, saveErr))
 		}
 	}
 	return rewritten

@@ -112,8 +112,8 @@ func (u *Units) Invalidate(id string) {
 	u.stale[id] = staleRecord{since: time.Now(), err: u.stale[id].err}
 }
 
-// settle records the result of an update, and reports whether err is new.
-func (u *Units) settle(id string, err error) bool {
+// recordResult records the result of an update, and reports whether err is new.
+func (u *Units) recordResult(id string, err error) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if err == nil {
@@ -211,7 +211,7 @@ func (rs *RuntimeSync) syncUnits(in *state.Instance) {
 	switch {
 	case errors.Is(err, errFaultActive):
 		units.Invalidate(in.ID)
-	case units.settle(in.ID, err):
+	case units.recordResult(in.ID, err):
 		rs.log.Warn("cannot update systemd; a reload might revert a resize or pin", "component", "agent", "instance", in.ID, "err", err)
 	}
 }

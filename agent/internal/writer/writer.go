@@ -50,7 +50,7 @@ func New(h *host.Host, j change.Journal, files cgroup.Files, log *slog.Logger) *
 	executor := change.NewExecutor(map[change.Class]change.Handler{change.File: growFirst{files, units}}, j)
 	return &Writer{
 		host: h, journal: j, log: log, executor: executor, units: units,
-		rollback:    change.NewExecutor(map[change.Class]change.Handler{change.File: yielding{files}}, j, executor),
+		rollback:    change.NewExecutor(map[change.Class]change.Handler{change.File: revertIfUnchanged{files}}, j, executor),
 		interrupted: map[string]*change.Operation{}, notes: map[string]string{},
 	}
 }
@@ -175,7 +175,7 @@ func (tx *Tx) WithInterrupted(files []change.FileChange, in *state.Instance, wan
 		for _, c := range op.Changes {
 			file := filepath.Base(c.File.Path)
 			asked := want.MemoryBytes != nil && strings.HasPrefix(file, "memory.") || want.CPUMillicores != nil && strings.HasPrefix(file, "cpu.")
-			if op.Instance == in.ID && asked && owed(c.File) && !slices.ContainsFunc(files, func(f change.FileChange) bool { return f.Path == c.File.Path }) {
+			if op.Instance == in.ID && asked && needsRollback(c.File) && !slices.ContainsFunc(files, func(f change.FileChange) bool { return f.Path == c.File.Path }) {
 				files = append(files, change.FileChange{Path: c.File.Path, CgroupID: c.File.CgroupID, New: c.File.New})
 			}
 		}

@@ -9,35 +9,35 @@ import (
 	"time"
 )
 
-// limit is the number of distinct messages that are tracked. It bounds memory usage.
-const limit = 256
+// maxMessages is the number of distinct messages that are tracked. It bounds memory usage.
+const maxMessages = 256
 
 // Handler logs each message at most once per period, regardless of its attributes. It adds the number of
 // suppressed repeats.
 type Handler struct {
 	slog.Handler
-	period time.Duration
-	said   *said
+	period  time.Duration
+	limiter *limiter
 }
 
-type said struct {
+type limiter struct {
 	mu  sync.Mutex
 	all map[string]*count
 }
 
 type count struct {
-	at   time.Time
-	left int
+	at         time.Time
+	suppressed int
 }
 
 // New returns a Handler that wraps h.
 func New(h slog.Handler, period time.Duration) *Handler {
-	return &Handler{Handler: h, period: period, said: &said{all: map[string]*count{}}}
+	return &Handler{Handler: h, period: period, limiter: &limiter{all: map[string]*count{}}}
 }
 
 // Handle implements slog.Handler.
 func (h *Handler) Handle(ctx context.Context, r slog.Record) error {
-	left, pass := h.said.due(r.Level.String()+" "+r.Message, h.period, time.Now())
+	left, pass := h.limiter.allow(r.Level.String()+" "+r.Message, h.period, time.Now())
 	if !pass {
 		return nil
 	}
@@ -50,31 +50,31 @@ func (h *Handler) Handle(ctx context.Context, r slog.Record) error {
 
 // WithAttrs implements slog.Handler. The result shares the rate limit with h.
 func (h *Handler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return &Handler{Handler: h.Handler.WithAttrs(attrs), period: h.period, said: h.said}
+	return &Handler{Handler: h.Handler.WithAttrs(attrs), period: h.period, limiter: h.limiter}
 }
 
 // WithGroup implements slog.Handler. The result shares the rate limit with h.
 func (h *Handler) WithGroup(name string) slog.Handler {
-	return &Handler{Handler: h.Handler.WithGroup(name), period: h.period, said: h.said}
+	return &Handler{Handler: h.Handler.WithGroup(name), period: h.period, limiter: h.limiter}
 }
 
-// due returns the number of suppressed repeats of a message, and whether to log it now.
-func (s *said) due(message string, period time.Duration, now time.Time) (left int, pass bool) {
+// allow returns the number of suppressed repeats of a message, and whether to log it now.
+func (s *limiter) allow(message string, period time.Duration, now time.Time) (left int, pass bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c := s.all[message]
 	if c != nil && now.Sub(c.at) < period {
-		c.left++
+		c.suppressed++
 		return 0, false
 	}
 	if c == nil {
-		if len(s.all) >= limit {
+		if len(s.all) >= maxMessages {
 			clear(s.all)
 		}
 		c = &count{}
 		s.all[message] = c
 	}
-	left = c.left
-	c.at, c.left = now, 0
+	left = c.suppressed
+	c.at, c.suppressed = now, 0
 	return left, true
 }

@@ -35,9 +35,9 @@ func TestWhatIsRememberedIsBounded(t *testing.T) {
 	var b bytes.Buffer
 	h := New(slog.NewTextHandler(&b, nil), time.Minute)
 	log := slog.New(h)
-	for i := range 3 * limit {
+	for i := range 3 * maxMessages {
 		log.Error(fmt.Sprint("message ", i))
 	}
-	require.Equal(t, 3*limit, strings.Count(b.String(), "\n"), "what is new is never left out")
-	require.LessOrEqual(t, len(h.said.all), limit)
+	require.Equal(t, 3*maxMessages, strings.Count(b.String(), "\n"), "what is new is never left out")
+	require.LessOrEqual(t, len(h.limiter.all), maxMessages)
 }
