@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/klog/v2"
 
-	"github.com/mooring-dev/mooring/cmd/internal/calm"
+	"github.com/mooring-dev/mooring/cmd/internal/loglimit"
 )
 
 // Run executes cmd until SIGINT or SIGTERM. It returns the exit status: 0 for success, 1 for an error from Failure,
@@ -56,6 +56,6 @@ func Logger(w io.Writer, asJSON bool) *slog.Logger {
 	if asJSON {
 		h = slog.NewJSONHandler(w, nil)
 	}
-	klog.SetSlogLogger(slog.New(calm.New(h, 30*time.Second)).With("component", "client-go"))
+	klog.SetSlogLogger(slog.New(loglimit.New(h, 30*time.Second)).With("component", "client-go"))
 	return slog.New(h)
 }

@@ -1,6 +1,6 @@
-// Package calm rate-limits repeated log messages. For example, client-go logs the same error several
+// Package loglimit rate-limits repeated log messages. For example, client-go logs the same error several
 // times a second while the API server is unreachable.
-package calm
+package loglimit
 
 import (
 	"context"

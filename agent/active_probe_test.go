@@ -20,7 +20,7 @@ import (
 // read only where it is shown: in the agent by what fills the snapshot and by
 // what sends it on, and nowhere in what places, resizes, breaks or controls.
 func TestNothingActsUponActiveProbes(t *testing.T) {
-	may := map[string]bool{"agent/internal/collect/probes.go": true, "agent/convert.go": true, "agent/past.go": true}
+	may := map[string]bool{"agent/internal/collect/probes.go": true, "agent/convert.go": true, "agent/history.go": true}
 	seen := map[string]bool{}
 	components, err := filepath.Glob("../agent/internal/*")
 	require.NoError(t, err)
