@@ -10,14 +10,14 @@ import (
 	h "maragu.dev/gomponents/html"
 )
 
-// bar is a drawing of one line, as wide as there is room. Its places are shares of that.
+// bar draws a full-width horizontal bar. Positions on it are fractions of its width.
 func bar(label string, marks ...g.Node) g.Node {
 	return h.SVG(h.Class("bar"), h.Role("img"), h.Aria("label", label), g.Group(marks))
 }
 
 func percent(share float64) string { return fmt.Sprintf("%.2f%%", 100*min(max(share, 0), 1)) }
 
-// stretch is a part of a bar, and mark a place on it.
+// stretch draws a segment of a bar.
 func stretch(class string, from, to float64) g.Node {
 	return g.El("rect", h.Class(class), g.Attr("x", percent(from)), g.Attr("width", percent(max(to-from, 0.004))), g.Attr("height", "100%"))
 }
@@ -26,7 +26,7 @@ func mark(class string, at float64) g.Node {
 	return g.El("line", h.Class(class), g.Attr("x1", percent(at)), g.Attr("x2", percent(at)), g.Attr("y2", "100%"))
 }
 
-// draw shows how much is promised, and where the lines are.
+// draw renders the committed share of a resource and its thresholds.
 func (l Line) draw() g.Node {
 	says := fmt.Sprintf("%s committed: %.0f %%", l.What, 100*l.Share)
 	above := ""
@@ -44,11 +44,11 @@ func (l Line) draw() g.Node {
 	)
 }
 
-// presses says that instances should move away. Above the blue line a node takes no new ones,
-// and nothing is wrong.
+// presses reports whether instances should be moved off the node. Exceeding the blue threshold is not a
+// problem: it only blocks new instances.
 func (l Line) presses() bool { return l.Level == "yellow" || l.Level == "red" }
 
-// says is what is the matter with a machine, "" for nothing.
+// says describes the node's problems, or returns "" if it has none.
 func (n *Node) says() string {
 	if n.Trouble != "" {
 		return n.Trouble
@@ -62,10 +62,10 @@ func (n *Node) says() string {
 	return strings.Join(out, ", ")
 }
 
-// mostBars is how many targets a timeline has; the table below it has all.
+// mostBars limits the targets in a timeline. The table below the timeline lists all targets.
 const mostBars = 16
 
-// timeline shows when the fault was in force on each target, and until when it may be.
+// timeline shows when the fault was active on each target, and its deadline.
 func (c *Course) timeline(now time.Time) g.Node {
 	if c.Began.IsZero() {
 		return nil

@@ -1,9 +1,7 @@
-// Package page draws what the controller knows as pages for people: the fleet, its nodes
-// with their NUMA zones, one instance, experiments, and two reports beside each other.
-// Everything here is a pure function of what it is given; who may see what is the caller's
-// affair.
+// Package page renders the controller's web UI: the fleet, nodes with their NUMA zones, instances,
+// experiments and report comparisons. All functions are pure. The caller is responsible for
+// authorization.
 //
-// The pages are whole without any script. Where scripts run, live.js puts a newer <main> in
-// the place of the one before whenever the server sends one. Every text is escaped, and
-// nothing is loaded from elsewhere.
+// The pages work without JavaScript. If it is enabled, live.js replaces the <main> element whenever the
+// server sends an update. All text is escaped, and no external resources are loaded.
 package page

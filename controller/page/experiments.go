@@ -22,7 +22,7 @@ func (e *Experiment) phase() g.Node {
 	return g.Text(e.Phase)
 }
 
-// Experiments shows experiments as they are given. left is how many are not.
+// Experiments lists experiments in the given order. left is the number of omitted experiments.
 func Experiments(all []Experiment, left int) Main {
 	titles := []string{"Experiment", "Phase", "Created (UTC)", "Namespace", "Fault", "Policy"}
 	return Main{title: "Experiments", body: g.Group{
@@ -35,7 +35,7 @@ func Experiments(all []Experiment, left int) Main {
 	}}
 }
 
-// Main shows one experiment as it goes on.
+// Main renders the current state of an experiment.
 func (c *Course) Main(now time.Time) Main {
 	pair := func(title, text string) g.Node {
 		if text == "" {
@@ -67,7 +67,7 @@ func (c *Course) Main(now time.Time) Main {
 	}}
 }
 
-// targets shows each instance with what it does now, or with what became of it.
+// targets lists each target with its current metrics, or with its result if the experiment has finished.
 func (c *Course) targets() g.Node {
 	if len(c.Targets) == 0 {
 		return nil

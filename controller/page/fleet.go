@@ -11,15 +11,15 @@ import (
 	"github.com/mooring-dev/mooring/controller/report"
 )
 
-// instancePath is the page of one instance.
+// instancePath returns the URL path of an instance's page.
 func instancePath(i *Instance) string {
 	return "/instances/" + url.PathEscape(i.Namespace) + "/" + url.PathEscape(i.Pod)
 }
 
-// mostRows is how many lines a page has.
+// mostRows limits the table rows on a page.
 const mostRows = 500
 
-// Main shows the fleet as it was chosen.
+// Main renders the fleet overview.
 func (f Fleet) Main() Main {
 	troubled, faults := 0, 0
 	for i := range f.Instances {
@@ -47,7 +47,7 @@ func (f Fleet) Main() Main {
 	}}
 }
 
-// table shows what was chosen in the way that was chosen.
+// table renders the instances in the selected view.
 func (f Fleet) table() g.Node {
 	if len(f.Instances)+len(f.Machines) == 0 {
 		return h.P(h.Class("soft"), g.Text("No instances found. Create a DatabasePolicy to declare which pods are database instances."))
@@ -67,7 +67,7 @@ func (f Fleet) table() g.Node {
 	}
 }
 
-// to is the address of the fleet, looked at in some way.
+// to returns the URL of the fleet overview for a view and a namespace.
 func (f Fleet) to(by By, namespace string) string {
 	q := url.Values{}
 	for name, value := range map[string]string{"by": string(by), "namespace": namespace, "host": f.Host} {
@@ -81,7 +81,7 @@ func (f Fleet) to(by By, namespace string) string {
 	return "/?" + q.Encode()
 }
 
-// ways leads from one way to look at the fleet to the others.
+// ways renders the links that switch between the views of the fleet.
 func (f Fleet) ways() g.Node {
 	return h.P(h.Class("ways"), g.Map([]struct {
 		by   By
@@ -136,7 +136,7 @@ func (f Fleet) namespaces() g.Node {
 	})))
 }
 
-// left says how many lines are not shown.
+// left renders the number of omitted rows.
 func left(n int, what string) g.Node {
 	if n <= 0 {
 		return nil
@@ -149,14 +149,14 @@ var (
 	instanceTitles = slices.Concat([]string{"Instance", "State", "Namespace", "Cluster", "Role", "Host"}, loadTitles)
 )
 
-// row is an instance in the fleet.
+// row renders an instance as a row of the fleet table.
 func (i *Instance) row() g.Node {
 	return row(instanceTitles, slices.Concat([]g.Node{
 		h.A(h.Href(instancePath(i)), g.Text(i.Pod)), i.says(), g.Text(i.Namespace), g.Text(i.Cluster), g.Text(i.Role), g.Text(i.Node),
 	}, i.load())...)
 }
 
-// load is what loadTitles name.
+// load returns the cells for the columns in loadTitles.
 func (i *Instance) load() []g.Node {
 	measured := func(f report.Figure) g.Node {
 		if _, ok := i.Figures[f]; !ok {
@@ -183,7 +183,7 @@ func (i *Instance) memory() g.Node {
 	return share(report.MemoryInUse.Text(i.Figures), i.Figures[report.MemoryInUse], i.MemoryLimit, report.MemoryInUse.Text(limit))
 }
 
-// state shows the faults in force and what is wrong, and otherwise that all is well.
+// state renders the active faults and the problem. If there are neither, it renders the text well.
 func state(faults []string, trouble, well string) g.Node {
 	if len(faults) == 0 && trouble == "" {
 		return g.Group{h.Class("says"), g.Text(well)}
@@ -195,8 +195,8 @@ func (i *Instance) says() g.Node {
 	return state(i.Faults, i.Trouble, "ready")
 }
 
-// Detail shows one instance with what it did in the last half hour. missing says why that is
-// not known, and nodes whether its node may be looked at.
+// Detail renders an instance with its metrics of the last half hour. missing explains why they are
+// unavailable, if they are. nodes is true if the user may view nodes.
 func (i *Instance) Detail(steps []report.Step, from float64, findings []report.Finding, missing string, nodes bool) Main {
 	host := g.Text(i.Node)
 	if nodes {
@@ -226,8 +226,8 @@ func or(text, otherwise string) string {
 
 func nodePath(name string) string { return "/nodes?node=" + url.QueryEscape(name) }
 
-// Nodes shows machines with who sits where. after is the last one shown where there are
-// more, "" otherwise.
+// Nodes renders nodes and the placement of their instances. after is the name of the last node if
+// another page follows, and "" otherwise.
 func Nodes(all []Node, after string) Main {
 	var more g.Node
 	if after != "" {

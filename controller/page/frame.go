@@ -20,23 +20,23 @@ var style string
 //go:embed live.js
 var script string
 
-// Stylesheet is what all pages look like.
+// Stylesheet returns the CSS of all pages.
 func Stylesheet() string { return report.Stylesheet() + style }
 
-// Script keeps a page up to date.
+// Script returns the JavaScript for live updates.
 func Script() string { return script }
 
-// Main is what changes of a page: all below its navigation.
+// Main is the content of a page below the navigation bar.
 type Main struct {
 	title string
 	body  g.Node
-	// still is a page that stays as it is.
+	// still disables live updates.
 	still bool
-	// Halted says that the kill switch is on.
+	// Halted is true if the kill switch is on.
 	Halted bool
 }
 
-// Render writes the part alone.
+// Render writes only the content, for a live update.
 func (m Main) Render(w io.Writer) error {
 	if err := m.node().Render(w); err != nil {
 		return fmt.Errorf("write page: %w", err)
@@ -66,7 +66,8 @@ func (f Frame) Write(w io.Writer, m Main) error {
 	)
 }
 
-// Login asks for a token. says is why the one before was not taken, "" at first.
+// Login writes the login form. The second argument explains why the previous token was rejected, and is
+// empty on the first attempt.
 func Login(w io.Writer, says string) error {
 	var bad g.Node
 	if says != "" {
@@ -83,7 +84,7 @@ func Login(w io.Writer, says string) error {
 	))
 }
 
-// Apart is a page that says one thing, such as that something is not there.
+// Apart writes a page with a single message, such as "not found".
 func Apart(w io.Writer, title, text string) error {
 	return whole(w, title, nil, h.Main(h.H1(g.Text(title)), h.P(g.Text(text)), h.P(h.A(h.Href("/"), g.Text("Back to the fleet overview")))))
 }
@@ -107,11 +108,11 @@ func table(class string, titles []string, rows g.Node) g.Node {
 	return h.Div(h.Class("wide"), h.Table(h.Class(class), h.THead(h.Tr(g.Map(titles, func(s string) g.Node { return h.Th(g.Text(s)) }))), h.TBody(rows)))
 }
 
-// row is a line of a table with these titles.
+// row renders a table row. titles are the column headings.
 func row(titles []string, contents ...g.Node) g.Node { return h.Tr(cells(titles, contents...)) }
 
-// cells have their titles with them: on a phone they stand below each other, without the
-// table's head.
+// cells renders table cells that carry their column headings. Narrow screens stack the cells and hide
+// the table header.
 func cells(titles []string, contents ...g.Node) g.Group {
 	var out g.Group
 	for i, c := range contents {
@@ -120,7 +121,7 @@ func cells(titles []string, contents ...g.Node) g.Group {
 	return out
 }
 
-// share shows a value beside a bar of its limit, which is 0 for none.
+// share renders a value with a bar that shows its share of the limit. A limit of 0 means no limit.
 func share(text string, value, limit float64, limitText string) g.Node {
 	if limit <= 0 {
 		return g.Text(text)
@@ -128,7 +129,7 @@ func share(text string, value, limit float64, limitText string) g.Node {
 	return g.Group{g.Text(text + " of " + limitText), h.Meter(g.Attr("min", "0"), g.Attr("max", "1"), g.Attr("high", "0.9"), h.Value(fmt.Sprintf("%.3f", min(value/limit, 1))))}
 }
 
-// Stamp is a time of day as the page shows it.
+// Stamp formats a time of day in UTC.
 func Stamp(t time.Time) string { return t.UTC().Format("15:04:05 UTC") }
 
 func clock(t time.Time) string {
@@ -138,7 +139,7 @@ func clock(t time.Time) string {
 	return t.UTC().Format(time.DateTime)
 }
 
-// apart writes names with commas, and how many more there are.
+// apart joins the first three names with commas, and appends the number of remaining names.
 func apart(all []string) string {
 	const most = 3
 	if len(all) > most {

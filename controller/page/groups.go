@@ -13,8 +13,8 @@ import (
 	"github.com/mooring-dev/mooring/controller/report"
 )
 
-// together adds up what instances do: rates, processors and memory are sums of what was
-// measured, latency and lag are those of the worst. It has a limit where all of them have.
+// together aggregates instances. Rates, CPU and memory are sums, and latency and lag are maximums. The
+// result has a limit only if every instance has one.
 func together(all []Instance) Instance {
 	sum := Instance{Figures: report.Figures{}}
 	cpu, memory := true, true
@@ -41,16 +41,16 @@ func together(all []Instance) Instance {
 	return sum
 }
 
-// group is instances that are shown together: those on one host, or of one database cluster.
+// group contains the instances of one host or one database cluster.
 type group struct {
 	namespace, name string
-	// trouble is what is wrong there, "" for nothing.
+	// trouble describes the group's problems, or is empty.
 	trouble string
 	all     []Instance
 }
 
-// grouped adds instances to the groups that are known already, and to new ones: of says which
-// one an instance belongs to.
+// grouped adds each instance to its group in known, and creates the group if necessary. The function of
+// returns an instance's group.
 func grouped(known []group, all []Instance, of func(*Instance) group) []group {
 	type key struct{ namespace, name string }
 	at := map[key]int{}
@@ -74,14 +74,14 @@ func grouped(known []group, all []Instance, of func(*Instance) group) []group {
 	return known
 }
 
-// worstFirst puts those in trouble before the others.
+// worstFirst sorts groups with problems first, then by namespace and name.
 func worstFirst(all []group) {
 	slices.SortFunc(all, func(a, b group) int {
 		return cmp.Or(cmp.Compare(min(len(b.trouble), 1), min(len(a.trouble), 1)), cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.name, b.name))
 	})
 }
 
-// and joins two things that are wrong, of which either may be none.
+// and joins two problem descriptions, either of which can be empty.
 func and(a, b string) string {
 	if a == "" || b == "" {
 		return a + b
@@ -89,7 +89,7 @@ func and(a, b string) string {
 	return a + ", " + b
 }
 
-// troubled says how many instances are in trouble, "" for none.
+// troubled describes how many instances have problems, or returns "" if none has.
 func troubled(all []Instance) string {
 	n := 0
 	for i := range all {
@@ -130,8 +130,8 @@ func (f Fleet) byHost() g.Node {
 	}
 }
 
-// byCluster shows gateways, or all others, below the database cluster that they are of.
-// none is said where there are none.
+// byCluster renders either the gateways or the data nodes, grouped by database cluster. none is the
+// message for an empty list.
 func (f Fleet) byCluster(gateways bool, none string) g.Node {
 	own := slices.DeleteFunc(slices.Clone(f.Instances), func(i Instance) bool { return i.Gateway != gateways })
 	if len(own) == 0 {
@@ -139,7 +139,7 @@ func (f Fleet) byCluster(gateways bool, none string) g.Node {
 	}
 	all := grouped(nil, own, func(i *Instance) group { return group{namespace: i.Namespace, name: i.Cluster} })
 	for i := range all {
-		// On one host there is but a part of each cluster.
+		// With a host filter, the primary may be on another host.
 		if f.Host == "" && lacksPrimary(all[i].all) {
 			all[i].trouble = and(all[i].trouble, "primary unknown")
 		}
@@ -157,7 +157,7 @@ func (f Fleet) byCluster(gateways bool, none string) g.Node {
 	return g.Group{table("numbers", instanceTitles, rows), left(len(own)-shown, "instances"), h.P(h.Class("soft"), g.Text(sums))}
 }
 
-// lacksPrimary says that instances are replicas of somebody who is not among them.
+// lacksPrimary reports whether the instances include a replica but no primary.
 func lacksPrimary(all []Instance) bool {
 	has := func(role string) bool {
 		return slices.ContainsFunc(all, func(i Instance) bool { return i.Role == role })
@@ -165,7 +165,7 @@ func lacksPrimary(all []Instance) bool {
 	return has("replica") && !has("primary")
 }
 
-// rows are the instances of a database cluster below a line for all of them.
+// rows renders a summary row for a database cluster, followed by its instances.
 func (x group) rows() g.Node {
 	own := g.Map(x.all, func(i Instance) g.Node { return i.row() })
 	if len(x.all) < 2 && x.trouble == troubled(x.all) {

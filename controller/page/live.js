@@ -1,11 +1,11 @@
-// The server sends <main> again whenever it has changed, and the time in between. Without
-// that for a while the page says that it is old.
+// The server sends <main> whenever it changes, and heartbeats with the time in between. After 30 seconds
+// without a heartbeat, the page shows a warning.
 const stale = document.getElementById("stale"), stamp = document.getElementById("as-of");
 let live, heard = Date.now();
 const open = () => {
 	live = new EventSource("/live?of=" + encodeURIComponent(location.pathname + location.search));
 	live.onmessage = e => {
-		// What somebody has opened stays open, and a table where it was scrolled to.
+		// Preserve expanded sections and the scroll position of tables.
 		const main = document.querySelector("main"), all = q => [...main.querySelectorAll(q)];
 		const open = all("details").map(d => d.open), at = all(".wide").map(w => w.scrollLeft);
 		main.innerHTML = e.data;
@@ -13,10 +13,10 @@ const open = () => {
 		all(".wide").forEach((w, i) => { w.scrollLeft = at[i]; });
 	};
 	live.addEventListener("alive", e => { heard = Date.now(); stamp.textContent = e.data; });
-	// A browser comes again by itself after a break, but not after an answer that is none.
+	// Browsers reconnect after a lost connection, but not after an error response.
 	live.onerror = () => { if (live.readyState === EventSource.CLOSED && !document.hidden) setTimeout(() => { live.close(); open(); }, 5000); };
 };
-// Browsers keep few connections to one server: a page that nobody sees needs none.
+// Browsers limit the connections per server, so a hidden page closes its stream.
 document.addEventListener("visibilitychange", () => {
 	live.close();
 	if (!document.hidden) open();

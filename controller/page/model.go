@@ -7,44 +7,45 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// Frame is what all pages have around them.
+// Frame is the data for the navigation bar and footer of every page.
 type Frame struct {
-	// User is who looks, Now when.
+	// User is the logged-in user, and Now is the time of the request.
 	User string
 	Now  time.Time
-	// Nodes says that he may see machines.
+	// Nodes is true if the user may view nodes.
 	Nodes bool
 }
 
-// By is what the instances of a fleet are put together by.
+// By specifies how the fleet overview groups instances.
 type By string
 
-// Ways to look at a fleet. ByInstance has one line for each, those in trouble first.
+// The views of the fleet. ByInstance has one row per instance, and lists those with problems first.
 const (
 	ByInstance By = ""
 	ByHost     By = "host"
-	// ByData has the servers that keep data, ByGateway those that pass statements on to
-	// them, by database cluster.
+	// ByData shows the servers that store data, and ByGateway those that forward statements to them.
+	// Both group by database cluster.
 	ByData    By = "data"
 	ByGateway By = "gateway"
 )
 
-// Fleet is all instances that somebody may see.
+// Fleet contains the instances that a user may view.
 type Fleet struct {
 	By By
-	// Namespaces are those with instances. Namespace and Host are what was chosen, "" for all.
+	// Namespaces lists the namespaces with instances. Namespace and Host are the selected filters; ""
+	// selects all.
 	Namespaces []Namespace
 	Namespace  string
 	Host       string
-	// Instances are those chosen, in the order in which they are to be shown.
+	// Instances match the filters and are in display order.
 	Instances []Instance
-	// Agents counts agents by state, and Machines are what they say of their nodes, where the
-	// whole fleet is seen.
+	// Agents counts agents by state, and Machines describes their nodes. Both are set only if the user
+	// may view the whole fleet.
 	Agents   map[string]int
 	Machines []Node
 }
 
-// Namespace is one with its instances counted.
+// Namespace contains the instance counts of a namespace.
 type Namespace struct {
 	Name                        string
 	Instances, Troubled, Faults int
@@ -53,29 +54,29 @@ type Namespace struct {
 // Instance is one database server.
 type Instance struct {
 	Namespace, Pod, Cluster, Role, Engine, Node string
-	// Gateway says that it keeps no data, and passes statements on to those who do.
+	// Gateway is true if the server stores no data and forwards statements to data nodes.
 	Gateway bool
-	// Zone is its NUMA node, "" where it may use several.
+	// Zone is the instance's NUMA node, or "" if it can use several.
 	Zone string
-	// Figures are what it does at present. CPULimit and MemoryLimit are 0 for none.
+	// Figures are the current metrics. CPULimit and MemoryLimit are 0 if there is no limit.
 	Figures     report.Figures
 	CPULimit    float64
 	MemoryLimit float64
-	// Faults are those in force on it.
+	// Faults lists the active faults.
 	Faults []string
-	// Trouble is what is wrong with it, "" for nothing.
+	// Trouble describes the instance's problem, or is empty.
 	Trouble string
 }
 
 // Node is one machine.
 type Node struct {
 	Name, Version string
-	// Trouble is why its agent cannot be asked.
+	// Trouble explains why the node's agent is unavailable.
 	Trouble string
 	Zones   []Zone
-	// Lines are what its limits come to, where it has lines.
+	// Lines shows the committed resources, if the node has thresholds.
 	Lines []Line
-	// Loose are instances that may use several zones.
+	// Loose lists the instances that can use several NUMA nodes.
 	Loose []Instance
 }
 
@@ -88,25 +89,25 @@ type Zone struct {
 	Instances   []Instance
 }
 
-// Line is how much of one resource is promised, as a share of what may be.
+// Line is the committed share of a resource's capacity, with its thresholds.
 type Line struct {
 	What  string
 	Share float64
-	// Blue, Yellow and Red are where its lines are.
+	// Blue, Yellow and Red are the thresholds.
 	Blue, Yellow, Red float64
-	// Level is the line that it is above: "free", "blue", "yellow" or "red".
+	// Level is the highest threshold exceeded: "blue", "yellow" or "red", or "free" for none.
 	Level string
 }
 
-// Experiment is a ChaosExperiment in a line.
+// Experiment summarizes a ChaosExperiment for a list.
 type Experiment struct {
 	Namespace, Name, Fault, Policy, Phase string
 	Created, Ended                        time.Time
 	Over                                  bool
-	// Report says that there is one to read, and File where it is kept as a file as well.
+	// Report is true if the UI can show a report. File is the location of the archived copy.
 	Report bool
 	File   string
-	// Before is the run of the same experiment before this one that has a report, "" for none.
+	// Before names the previous run of this experiment that has a report, or is empty.
 	Before string
 }
 
@@ -114,12 +115,12 @@ type Experiment struct {
 type Drill struct {
 	Namespace, Name, Phase, Progress, Says string
 	Ended                                  time.Time
-	// Report says that there is one to read, and File where it is kept as a file as well.
+	// Report is true if the UI can show a report. File is the location of the archived copy.
 	Report bool
 	File   string
 }
 
-// Course is one experiment in full.
+// Course contains the details of an experiment.
 type Course struct {
 	Experiment
 	Began, Deadline time.Time
@@ -129,17 +130,17 @@ type Course struct {
 	Scenario        *v1alpha1.Scenario
 }
 
-// Target is one instance that is broken.
+// Target is an instance into which an experiment injects its fault.
 type Target struct {
 	Pod, Node, Role, State, Message string
 	Hits                            int64
 	Began, Ended                    time.Time
 	Recovered                       bool
-	// Figures are what the instance does at present.
+	// Figures are the instance's current metrics.
 	Figures report.Figures
 }
 
-// Event is what turned, and when.
+// Event is a state change in an experiment's timeline.
 type Event struct {
 	Time time.Time
 	Text string

@@ -17,8 +17,7 @@ func (e *Experiment) besidePath(other string) string {
 	return e.reportPath() + "/beside/" + url.PathEscape(other)
 }
 
-// reports leads to the report of an experiment as a page and as JSON, and to how it differs
-// from the run before.
+// reports renders links to the HTML and JSON reports, and to a comparison with the previous run.
 func (e *Experiment) reports() g.Node {
 	links := g.Group{h.A(h.Href(e.reportPath()+"/html"), g.Text("page")), g.Text(" · "), h.A(h.Href(e.reportPath()+"/json"), g.Text("JSON"))}
 	if e.Before != "" {
@@ -27,7 +26,7 @@ func (e *Experiment) reports() g.Node {
 	return links
 }
 
-// drills lists the reports of workflows, nothing where there are none.
+// drills lists the reports of workflows. It returns nil if there are none.
 func drills(all []Drill) g.Node {
 	if len(all) == 0 {
 		return nil
@@ -44,8 +43,8 @@ func drills(all []Drill) g.Node {
 	}))}
 }
 
-// Reports lists the reports of workflows and of experiments as they are given. left is how many
-// experiments are not.
+// Reports lists the reports of workflows and experiments in the given order. left is the number of
+// omitted experiments.
 func Reports(practised []Drill, all []Experiment, left int) Main {
 	titles := []string{"Experiment", "Phase", "Report", "Ended (UTC)", "Namespace", "Fault", "Policy", "File"}
 	return Main{title: "Reports", body: g.Group{
@@ -65,8 +64,8 @@ func Reports(practised []Drill, all []Experiment, left int) Main {
 	}}
 }
 
-// Beside sets two runs of one experiment beside each other. others are further runs that
-// can take the second one's place.
+// Beside compares two runs of an experiment. others are further runs that the user can select instead of
+// b.
 func Beside(a, b Experiment, one, other *report.Report, others []Experiment) Main {
 	return Main{title: a.Name + " and " + b.Name, still: true, body: g.Group{
 		h.Small(g.Text("Comparison of two runs in namespace " + a.Namespace)), h.H1(g.Text(a.Name + " and " + b.Name)),

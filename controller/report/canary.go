@@ -135,7 +135,7 @@ func (c *Canary) HasSplitBrain() bool { return c.SplitBrain != nil && len(c.Spli
 
 func (c *Canary) stillDown() bool { return c.Downtime != nil && c.Downtime.Ongoing }
 
-// affected reports whether the fault cost the canary time or data.
+// affected reports whether the canary measured downtime or lost commits.
 func (c *Canary) affected() bool {
 	return c.Downtime != nil && c.Downtime.Total.Duration > 0 || c.LostCommits != nil && c.LostCommits.Count > 0
 }

@@ -97,7 +97,7 @@ func (s timeScale) ticks() (all []time.Time) {
 	return all
 }
 
-// bar is wide enough to see even if the period is very short.
+// bar draws a period. It has a minimum width, so that a very short period is visible.
 func (s timeScale) bar(class string, from, to time.Time) g.Node {
 	return g.El("rect", h.Class(class), percent("x", s.x(from)), percent("width", max(0.4, s.x(to)-s.x(from))),
 		g.Attr("y", "25%"), g.Attr("height", "50%"))

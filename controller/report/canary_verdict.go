@@ -10,7 +10,8 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// addCanary puts the canary's measurements ahead of what the report inferred from the agents.
+// addCanary updates the verdict with the canary's measurements, which take precedence over the agents'
+// estimates.
 func (r *Report) addCanary(e *v1alpha1.ChaosExperiment) {
 	c := r.Canary
 	if c == nil {
@@ -44,7 +45,8 @@ func (r *Report) addCanary(e *v1alpha1.ChaosExperiment) {
 	v.Text = strings.TrimSpace(c.summary() + " " + v.Text)
 }
 
-// recoveredLate reports whether all targets recovered, and the canary saw a primary after the agents had stopped looking.
+// recoveredLate reports whether all targets recovered, and the canary saw the recovery more than
+// BackWithin after the fault.
 func (r *Report) recoveredLate() bool {
 	return r.Canary.lastRecovery(r.Ended).Sub(r.Ended) > BackWithin &&
 		!slices.ContainsFunc(r.Targets, func(t Target) bool { return t.Recovery.State == NotYet })

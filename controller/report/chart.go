@@ -11,20 +11,20 @@ import (
 	h "maragu.dev/gomponents/html"
 )
 
-// The size of a chart in its own units, which are pixels on a phone and on a wide
-// screen alike: there are more beside each other, not larger ones.
+// The size of a chart in SVG units, which equal pixels. A wide screen shows more charts per row, not
+// larger ones.
 const (
 	chartWidth, chartHeight                   = 340, 150
 	chartLeft, chartRight, chartTop, chartEnd = 56, 332, 8, 128
 )
 
-// chart is one drawing before it is written.
+// chart contains the computed layout of one chart.
 type chart struct {
 	Title string
-	// Label says in words what is to be seen.
+	// Label describes the chart for screen readers.
 	Label string
 	Lines []line
-	// Fault and Width are where the fault was.
+	// Fault and Width are the x position and the width of the shaded fault period.
 	Fault, Width string
 	Up, Along    []tick
 }
@@ -33,7 +33,7 @@ type line struct{ Name, Class, Path string }
 
 type tick struct{ At, Text string }
 
-// charts are those of each target, in their order.
+// charts lists the charts of each target in display order.
 var charts = []struct {
 	title string
 	lines []Figure
@@ -50,7 +50,7 @@ var charts = []struct {
 	{"Memory usage", []Figure{MemoryInUse}, []string{""}},
 }
 
-// charts draws what was measured of a target; what was not has no lines.
+// charts returns the charts of a target. The chart of a metric that was not measured has no lines.
 func (t *Target) charts(r *Report) []chart {
 	var out []chart
 	if len(t.Steps) == 0 {
@@ -72,15 +72,15 @@ func (t *Target) charts(r *Report) []chart {
 	return out
 }
 
-// curve is a figure in steps that were measured.
+// curve is the time series of one metric.
 type curve struct {
 	name  string
 	of    Figure
 	steps []Step
 }
 
-// chart draws curves on one scale, that of the first one's figure, and shades the time of a
-// fault that lasted so many seconds.
+// chart lays out curves on a shared scale, in the unit of the first curve. It shades the fault period,
+// whose duration in seconds is lasted.
 func (a axis) chart(title string, lasted float64, curves ...curve) chart {
 	d := chart{Title: title, Fault: coordinate(a.x(0)), Width: coordinate(max(2, a.x(lasted)-a.x(0)))}
 	for _, c := range curves {
@@ -102,8 +102,8 @@ func (a axis) chart(title string, lasted float64, curves ...curve) chart {
 	return d
 }
 
-// Charts draws what an instance did from one moment to another, by which its steps are
-// counted, without any fault.
+// Charts draws the metrics of an instance without a fault period. from and to are in seconds, on the
+// same scale as Step.At.
 func Charts(steps []Step, from, to float64) g.Node {
 	t := Target{Steps: steps}
 	all := t.charts(&Report{From: from, To: to})
@@ -113,7 +113,7 @@ func Charts(steps []Step, from, to float64) g.Node {
 	return h.Div(h.Class("charts"), g.Map(all, func(c chart) g.Node { return h.Figure(c.caption(), c.draw()) }))
 }
 
-// axis turns figures into places.
+// axis converts times and values to chart coordinates.
 type axis struct{ from, to, top float64 }
 
 func (a axis) x(seconds float64) float64 {
@@ -125,8 +125,8 @@ func (a axis) y(v float64) float64 {
 	return chartEnd - min(max(v/a.top, 0), 1)*(chartEnd-chartTop)
 }
 
-// path draws each step as a level line: it is an average, and says nothing of what
-// was between. Where nothing was measured there is a gap.
+// path draws each step as a horizontal line, because its value is an average over the step. Periods
+// without measurements appear as gaps.
 func (a axis) path(steps []Step, f Figure) string {
 	var b strings.Builder
 	until := math.Inf(-1)
@@ -146,7 +146,7 @@ func (a axis) path(steps []Step, f Figure) string {
 	return b.String()
 }
 
-// along marks times, counted from the begin of the fault.
+// along returns the ticks of the time axis, relative to the start of the fault.
 func (a axis) along() []tick {
 	const most = 5
 	step := 10.0
@@ -157,7 +157,7 @@ func (a axis) along() []tick {
 	}
 	var out []tick
 	for at := math.Ceil(a.from/step) * step; at <= a.to && len(out) <= 2*most; at += step {
-		// One at the very edge would be cut off.
+		// A label at the right edge would be clipped.
 		if x := a.x(at); x <= chartRight-8 {
 			out = append(out, tick{coordinate(x), brief(at)})
 		}
@@ -165,7 +165,7 @@ func (a axis) along() []tick {
 	return out
 }
 
-// brief writes whole seconds, minutes or hours with their sign.
+// brief formats a signed offset in seconds, minutes or hours.
 func brief(s float64) string {
 	if s == 0 {
 		return "0"
@@ -183,7 +183,7 @@ func brief(s float64) string {
 	return sign + number(s) + " s"
 }
 
-// ceiling is the next value that reads well, in the figure's own unit.
+// ceiling rounds v up to a round number for the top of the y axis. Memory uses binary units.
 func ceiling(f Figure, v float64) float64 {
 	unit := 1.0
 	if f == MemoryInUse {
@@ -205,7 +205,7 @@ func ceiling(f Figure, v float64) float64 {
 
 func coordinate(v float64) string { return strconv.FormatFloat(math.Round(v*10)/10, 'f', -1, 64) }
 
-// drawings shows charts beside each other, and nothing where there are none.
+// drawings renders charts in a grid. It returns nil if there are none.
 func drawings(all []chart) g.Node {
 	if len(all) == 0 {
 		return nil
@@ -228,12 +228,12 @@ func (c chart) caption() g.Node {
 	}))
 }
 
-// draw writes the SVG. Its elements have no functions in the HTML library.
+// draw renders the chart as SVG. The HTML library has no helpers for SVG shapes.
 func (c chart) draw() g.Node {
 	if len(c.Lines) == 0 {
 		return nil
 	}
-	// shape is an element with its attributes, each followed by its value.
+	// shape builds an element from attribute names and values. An odd last argument is its text.
 	shape := func(name string, attributes ...string) g.Node {
 		var in g.Group
 		for i := 0; i+1 < len(attributes); i += 2 {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Impact says whether a fault affected servers or clients.
+// Impact indicates whether a fault affected servers or clients.
 type Impact string
 
 // The impacts. Affected and Unaffected both require evidence.
@@ -29,14 +29,15 @@ func impactf(impact Impact, format string, args ...any) clientImpact {
 	return clientImpact{impact: impact, reason: fmt.Sprintf(format, args...)}
 }
 
-// observation holds the steps of one instance that no other experiment distorted.
+// observation contains the steps of one instance that no other experiment distorted.
 type observation struct {
 	pod   string
 	fault fault
 	// during overlaps the fault, and after follows it.
 	before, during, after []Step
 	lasted                float64
-	// latest holds the figures of the last step before the fault, even if another experiment distorted it.
+	// latest contains the metrics of the last step before the fault, even if another experiment
+	// distorted it.
 	latest Figures
 	// used is set if a statement or a remote client was seen during the fault or the minute before it.
 	used bool
@@ -65,7 +66,7 @@ func (r *Report) observe(pod string, steps []Step) *observation {
 	return o
 }
 
-// extremes returns the lowest and highest value of a figure. known is false if no step has it.
+// extremes returns the lowest and highest value of a metric. known is false if no step has it.
 func extremes(steps []Step, f Figure) (low, high float64, known bool) {
 	low = math.Inf(1)
 	for _, s := range steps {
@@ -76,7 +77,7 @@ func extremes(steps []Step, f Figure) (low, high float64, known bool) {
 	return low, high, known
 }
 
-// limit returns the highest normal value of a network figure. known is false without a baseline.
+// limit returns the highest normal value of a network metric. known is false without a baseline.
 func (o *observation) limit(f Figure) (limit float64, known bool) {
 	_, high, known := extremes(o.before, f)
 	switch {
@@ -88,13 +89,13 @@ func (o *observation) limit(f Figure) (limit float64, known bool) {
 	return 1.5*high + 0.05, known // clients delay acknowledgements by about 40 ms
 }
 
-// rose describes how a figure changed, from its baseline to its worst step.
+// rose describes how a metric changed, from its baseline to its worst step.
 func (o *observation) rose(f Figure) string {
 	_, worst, _ := extremes(o.during, f)
 	return fmt.Sprintf("%s on %s rose from %s to %s", figureTitle(f), o.pod, f.Text(average(o.before)), f.Text(Figures{f: worst}))
 }
 
-// abnormal returns the first of the figures that exceeds its limit in one of the steps.
+// abnormal returns the first of the given metrics that exceeds its limit in any step.
 func (o *observation) abnormal(steps []Step, figures ...Figure) (Figure, bool) {
 	for _, f := range figures {
 		limit, known := o.limit(f)
@@ -122,7 +123,7 @@ func (o *observation) stalled() string {
 	return ""
 }
 
-// unmeasured says why the statement figures cannot show that clients were unaffected, or is empty.
+// unmeasured explains why the statement metrics cannot show that clients were unaffected, or returns "".
 func (o *observation) unmeasured() string {
 	_, _, before := extremes(o.before, Rate)
 	_, _, during := extremes(o.during, Rate)
@@ -141,14 +142,15 @@ func (o *observation) unmeasured() string {
 	return o.stalled()
 }
 
-// normal returns the limits of the server's figures. A rate that fell before the fault started is no harm.
+// normal returns the normal range of the server's metrics. A drop in the rate before the fault started
+// does not count as an impact.
 func (o *observation) normal() normal {
 	n := normalOf(o.before)
 	n.rate = min(n.rate, normalOf(o.before[max(0, len(o.before)-2):]).rate)
 	return n
 }
 
-// harm describes what the server's own figures show of harm to clients in a step, or is empty.
+// harm describes the impact on clients that the server's metrics show in a step, or returns "".
 func (o *observation) harm(n normal, s *Step) string {
 	rate, timed := s.Figures[Rate]
 	errors, _ := s.Figures.LeastErrors()
@@ -171,7 +173,7 @@ func (o *observation) harm(n normal, s *Step) string {
 	return ""
 }
 
-// ofTarget judges the clients of an instance that had the fault.
+// ofTarget determines the impact on the clients of a target.
 func (o *observation) ofTarget(t *Target) clientImpact {
 	if t.missed() {
 		return impactf(ImpactUnknown, "the fault had no hits on %s", o.pod)
@@ -189,7 +191,7 @@ func (o *observation) ofTarget(t *Target) clientImpact {
 		}
 		n := o.normal()
 		for i := range o.during {
-			// The server's own verdict allows for changes that are no harm, such as a promotion.
+			// An Undisturbed recovery state means that the change was harmless, such as a promotion.
 			if harm := o.harm(n, &o.during[i]); harm != "" && t.Recovery.State != Undisturbed {
 				return impactf(Affected, "%s", harm)
 			}
@@ -213,7 +215,8 @@ func (o *observation) ofTarget(t *Target) clientImpact {
 	return impactf(Unaffected, "the measurements of %s stayed at their baseline", o.pod)
 }
 
-// doubt says why a target's clients may have suffered although its figures were normal, or is empty.
+// doubt explains why a target's clients may have been affected although its metrics were normal, or
+// returns "".
 func (o *observation) doubt(t *Target) string {
 	if why := o.fault.blindSpot(); why != "" {
 		return why
@@ -246,8 +249,9 @@ func (o *observation) doubt(t *Target) string {
 	return ""
 }
 
-// ofBystander judges the clients of another member of a target's cluster, such as a primary that waits for a
-// synchronous replica. The fault is not the only possible cause of a change there, so the change must last.
+// ofBystander determines the impact on the clients of an instance that was not a target, such as a
+// primary that waits for a synchronous replica. A change there can have other causes, so only a
+// sustained change counts.
 func (o *observation) ofBystander() clientImpact {
 	n := o.normal()
 	if limit, known := n.most[P99]; known && o.fault.kind == "net-delay" {

@@ -10,10 +10,11 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// Role is what a server was at some time, by what it answered to active probes.
+// Role is the replication role that a server reported to active probes.
 type Role string
 
-// The roles. Besides primary and replica a server may answer and have neither, as a router.
+// The roles. NoRole is a server that responds but is neither primary nor replica, such as a router.
+// Silent is a server that does not respond, and Untold one whose role is unknown.
 const (
 	Primary Role = "primary"
 	Replica Role = "replica"
@@ -22,52 +23,52 @@ const (
 	Untold  Role = "unknown"
 )
 
-// Turn is when a server was found to have a role, as it was remembered.
+// Turn is a role change that an agent recorded.
 type Turn struct {
-	// Since is when that was found first, After when what was before it was found last. After
-	// is zero where nothing was known before.
+	// Since is when the new role was first seen, and After is when the previous role was last seen.
+	// After is zero if no previous role is known.
 	Since, After time.Time
 	Role         Role
 }
 
-// Bystander is a member of a target's database cluster that is no target itself.
+// Bystander is a member of a target's database cluster that is not a target itself.
 type Bystander struct {
 	Pod, Node, Cluster string
-	// UID is that of its pod.
+	// UID is the pod's UID.
 	UID string
 	Memory
 }
 
-// replaces says that it took a target's place. Without a node it has not yet.
+// replaces reports whether b is the replacement pod of target x and has been scheduled to a node.
 func (b *Bystander) replaces(x *v1alpha1.ChaosTargetStatus) bool {
 	return b.Node != "" && (b.Pod == x.Pod || b.UID != "" && b.UID == x.Replacement)
 }
 
-// Cluster is what became of the database cluster of a target as a whole.
+// Cluster describes how the database cluster of a target recovered.
 type Cluster struct {
 	Name    string   `json:"name"`
 	Members []Member `json:"members"`
-	// RecoveryTime (RTO) is how long it had no primary that worked, at most. By its Resolution
-	// that may have been less.
+	// RecoveryTime (RTO) is an upper bound on the time without a working primary. The true value can be
+	// lower by up to its Resolution.
 	RecoveryTime Found `json:"recoveryTime"`
-	// DataLoss (RPO) is how much of what was written last the new primary lacked. It is an
-	// estimate: how far that one was behind so long before the change as its Resolution says.
+	// DataLoss (RPO) estimates the period of writes that the new primary was missing. It is that
+	// server's replication lag, measured Resolution seconds before the failover.
 	DataLoss Found `json:"dataLossWindow"`
 }
 
-// Found is what an experiment has shown of an objective for recovery.
+// Found is the RTO or RPO that an experiment determined.
 type Found struct {
-	// Seconds is absent where it is not known.
+	// Seconds is nil if the value is unknown.
 	Seconds    *float64 `json:"seconds,omitempty"`
 	Resolution float64  `json:"resolutionSeconds,omitempty"`
 	// Measured is true if the canary measured Seconds. It is then neither a bound nor an estimate, and
 	// Resolution is the interval between the canary's attempts.
 	Measured bool `json:"measured,omitempty"`
-	// Text says what that rests on, or why it is not known.
+	// Text gives the evidence for the value, or the reason why it is unknown.
 	Text string `json:"text"`
 }
 
-// value is what was found in a few words; how says whether that is the most, or about right.
+// value formats the result. how qualifies an estimate, for example "at most" or "about".
 func (f *Found) value(how string) string {
 	switch {
 	case f.Seconds == nil:
@@ -85,33 +86,34 @@ type Member struct {
 	Pod   string     `json:"pod"`
 	Node  string     `json:"node"`
 	Roles []RoleStep `json:"roles,omitempty"`
-	// Missing says why nothing is known of it.
+	// Missing explains why there is no data for the instance.
 	Missing string `json:"missing,omitempty"`
-	// steps are what is needed of what it did.
+	// steps contains the statement rate and replication lag over time.
 	steps []pace
-	// probed and probeFailure are those of its Memory.
+	// probed and probeFailure are copied from the instance's Memory.
 	probed       bool
 	probeFailure string
 }
 
-// RoleStep is what a server was from one moment on, until the next.
+// RoleStep is the role of a server from one role change to the next.
 type RoleStep struct {
-	// At and After are the times of a Turn, in seconds after the fault began.
+	// At and After are Turn.Since and Turn.After, in seconds after the fault started.
 	At    float64 `json:"at"`
 	After float64 `json:"after"`
 	Role  Role    `json:"role"`
 }
 
-// span is a time, in seconds after the fault began.
+// span is an interval, in seconds after the fault started.
 type span struct{ from, to float64 }
 
-// pace is how much an instance did in a step; what was not measured is below 0.
+// pace is the statement rate and replication lag of an instance in one step. A negative value means not
+// measured.
 type pace struct {
 	span
 	rate, lag float64
 }
 
-// join adds an instance to the database cluster that it is of.
+// join adds an instance to its database cluster in the report.
 func (r *Report) join(cluster, pod, node string, m Memory, steps []Step) {
 	if cluster == "" {
 		return
@@ -143,7 +145,7 @@ func (r *Report) join(cluster, pod, node string, m Memory, steps []Step) {
 	r.Clusters[i].Members = append(r.Clusters[i].Members, x)
 }
 
-// conclude finds out how each database cluster recovered.
+// conclude computes the RTO and RPO of each database cluster.
 func (r *Report) conclude() {
 	for i := range r.Clusters {
 		c := &r.Clusters[i]
@@ -163,8 +165,8 @@ func (r *Report) conclude() {
 	}
 }
 
-// leaderless names a database cluster that had a primary and had none for a while when the report
-// was made, "" where there is no such.
+// leaderless returns the name of a database cluster that had lost its primary, and had no role change in
+// the last longStep of the report. It returns "" if there is none.
 func (r *Report) leaderless() string {
 	has := func(m Member) bool {
 		n := len(m.Roles)
@@ -178,14 +180,14 @@ func (r *Report) leaderless() string {
 	return ""
 }
 
-// told says that some member was known to be the primary at some time.
+// told reports whether any member reported the primary role at some time.
 func (c *Cluster) told() bool {
 	return slices.ContainsFunc(c.Members, func(m Member) bool {
 		return slices.ContainsFunc(m.Roles, func(s RoleStep) bool { return s.Role == Primary })
 	})
 }
 
-// untold says why nobody is known to have been the primary.
+// untold explains why no primary is known.
 func (c *Cluster) untold() string {
 	for _, m := range c.Members {
 		if m.Missing != "" {
@@ -203,7 +205,8 @@ func (c *Cluster) untold() string {
 	return "this measurement requires a database login; set `probe` in the DatabasePolicy"
 }
 
-// reigns returns when a member was the primary and worked for certain, and when it may have been.
+// reigns returns the periods in which a member was certainly a working primary, and those in which it
+// possibly was.
 func (m *Member) reigns(r *Report) (certain, possible []span) {
 	if len(m.Roles) == 0 {
 		return nil, []span{{0, r.To}}
@@ -228,7 +231,7 @@ func (m *Member) reigns(r *Report) (certain, possible []span) {
 	return certain, possible
 }
 
-// usual is how many statements a second a member answered before the fault.
+// usual returns the member's average statements per second before the fault.
 func (m *Member) usual() float64 {
 	var sum, length float64
 	for _, s := range m.steps {
@@ -239,8 +242,8 @@ func (m *Member) usual() float64 {
 	return sum / max(length, 1)
 }
 
-// stood are the times in which a member answered fewer statements a second than least. They begin
-// during the fault: later on clients may just have nothing to ask.
+// stood returns the periods in which the member's statement rate was below least. A period must start
+// during the fault, because a later drop may only mean that clients are idle.
 func (m *Member) stood(r *Report, least float64) (out []span) {
 	stands := false
 	for _, s := range m.steps {
@@ -252,7 +255,7 @@ func (m *Member) stood(r *Report, least float64) (out []span) {
 	return out
 }
 
-// withoutPrimary is how long none of the members was a primary that worked.
+// withoutPrimary computes how long the cluster had no working primary.
 func (c *Cluster) withoutPrimary(r *Report) Found {
 	var certain, possible []span
 	for i := range c.Members {
@@ -285,7 +288,7 @@ func (c *Cluster) withoutPrimary(r *Report) Found {
 	return Found{Seconds: &most, Resolution: round(most - least), Text: text}
 }
 
-// primary names the member that was the primary at some time for certain.
+// primary returns the pod that was certainly the primary at the given time, or "".
 func (c *Cluster) primary(r *Report, at float64) string {
 	for i := range c.Members {
 		certain, _ := c.Members[i].reigns(r)
@@ -296,11 +299,11 @@ func (c *Cluster) primary(r *Report, at float64) string {
 	return ""
 }
 
-// telling is how many statements a step usually has where one with hardly any says that they were
-// not answered. With fewer, clients may just have had nothing to ask.
+// telling is the minimum number of statements per baseline step that is needed to detect an outage. With
+// fewer, an almost empty step may only mean that clients were idle.
 const telling = 20
 
-// withoutAnswers is how long the members together answered hardly a statement.
+// withoutAnswers estimates the RTO as the time in which the whole cluster answered almost no statements.
 func (c *Cluster) withoutAnswers(r *Report) Found {
 	usual, step, least := 0.0, 0.0, math.Inf(1)
 	for i := range c.Members {
@@ -333,7 +336,7 @@ func (c *Cluster) withoutAnswers(r *Report) Found {
 	return Found{Seconds: &stood, Resolution: step, Text: fmt.Sprintf("estimated from the statement rate, sampled every %s: almost no statements were answered from %s", seconds(step), r.at(since).UTC().Format(time.TimeOnly))}
 }
 
-// lost estimates what replicas that became the primary had not got yet.
+// lost estimates the RPO from the replication lag of promoted replicas.
 func (c *Cluster) lost(r *Report) Found {
 	var all []Found
 	unheard := ""
@@ -363,7 +366,7 @@ func (c *Cluster) lost(r *Report) Found {
 	return Found{Seconds: new(float64), Text: "no replica was promoted, so no data was lost in a failover"}
 }
 
-// most orders what was found; what is not known comes last.
+// most returns the value for comparisons. An unknown value is greater than any other.
 func (f *Found) most() float64 {
 	if f.Seconds == nil {
 		return math.Inf(1)
@@ -371,8 +374,8 @@ func (f *Found) most() float64 {
 	return *f.Seconds
 }
 
-// behind is how far a replica that took over was behind when another one was seen as the primary
-// last. What it says later of itself grows by the clock, although nothing is written any more.
+// behind returns the lag of a promoted replica at the time when the previous primary was last seen.
+// Later values are misleading, because the reported lag keeps growing although nothing is written.
 func (c *Cluster) behind(r *Report, heir *Member, took RoleStep) Found {
 	change := math.Inf(-1)
 	for i := range c.Members {
@@ -400,7 +403,7 @@ func (c *Cluster) behind(r *Report, heir *Member, took RoleStep) Found {
 		Text: fmt.Sprintf("estimated from replication lag: %s was promoted, and its last known lag was %s, measured %s before the failover", heir.Pod, seconds(known.lag), seconds(before))}
 }
 
-// without cuts times out of others.
+// without subtracts the intervals in cut from those in all.
 func without(all, cut []span) []span {
 	for _, c := range cut {
 		var left []span
@@ -417,8 +420,8 @@ func without(all, cut []span) []span {
 	return all
 }
 
-// missing adds up how much of the time from the fault to end none of the spans has, and says when
-// that began and when it was over.
+// missing finds the gaps that no span covers between the start of the fault and end. It returns their
+// total length, the start of the first and the end of the last.
 func missing(all []span, end float64) (sum, since, until float64) {
 	all = append(slices.Clone(all), span{end, end})
 	slices.SortFunc(all, func(a, b span) int { return cmp.Compare(a.from, b.from) })

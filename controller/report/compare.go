@@ -10,8 +10,8 @@ import (
 	h "maragu.dev/gomponents/html"
 )
 
-// Table sets reports side by side: a line for each thing, its name first. Of several
-// targets it names the figure of the one that felt most.
+// Table compares reports. Each row has a name, followed by one cell per report. For a report with
+// several targets, it shows the most affected target.
 func Table(all ...*Report) [][]string {
 	lines := []struct {
 		name string
@@ -53,8 +53,8 @@ func Table(all ...*Report) [][]string {
 	return out
 }
 
-// worst is a figure during the fault against before, on the target on which it
-// changed most in the direction that hurts.
+// worst formats a metric before and during the fault, for the most affected target. up is true if higher
+// values are worse.
 func (r *Report) worst(f Figure, up bool) string {
 	if f == Errors && slices.ContainsFunc(r.Targets, func(t Target) bool { return t.ErrorsUnknown != "" }) {
 		return "unknown"
@@ -70,7 +70,7 @@ func (r *Report) worst(f Figure, up bool) string {
 	return text
 }
 
-// hardest is that target, nil where none was measured.
+// hardest returns the target on which a metric worsened most, or nil if it was not measured on any.
 func (r *Report) hardest(f Figure, up bool) *Target {
 	var worst *Target
 	hurt := 0.0
@@ -92,8 +92,8 @@ func (r *Report) hardest(f Figure, up bool) *Target {
 	return worst
 }
 
-// Beside shows two runs of one experiment: what Table has, and each figure of both in one
-// chart, on the target that felt most of it.
+// Beside compares two runs of an experiment. It renders Table, and one chart per metric with the most
+// affected target of each run.
 func Beside(name, other string, one, two *Report) g.Node {
 	from := min(one.From, two.From)
 	a := axis{from: from, to: max(one.To, two.To, from+1)}
@@ -118,7 +118,7 @@ func Beside(name, other string, one, two *Report) g.Node {
 	}
 }
 
-// slowest is the recovery that took longest.
+// slowest describes the worst recovery among the targets.
 func (r *Report) slowest() string {
 	order := map[RecoveryState]int{Undisturbed: 1, Recovered: 2, Unknown: 3, NotYet: 4}
 	worst := Recovery{State: Unknown}

@@ -1,31 +1,28 @@
-// Package report makes the report of a ChaosExperiment that is over: what was
-// planned and done, what the databases felt before, during and after it, how long
-// they took to recover, and what that suggests.
+// Package report builds the report of a finished ChaosExperiment. A report contains the plan, the
+// databases' metrics before, during and after the fault, the recovery time and likely causes.
 //
-// Everything here is a pure function of the experiment's status and of what the
-// agents remember of its targets. What is not known is left out and named in
-// Missing; nothing is guessed. A Report is written as JSON for programs and as one
-// page of HTML for people, which needs no other file and runs no script. Both are
-// packed for a ConfigMap, whose limit is 1 MiB. A Drill is the same for a ChaosWorkflow: what
-// its experiments' reports say in short, step by step.
+// A Report is a pure function of the experiment's status and the agents' history. Unknown values are
+// omitted and listed in Missing. A report is stored as JSON and as a self-contained HTML page without
+// scripts. Both are compressed to fit into a ConfigMap, whose limit is 1 MiB. A Drill is the report of a
+// ChaosWorkflow, and summarizes the experiments of each step.
 //
-// # Figures
+// # Metrics
 //
-// An agent remembers steps of ten seconds, and of five minutes after ten minutes.
-// A figure "during" the fault is the average over the steps that touch it, so that
-// a short fault shows weaker than it was. A recovery time is the end of the last
-// step that was not normal: the truth is up to one step less. A primary that has become a
-// replica has other statements to answer, so these are not compared from then on.
+// An agent keeps its history in steps of ten seconds, and in steps of five minutes for data older than
+// ten minutes. A value "during" the fault is the average of the steps that overlap it, so the effect of
+// a short fault is understated. The recovery time ends with the last abnormal step, so it can be up to
+// one step too long. A demoted primary has a different workload, so its statement rate and latency are
+// no longer compared with the baseline.
 //
-// Whether databases recovered does not depend on how much clients ask for afterwards. They did when
-// statements fail no more often than before and take no longer, replicas have caught up, servers
-// answer, and each database cluster has a primary. Fewer statements are only noted.
+// Recovery does not depend on the client load after the fault. Databases have recovered when errors and
+// latency are back at the baseline, replicas have caught up, servers respond, and each database cluster
+// has a primary. A lower statement rate only produces a notice.
 //
-// What a database cluster went through as a whole is told by what its servers answered to
-// active probes: how long none was a primary that worked (RTO), and how far behind the replica
-// was that took over (RPO). A role changes between two answers, so there is a least and a most.
-// A primary that its agent reaches and that answers hardly a statement is not taken to have
-// worked, nor to have been gone. Without probes there are the statements of all members together.
+// RTO and RPO come from active probes. The RTO is the time without a working primary, and the RPO is the
+// lag of the promoted replica. A role changes between two probes, so the RTO has a lower and an upper
+// bound. If a primary responds to its agent but answers almost no statements, that time counts only
+// toward the upper bound. Without probes, the RTO is estimated from the statement rate of the whole
+// cluster.
 //
 // # Canary
 //
@@ -34,11 +31,10 @@
 //
 // # Charts
 //
-// They are drawn here, in the page's own template, so that every text passes the
-// same escaping and colours follow the reader's light or dark scheme. Of the
-// libraries that write SVG, go-analyze/charts knows neither a time axis with uneven
-// steps nor a scheme, wcharczuk/go-chart does not escape texts, and either takes 6 MB
-// for the fonts it measures with; the controller has less than that to spare.
+// This package draws its own SVG, so that all text is escaped in the same way and colors follow the
+// light or dark scheme. go-analyze/charts supports neither uneven time steps nor color schemes, and
+// wcharczuk/go-chart does not escape text. Each also needs 6 MB for fonts, which exceeds the
+// controller's memory budget.
 //
-// To add a rule: a function in rules.go and its name in rules.
+// To add a finding, write a function in rules.go and list it in rules.
 package report

@@ -15,8 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// Drill is what became of a workflow, step by step, and of each of its experiments what the report
-// of that one says in short.
+// Drill is the report of a workflow. It lists the steps, with a summary of each experiment.
 type Drill struct {
 	Version     int       `json:"version"`
 	Namespace   string    `json:"namespace"`
@@ -24,21 +23,21 @@ type Drill struct {
 	UID         string    `json:"uid"`
 	Made        time.Time `json:"made"`
 	RequestedBy string    `json:"requestedBy,omitempty"`
-	// Phase is the workflow's, and Text how it ended.
+	// Phase is the workflow's phase, and Text describes how it ended.
 	Phase string    `json:"phase"`
 	Text  string    `json:"text"`
 	Began time.Time `json:"began,omitzero"`
 	Ended time.Time `json:"ended,omitzero"`
-	// Steps are all that were planned. Those in parallel follow the one that they are in.
+	// Steps lists all planned steps. Parallel steps follow their parent step.
 	Steps []DrillStep `json:"steps"`
 }
 
 // DrillStep is one step of a workflow.
 type DrillStep struct {
 	Name string `json:"name"`
-	// Does says what it was to do.
+	// Does describes the step's action.
 	Does string `json:"does"`
-	// State is empty of one that was never begun.
+	// State is empty if the step never started.
 	State       string            `json:"state,omitempty"`
 	Began       time.Time         `json:"began,omitzero"`
 	Ended       time.Time         `json:"ended,omitzero"`
@@ -47,7 +46,8 @@ type DrillStep struct {
 	Experiments []DrillExperiment `json:"experiments,omitempty"`
 }
 
-// DrillExperiment is one experiment of a step. Of one that is gone its name and Phase are known.
+// DrillExperiment is one experiment of a step. For a deleted experiment, only Name, Phase and Text are
+// set.
 type DrillExperiment struct {
 	Name    string                      `json:"name"`
 	Phase   string                      `json:"phase"`
@@ -59,13 +59,14 @@ type DrillExperiment struct {
 	Began   time.Time                   `json:"began,omitzero"`
 	Ended   time.Time                   `json:"ended,omitzero"`
 	Verdict *v1alpha1.ExperimentVerdict `json:"verdict,omitempty"`
-	// Report is the ConfigMap that holds its own report, and ReportURL where that is a file.
+	// Report names the ConfigMap with the experiment's report. ReportURL is the location of the archived
+	// copy.
 	Report    string `json:"report,omitempty"`
 	ReportURL string `json:"reportURL,omitempty"`
 }
 
-// NewDrill makes the report of a workflow that is over. find returns an experiment by its name, nil
-// for one that is gone.
+// NewDrill builds the report of a finished workflow. find returns an experiment by name, or nil if it
+// was deleted.
 func NewDrill(w *v1alpha1.ChaosWorkflow, now time.Time, find func(name string) *v1alpha1.ChaosExperiment) *Drill {
 	d := &Drill{
 		Version: version, Namespace: w.Namespace, Name: w.Name, UID: string(w.UID), Made: now.UTC().Truncate(time.Second),
@@ -105,7 +106,7 @@ func (d *Drill) add(w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep, find
 	d.Steps = append(d.Steps, x)
 }
 
-// does says what a step is to do.
+// does describes the action of a step.
 func does(s *v1alpha1.WorkflowStep) string {
 	switch {
 	case len(s.Run) > 0:
@@ -141,8 +142,8 @@ func drillExperiment(s *v1alpha1.StepExperiment, e *v1alpha1.ChaosExperiment) Dr
 	return x
 }
 
-// Pack returns it as JSON and as a page, compressed. All in it is short, so that it always has
-// room in a ConfigMap.
+// Pack returns the report as compressed JSON and HTML. All texts are truncated, so it always fits into a
+// ConfigMap.
 func (d *Drill) Pack() (map[string][]byte, error) {
 	z := gzip.NewWriter(nil)
 	data, err := zip(z, func(w io.Writer) error { return json.NewEncoder(w).Encode(d) })
@@ -156,12 +157,12 @@ func (d *Drill) Pack() (map[string][]byte, error) {
 	return map[string][]byte{JSONKey: data, HTMLKey: page}, nil
 }
 
-// ReadDrill returns the report of a workflow that a ConfigMap holds.
+// ReadDrill decodes a workflow report from the data of a ConfigMap.
 func ReadDrill(data map[string][]byte) (*Drill, error) {
 	return decode(data, func(d *Drill) int { return d.Version })
 }
 
-// HTML writes it as one page, which needs no other file and runs no script.
+// HTML writes the report as a self-contained page without scripts.
 func (d *Drill) HTML(w io.Writer) error {
 	class := map[string]string{"Succeeded": "recovered", "Failed": "failed"}[d.Phase]
 	if class == "" {
@@ -195,7 +196,7 @@ func (d *Drill) HTML(w io.Writer) error {
 	return nil
 }
 
-// between says how long something took, as far as it is over.
+// between formats the duration of a period, or returns "" if it has not started or not ended.
 func between(began, ended time.Time) string {
 	if began.IsZero() || ended.Before(began) {
 		return ""
@@ -218,7 +219,7 @@ func (s DrillStep) row() g.Node {
 	return h.Tr(h.Td(at), cell(between(s.Began, s.Ended)), h.Td(h.B(g.Text(s.Name)), g.Textf(" %s; %s%s", s.Does, state, says)))
 }
 
-// section is what is known of an experiment, and where its own report is.
+// section renders the summary of an experiment and the location of its full report.
 func (x DrillExperiment) section(namespace, step string) g.Node {
 	verdict, says := x.Phase, x.Text
 	var objectives, proves, own g.Node

@@ -50,7 +50,7 @@ func (t *Target) loadChart(a axis, lasted float64) chart {
 	return d
 }
 
-// loadAdvice says what helps against time in each class. Unattributed time has no known cause.
+// loadAdvice contains the advice for each wait class. Unattributed time has no known cause.
 var loadAdvice = map[state.WaitClass]string{
 	state.WaitCPU:      "find the statements that use the CPU with `mooringctl top`, and check their plans",
 	state.WaitRunQueue: "raise the CPU limit, give the instance dedicated CPU cores, or reduce the number of active connections",
@@ -59,8 +59,8 @@ var loadAdvice = map[state.WaitClass]string{
 	state.WaitAsleep:   "check for lock waits and synchronous replication, and for a slow log flush",
 }
 
-// explainByLoad names the wait class that has most of the time that a statement gained during the fault.
-// It returns false if none has, or if that time is unattributed.
+// explainByLoad adds to f the wait class that accounts for most of the latency increase during the
+// fault. It returns false if no class does, or if that time is unattributed.
 func (t *Target) explainByLoad(f *Finding) bool {
 	if t.Before[Rate] <= 0 || t.During[Rate] <= 0 {
 		return false
@@ -77,7 +77,8 @@ func (t *Target) explainByLoad(f *Finding) bool {
 		return false
 	}
 	f.Evidence = append(f.Evidence, fmt.Sprintf("%.0f%% of the added time per statement: %s", 100*added(class)/total, class.Label()))
-	// Sessions also sleep behind a task that a resource delays, and throttling is the more exact cause.
+	// Prefer a more specific cause. Sessions also sleep while they wait for a task that lacks a
+	// resource, and run-queue time includes throttling.
 	grew := func(w Figure) bool { return t.During[Waiting+w] > t.Before[Waiting+w]+0.05 }
 	advice, known := loadAdvice[class]
 	if !known || grew("memory") || class == state.WaitRunQueue && grew("throttled") ||

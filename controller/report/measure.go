@@ -8,16 +8,16 @@ import (
 )
 
 const (
-	// longStep is how much later than asked a memory may begin without a word.
+	// longStep is the longest gap in an agent's history that the report ignores.
 	longStep = 20 * time.Second
-	// goneAfter is how much earlier than asked it may end: an agent that has not seen an instance
-	// for as long makes no step of that time any more.
+	// goneAfter is how early a history may end before the instance counts as gone. An agent records no
+	// step for an instance that it has not seen for this long.
 	goneAfter = 30 * time.Second
 )
 
-// withAbsence puts a step of its own where an agent has none since the fault began: the
-// instance was away, as after its pod was killed, and clients had no answer. That
-// another server took its place the agent tells with the step after that.
+// withAbsence fills each gap in the history since the fault started with a step that marks the instance
+// as absent, for example after its pod was killed. The agent records the restart in the step after the
+// gap, so the restart is moved into the new step.
 func withAbsence(steps []Step) []Step {
 	var out []Step
 	for i, s := range steps {
@@ -31,7 +31,7 @@ func withAbsence(steps []Step) []Step {
 	return out
 }
 
-// withLoss does the same for an instance that had not come back when it was looked at last.
+// withLoss appends an absent step if the instance had not returned by the end of the report.
 func withLoss(steps []Step, to float64) []Step {
 	if n := len(steps); n > 0 && to-steps[n-1].End() > goneAfter.Seconds() {
 		return append(steps, away(steps[n-1].End(), to, &steps[n-1]))
@@ -39,7 +39,8 @@ func withLoss(steps []Step, to float64) []Step {
 	return steps
 }
 
-// away is a step without the instance, of which as much is measured as in another one.
+// away returns a step in which the instance was absent. Its statement rate is zero if other has a rate,
+// and unknown otherwise.
 func away(from, to float64, other *Step) Step {
 	from = max(0, from)
 	s := Step{At: round(from), Seconds: round(to - from), Figures: Figures{}, Away: true}
@@ -49,28 +50,28 @@ func away(from, to float64, other *Step) Step {
 	return s
 }
 
-// Recovery is how an instance came back after the fault.
+// Recovery describes how an instance recovered from the fault.
 type Recovery struct {
 	State RecoveryState `json:"state"`
-	// Seconds is how long after the end of the fault that was at most; of one that is
-	// NotYet, how long it was watched.
+	// Seconds is an upper bound on the time from the end of the fault to the recovery. In state NotYet,
+	// it is how long the instance was observed.
 	Seconds float64 `json:"seconds"`
 }
 
-// RecoveryState says what is known of a recovery.
+// RecoveryState indicates whether an instance recovered.
 type RecoveryState string
 
-// What may be known of a recovery.
+// The recovery states.
 const (
-	// Undisturbed means that nothing left what is normal.
+	// Undisturbed means that all metrics stayed in their normal range.
 	Undisturbed RecoveryState = "undisturbed"
 	Recovered   RecoveryState = "recovered"
 	NotYet      RecoveryState = "notYet"
-	// Unknown means that there is nothing to compare.
+	// Unknown means that there are too few measurements to decide.
 	Unknown RecoveryState = "unknown"
 )
 
-// round keeps three digits behind the point.
+// round rounds to three decimal places.
 func round(v float64) float64 { return math.Round(v*1000) / 1000 }
 
 // measure fills in the averages and the recovery.
@@ -90,7 +91,7 @@ func (t *Target) measure(r *Report, m *Memory) {
 	if noisy && len(before) == 0 {
 		r.missing("Baseline of %s: other experiments affected its database cluster shortly before this one", t.Pod)
 	}
-	// A signal is over at once, and the step in which it was sent is its own.
+	// An instantaneous fault, such as a signal, is assigned the step in which it occurred.
 	in := func(s Step) bool { return s.At < max(r.Lasted, 0.001) }
 	t.ErrorsUnknown = errorsUnknown(rest)
 	t.Before = average(before)
@@ -106,9 +107,9 @@ func (t *Target) measure(r *Report, m *Memory) {
 	}
 }
 
-// recovered judges by what does not depend on how much clients ask for: after a fault they may
-// have less to do, or go elsewhere. A primary that has become a replica is judged by what a
-// replica does, as that may be just what was to be shown, and one that took over likewise.
+// recovered determines the recovery of a target. It tolerates a lower statement rate after the fault,
+// because clients may be idle or use another instance. After a promotion or demotion, which may be the
+// expected result, it ignores rate and latency.
 func (t *Target) recovered(r *Report, m *Memory, n normal, steps []Step) Recovery {
 	last := Turn{Role: Untold}
 	if k := len(m.Roles); k > 0 {
@@ -139,13 +140,13 @@ func (t *Target) recovered(r *Report, m *Memory, n normal, steps []Step) Recover
 	return found
 }
 
-// mute says that clients are connected and nothing was answered since the fault was over.
+// mute reports whether clients are connected but no statement was answered after the fault ended.
 func mute(steps []Step, lasted float64) bool {
 	answered := func(s Step) bool { return s.At >= lasted && s.Figures[Rate] > 0 }
 	return !slices.ContainsFunc(steps, answered) && steps[len(steps)-1].Figures[Connections] > 0
 }
 
-// average is over time, for each figure over the steps that have it.
+// average returns the time-weighted average of each metric, over the steps that have it.
 func average(steps []Step) Figures {
 	sum, length := Figures{}, Figures{}
 	for _, s := range steps {
@@ -165,7 +166,7 @@ func average(steps []Step) Figures {
 	return sum
 }
 
-// significant keeps four digits: more were never measured.
+// significant rounds to four significant digits, because no measurement is more precise.
 func significant(v float64) float64 {
 	if v == 0 || math.IsNaN(v) || math.IsInf(v, 0) {
 		return 0
@@ -177,26 +178,27 @@ func significant(v float64) float64 {
 	return math.Round(v*scale) / scale
 }
 
-// normal is what clients were used to before the fault.
+// normal is the normal range of an instance's metrics, derived from the time before the fault.
 type normal struct {
-	// rate is the least of statements a second, 0 for any, and most has the most of other figures.
+	// rate is the minimum statements per second, or 0 for no minimum. The next field has the maximum of
+	// each other metric.
 	rate float64
 	most Figures
-	// failing is the share of statements that failed, and work how many clients waited for an
-	// answer at a time, roughly.
+	// failing is the share of statements that failed. work roughly estimates the number of concurrent
+	// statements.
 	failing, work float64
-	// asked is until when rates are compared.
+	// asked is the time until which the minimum rate applies.
 	asked float64
-	// changed is from when on it has another role than before. How many statements it answers
-	// then, and how fast, cannot be compared.
+	// changed is when the instance's role changed. After that, its rate and latency are not comparable
+	// with the baseline.
 	changed float64
 }
 
-// normalOf takes what was seen before, and some more: two steps of one load differ.
+// normalOf derives the normal range from the baseline steps, with a margin for normal variation.
 func normalOf(before []Step) normal {
 	n := normal{most: Figures{}, asked: math.Inf(1), changed: math.Inf(1)}
 	mean := average(before)
-	// Of less than one statement a second a step may well have none.
+	// Below one statement per second, a step without statements is normal.
 	if rate := baselineRate(before, mean[Rate]); rate >= 1 {
 		errors, _ := mean.LeastErrors()
 		n.rate, n.failing, n.work = rate/2, errors/mean[Rate], rate*mean[P99]
@@ -225,8 +227,9 @@ func (n normal) holds(s *Step) bool {
 		switch {
 		case !ok || v <= most:
 		case f == P99 && (other || timed && rate*v < n.work/10):
-			// Where hardly anybody asks any more, what is left is other work, such as health checks.
-		case f == Errors && v <= 1.5*n.failing*rate: // more statements, of which no more fail
+			// If the load has almost stopped, the remaining statements, such as health checks, are not
+			// comparable.
+		case f == Errors && v <= 1.5*n.failing*rate: // the load grew, but the share of errors did not
 		default:
 			return false
 		}
@@ -234,20 +237,22 @@ func (n normal) holds(s *Step) bool {
 	return true
 }
 
-// recovery looks for the last step that was not normal. steps are those from the
-// begin of the fault on, which lasted so many seconds.
+// recovery derives the recovery from the last abnormal step. steps start with the fault, and lasted is
+// the fault's duration in seconds.
 func recovery(n normal, steps []Step, lasted float64) Recovery {
 	end := len(steps) - 1
-	gone := end >= 0 && steps[end].Away // which needs nothing to compare
+	gone := end >= 0 && steps[end].Away // an absent instance needs no baseline
 	if end < 0 || !gone && (n.rate == 0 && len(n.most) == 0 || steps[end].At < lasted) {
-		return Recovery{State: Unknown} // nobody looked after the end
+		return Recovery{State: Unknown} // no baseline, or no measurement after the fault
 	}
-	// Who works as before in the first step after BackWithin is back, whatever comes later.
+	// An instance that is normal in the first step after BackWithin has recovered. Later steps are
+	// ignored.
 	late := func(s Step) bool { return s.At >= lasted+BackWithin.Seconds() }
 	if i := slices.IndexFunc(steps, late); i >= 0 && !gone {
 		end, steps = i, steps[:i+1]
 	}
-	// A single step out of line, after a normal one, is no relapse: any load has some.
+	// Ignore a single abnormal step at the end if the previous one was normal, because every workload
+	// has outliers.
 	if end > 0 && steps[end-1].At >= lasted && n.holds(&steps[end-1]) && !gone && steps[end].Restarts == 0 {
 		steps = steps[:end]
 	}

@@ -6,8 +6,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/agentpb"
 )
 
-// StepsWithNetwork is Steps with the network figures. members are the IP addresses of the database pods,
-// whose connections carry replication and are not clients.
+// StepsWithNetwork is like Steps, but adds the network metrics. members are the IP addresses of the
+// database pods, whose connections carry replication and are not clients.
 func StepsWithNetwork(h *agentpb.HistoryReply, members []string) []Measured {
 	steps := Steps(h)
 	for i := range steps {

@@ -6,15 +6,15 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// Other is another experiment that broke database clusters of the targets.
+// Other is another experiment that injected faults into the targets' database clusters.
 type Other struct {
 	Name string
-	// From and To are when its first fault began and its last one was over.
+	// From and To are when its first fault started and its last fault ended.
 	From, To time.Time
 }
 
-// Reach is since when a report has to know what the targets did: longer ago than what it shows
-// where others had broken them in that time, as that is not what clients were used to.
+// Reach returns the start of the history that a report needs. If other experiments distorted the usual
+// baseline period, it returns an earlier time, so that the report can find an undisturbed baseline.
 func Reach(e *v1alpha1.ChaosExperiment, beside []Other) time.Time {
 	from, _, _ := Window(e)
 	began := timeOf(e.Status.StartedAt)
@@ -26,8 +26,7 @@ func Reach(e *v1alpha1.ChaosExperiment, beside []Other) time.Time {
 	return from
 }
 
-// quiet says that no other experiment's fault was in force in a step, nor in the time that databases
-// may take to come back from one.
+// quiet reports whether a step overlaps neither another experiment nor the recovery period after it.
 func (r *Report) quiet(s *Step) bool {
 	from, to := r.at(s.At), r.at(s.End())
 	for _, o := range r.beside {

@@ -9,25 +9,25 @@ import (
 	"io"
 )
 
-// The keys under which a ConfigMap holds a report.
+// The ConfigMap keys of a report.
 const (
 	JSONKey = "report.json.gz"
 	HTMLKey = "report.html.gz"
 )
 
 const (
-	// maxPacked leaves room for the rest of the object: the API server takes 1 MiB.
+	// maxPacked leaves space for the rest of the object within the API server's limit of 1 MiB.
 	maxPacked = 900 << 10
-	// maxUnpacked and maxParts bound what a ConfigMap that somebody else wrote may unfold to.
+	// maxUnpacked and maxParts limit the memory that decoding an untrusted ConfigMap can use.
 	maxUnpacked = 64 << 20
 	maxParts    = 250_000
 )
 
-// Pack returns the report as JSON and as a page, compressed: all of it, and as much as a
-// ConfigMap takes, which is the same but for large ones. Of those it leaves out the second
-// half of the targets, in r as well, until the rest fits.
+// Pack returns the report as compressed JSON and HTML. whole is the complete report, and fits is a
+// version that is small enough for a ConfigMap. If necessary, Pack repeatedly drops the second half of
+// the targets, which modifies r.
 func (r *Report) Pack() (whole, fits map[string][]byte, err error) {
-	z := gzip.NewWriter(nil) // one for both: it takes most of a megabyte
+	z := gzip.NewWriter(nil) // reused, because it allocates almost a megabyte
 	for {
 		data, err := zip(z, func(w io.Writer) error { return json.NewEncoder(w).Encode(r) })
 		if err != nil {
@@ -66,7 +66,7 @@ func zip(z *gzip.Writer, write func(io.Writer) error) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// Open returns what a ConfigMap holds under a key, to be read little by little.
+// Open returns a reader that decompresses the value of a ConfigMap key.
 func Open(data map[string][]byte, key string) (io.Reader, error) {
 	packed, ok := data[key]
 	if !ok {
@@ -79,7 +79,7 @@ func Open(data map[string][]byte, key string) (io.Reader, error) {
 	return io.LimitReader(z, maxUnpacked+1), nil
 }
 
-// Unpack returns what a ConfigMap holds under a key.
+// Unpack returns the decompressed value of a ConfigMap key.
 func Unpack(data map[string][]byte, key string) ([]byte, error) {
 	z, err := Open(data, key)
 	if err != nil {
@@ -95,7 +95,7 @@ func Unpack(data map[string][]byte, key string) ([]byte, error) {
 	return out, nil
 }
 
-// Read returns the report that a ConfigMap holds.
+// Read decodes a report from the data of a ConfigMap.
 func Read(data map[string][]byte) (*Report, error) {
 	return decode(data, func(r *Report) int { return r.Version })
 }

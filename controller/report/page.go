@@ -17,16 +17,14 @@ import (
 //go:embed page.css
 var style string
 
-// Stylesheet is what reports look like. It has no other rule than those for elements and
-// classes.
+// Stylesheet returns the CSS of reports. It uses only element and class selectors.
 func Stylesheet() string { return style }
 
 // HTML writes the report as one page. Every text and every attribute is escaped; only
 // the style sheet is written as it is.
 //
-// The page is made of functions, not of a template: a program that can run templates
-// has to keep every exported method of every type, which the idle controller would pay
-// for with megabytes of memory.
+// The page does not use html/template. Templates make the linker keep every exported method of every
+// type, which would add megabytes to the controller's memory.
 func (r *Report) HTML(w io.Writer) error {
 	outcome := outcomes[r.Verdict.Outcome]
 	page := sheet(fmt.Sprintf("%s: %s", r.Name, outcome),
@@ -57,7 +55,7 @@ func (r *Report) HTML(w io.Writer) error {
 	return nil
 }
 
-// sheet is a page that needs no other file and runs no script.
+// sheet returns a self-contained HTML document without scripts.
 func sheet(title string, body ...g.Node) g.Node {
 	return h.Doctype(h.HTML(h.Lang("en"),
 		h.Head(
@@ -72,15 +70,15 @@ func sheet(title string, body ...g.Node) g.Node {
 	))
 }
 
-// pair is a line of a list of things by their titles.
+// pair returns one entry of a definition list.
 func pair(title string, text ...g.Node) g.Node { return g.Group{h.Dt(g.Text(title)), h.Dd(text...)} }
 
-// outcomes are the verdicts in a word or two.
+// outcomes contains the display name of each outcome.
 var outcomes = map[string]string{
 	"recovered": "Recovered", "undisturbed": "Undisturbed", "notRecovered": "Not recovered", "failed": "Failed", "unknown": "Unknown",
 }
 
-// summary says what was planned, and how long it lasted if it began.
+// summary renders the plan, and the actual duration if the fault started.
 func (r *Report) summary() g.Node {
 	var lasted g.Node
 	if !r.Began.IsZero() {
@@ -117,8 +115,8 @@ func impacts(server, clients v1alpha1.Impact) g.Node {
 	return g.Group{pair("Server", g.Text(string(server))), pair("Clients", g.Text(string(clients)))}
 }
 
-// Guidance says what an experiment is for, and what people do when it goes wrong; nothing
-// without a scenario.
+// Guidance renders a scenario's hypothesis, expected result and emergency steps. It returns nil if s is
+// nil.
 func Guidance(s *v1alpha1.Scenario) g.Node {
 	if s == nil {
 		return nil
@@ -130,7 +128,7 @@ func Guidance(s *v1alpha1.Scenario) g.Node {
 	}
 }
 
-// commands shows what stands between backticks as something to type.
+// commands renders text, with the parts between backticks as code.
 func commands(text string) g.Node {
 	var out g.Group
 	for {
@@ -144,7 +142,7 @@ func commands(text string) g.Node {
 	}
 }
 
-// steadyState shows what had to stay so, and how near it came to its limits.
+// steadyState renders the guards with their limits and worst values.
 func (r *Report) steadyState() g.Node {
 	if len(r.Guards) == 0 {
 		return nil
@@ -164,7 +162,7 @@ func (r *Report) steadyState() g.Node {
 	}
 }
 
-// cluster says how the database cluster of a target recovered, and who was its primary when.
+// cluster renders the RTO, the RPO and the role chart of a database cluster.
 func (r *Report) cluster(c Cluster) g.Node {
 	return h.Section(
 		h.H2(g.Textf("Database cluster %s", c.Name)),
@@ -174,7 +172,7 @@ func (r *Report) cluster(c Cluster) g.Node {
 	)
 }
 
-// section is everything about one target.
+// section renders the results of one target.
 func (r *Report) section(t Target) g.Node {
 	role, cluster, ended, message := "instance", "", "", g.Node(nil)
 	if t.Role != "" {
@@ -226,7 +224,7 @@ func (t *Target) figures() g.Node {
 	return table("figures", []string{"Average", "Before", "During", "After"}, rows)
 }
 
-// Findings shows what is likely the matter, nothing where that is nothing.
+// Findings renders likely causes and advice. It returns nil if there are none.
 func Findings(all []Finding) g.Node {
 	if len(all) == 0 {
 		return nil
@@ -240,7 +238,7 @@ func Findings(all []Finding) g.Node {
 	})}
 }
 
-// after says how long after the begin of the fault something was.
+// after formats a time relative to the start of the fault.
 func (r *Report) after(t time.Time) string {
 	if r.Began.IsZero() {
 		return ""
@@ -248,7 +246,7 @@ func (r *Report) after(t time.Time) string {
 	return brief(float64(t.Sub(r.Began).Round(time.Second) / time.Second))
 }
 
-// list is nothing where there are no items.
+// list renders a bulleted list, or returns nil if there are no items.
 func list(title string, items []string, show func(string) g.Node) g.Node {
 	if len(items) == 0 {
 		return nil
@@ -270,7 +268,7 @@ func soft(format string, values ...any) g.Node {
 	return h.P(h.Class("soft"), g.Textf(format, values...))
 }
 
-// moment is a time in UTC that programs can read as well.
+// moment renders a time in UTC as a machine-readable <time> element.
 func moment(t time.Time, layout string) g.Node {
 	return h.Time(h.DateTime(t.UTC().Format(time.RFC3339)), g.Text(t.UTC().Format(layout)))
 }

@@ -15,27 +15,28 @@ import (
 )
 
 const (
-	// version is that of the JSON: it rises when a field changes its meaning.
+	// version is the version of the JSON format. Increase it when a field changes its meaning.
 	version = 1
 	// maxCurves is how many targets keep their steps, and with them their charts.
 	maxCurves = 16
-	// maxEvents, maxLines and maxText bound what is taken over from elsewhere.
+	// These constants limit the data that a report copies from the status and the agents.
 	maxEvents = 64
 	maxLines  = 8
 	maxText   = 400
 	maxGuards = v1alpha1.MaxGuards
-	// absurd is more than any figure can be, in any unit.
+	// absurd is larger than any valid measurement, in any unit.
 	absurd = 1e18
 )
 
-// BackWithin is how long after a fault databases may take to work as before, as templates promise.
-// They are Watched for so much longer that an agent has a whole step that begins after that.
+// BackWithin is the time that databases have to recover after a fault, as the scenario templates state.
+// Watched is how long they are observed. It is longer, so that the history has a complete step that
+// starts after BackWithin.
 const (
 	BackWithin = time.Minute
 	Watched    = BackWithin + 25*time.Second
 )
 
-// Report is what became of one experiment.
+// Report is the result of one experiment.
 type Report struct {
 	Version   int       `json:"version"`
 	Namespace string    `json:"namespace"`
@@ -43,15 +44,15 @@ type Report struct {
 	UID       string    `json:"uid"`
 	Made      time.Time `json:"made"`
 	Plan      Plan      `json:"plan"`
-	// Scenario is what the experiment was for, as its spec says.
+	// Scenario is the purpose of the experiment, copied from its spec.
 	Scenario *v1alpha1.Scenario `json:"scenario,omitempty"`
 	Phase    string             `json:"phase"`
-	// Began and Ended are when the first fault began and the last one was over. Began
-	// is absent where none did.
+	// Began and Ended are when the first fault started and the last one ended. Began is zero if no fault
+	// started.
 	Began time.Time `json:"began,omitzero"`
 	Ended time.Time `json:"ended,omitzero"`
-	// Lasted is the time between them; From and To bound what was looked at. All are
-	// in seconds, and the last two are counted from Began.
+	// Lasted is the time from Began to Ended. From and To delimit the observed period, relative to
+	// Began. All are in seconds.
 	Lasted  float64 `json:"lastedSeconds"`
 	From    float64 `json:"fromSeconds"`
 	To      float64 `json:"toSeconds"`
@@ -59,42 +60,41 @@ type Report struct {
 	Verdict Verdict `json:"verdict"`
 	// Canary is absent if the experiment had none.
 	Canary *Canary `json:"canary,omitempty"`
-	// Timeline is in order.
+	// Timeline is sorted by time.
 	Timeline []Event `json:"timeline"`
-	// Clusters are the database clusters that the targets are of.
+	// Clusters are the database clusters of the targets.
 	Clusters []Cluster `json:"clusters,omitempty"`
 	Targets  []Target  `json:"targets"`
-	// Guards are what had to stay so during the fault.
+	// Guards are the limits that were checked during the fault.
 	Guards []Guard `json:"guards,omitempty"`
-	// Missing says what could not be found out, and why.
+	// Missing lists the data that is unavailable, with the reasons.
 	Missing []string `json:"missing,omitempty"`
 
 	beside []Other
 	// conclusive means that the canary measured all targets until they had recovered.
 	conclusive bool
-	// impacts are those on the clients of each target, followed by those of the other members.
+	// impacts has the client impact of each target, followed by those of the other members.
 	impacts []clientImpact
 }
 
-// Guard is the limit of one figure of one instance, and the worst that was measured while
-// the fault was in force.
+// Guard is the limit on one metric of one instance, with the worst value measured during the fault.
 type Guard struct {
 	Pod    string `json:"pod"`
 	Figure string `json:"figure"`
 	Limit  string `json:"limit"`
 	Worst  string `json:"worst,omitempty"`
-	// Broken says that the fault was ended for it.
+	// Broken is true if a violation of this guard stopped the fault.
 	Broken bool `json:"broken,omitempty"`
 }
 
-// Plan is what was asked for.
+// Plan summarizes the experiment's spec.
 type Plan struct {
 	Fault string `json:"fault"`
-	// RequestedBy is empty where nobody knows.
+	// RequestedBy is empty if the user is unknown.
 	RequestedBy string `json:"requestedBy,omitempty"`
-	// ApprovedBy are those who said yes before it began.
+	// ApprovedBy lists the users who approved the experiment.
 	ApprovedBy []string `json:"approvedBy,omitempty"`
-	// Seconds is how long it was to last.
+	// Seconds is the planned duration.
 	Seconds            float64 `json:"seconds"`
 	Policy             string  `json:"policy"`
 	Target             string  `json:"target"`
@@ -103,7 +103,7 @@ type Plan struct {
 	OnContainerRestart string  `json:"onContainerRestart"`
 }
 
-// Event is one moment of the experiment.
+// Event is an entry in the timeline.
 type Event struct {
 	Time time.Time `json:"time"`
 	Text string    `json:"text"`
@@ -119,7 +119,7 @@ type Target struct {
 	// Reason is why the fault ended.
 	Reason string `json:"reason,omitempty"`
 	Hits   int64  `json:"hits"`
-	// Recovered says that everything the fault changed reads as before it.
+	// Recovered is true if the rollback of all changes was verified.
 	Recovered bool     `json:"recovered"`
 	Changes   []string `json:"changes,omitempty"`
 	Residue   []string `json:"residue,omitempty"`
@@ -133,15 +133,16 @@ type Target struct {
 	Server        Impact `json:"server,omitempty"`
 	Clients       Impact `json:"clients,omitempty"`
 	ClientsReason string `json:"clientsReason,omitempty"`
-	// ErrorsUnknown says why errors since the fault started may be missing, and how to see them.
+	// ErrorsUnknown explains why errors since the fault started may be missing, and how to make them
+	// visible.
 	ErrorsUnknown string `json:"errorsUnknown,omitempty"`
-	// NotBack is what shows beside the figures that it had not recovered.
+	// NotBack is evidence, other than the metrics, that the instance had not recovered.
 	NotBack  string    `json:"notBack,omitempty"`
 	Findings []Finding `json:"findings,omitempty"`
 	Steps    []Step    `json:"steps,omitempty"`
 }
 
-// Finding is a likely cause or a piece of advice, with what it rests on.
+// Finding is a likely cause or a piece of advice, with its evidence.
 type Finding struct {
 	// Severity is "critical", "warning" or "notice".
 	Severity string   `json:"severity"`
@@ -150,29 +151,30 @@ type Finding struct {
 	Next     string   `json:"next,omitempty"`
 }
 
-// Memory is what the agent of a target remembers of it.
+// Memory is the history that an agent has of an instance.
 type Memory struct {
-	// Begin is where its memory begins.
+	// Begin is the start of the history.
 	Begin time.Time
 	Steps []Measured
-	// Roles are in order; nothing where no active probe has told anything.
+	// Roles is sorted by time. It is empty without results from an active probe.
 	Roles []Turn
-	// Probed is set if the instance has an active probe, and ProbeFailure says why that is failing.
+	// Probed is set if the instance has an active probe. ProbeFailure is the probe's error, if it is
+	// failing.
 	Probed       bool
 	ProbeFailure string
-	// Findings are the agent's own.
+	// Findings are the results of the agent's own diagnosis.
 	Findings []Finding
-	// Missing says why there is nothing.
+	// Missing explains why the history is unavailable.
 	Missing string
-	// moved says that another pod took its place, on another node.
+	// moved is true if a pod on another node replaced the instance.
 	moved bool
 }
 
-// A report looks as far back as the fault lasted, within these limits.
+// The baseline period is as long as the fault, within these limits.
 const least, longest = 2 * time.Minute, 10 * time.Minute
 
-// Window is the time that a report looks at, zero where no fault began. After is
-// how long after the end that is.
+// Window returns the period that a report covers, or zero values if no fault started. after is how far
+// the period extends beyond the end of the fault.
 func Window(e *v1alpha1.ChaosExperiment) (from, to time.Time, after time.Duration) {
 	began, ended := timeOf(e.Status.StartedAt), timeOf(e.Status.EndedAt)
 	if began.IsZero() || ended.IsZero() {
@@ -189,9 +191,9 @@ func timeOf(t *metav1.MicroTime) time.Time {
 	return t.UTC()
 }
 
-// New makes the report of an experiment that is over. It asks remember for each
-// target on which a fault began, one after the other. beside are the experiments that broke the same
-// database clusters before or meanwhile, others the rest of those clusters.
+// New builds the report of a finished experiment. It calls remember sequentially to get the history of
+// each target on which a fault started. The third argument lists earlier or concurrent experiments on
+// the same database clusters. others are the members of those clusters that were not targets.
 func New(e *v1alpha1.ChaosExperiment, now time.Time, beside []Other, remember func(*v1alpha1.ChaosTargetStatus) Memory, others ...Bystander) *Report {
 	r := &Report{
 		Version: version, Namespace: e.Namespace, Name: e.Name, UID: string(e.UID), Made: now.UTC().Truncate(time.Second),
@@ -243,7 +245,7 @@ func (r *Report) missing(format string, args ...any) {
 	r.Missing = append(r.Missing, clip(fmt.Sprintf(format, args...)))
 }
 
-// take adds to a target what its agent remembers.
+// take evaluates the agent's history of a target and stores the results in t.
 func (r *Report) take(t *Target, m Memory) {
 	switch {
 	case m.Missing != "":
@@ -263,7 +265,7 @@ func (r *Report) take(t *Target, m Memory) {
 	}
 }
 
-// steps are those of a memory, under the time of the report.
+// steps returns the steps of a history, with times relative to the start of the fault.
 func (r *Report) steps(m Memory) []Step {
 	var out []Step
 	for _, s := range m.Steps {
@@ -278,7 +280,7 @@ func (r *Report) steps(m Memory) []Step {
 	return withLoss(out, r.To)
 }
 
-// at is the time so many seconds after the fault began.
+// at converts seconds since the start of the fault to an absolute time.
 func (r *Report) at(seconds float64) time.Time {
 	return r.Began.Add(time.Duration(seconds * float64(time.Second)))
 }
@@ -291,7 +293,7 @@ func planOf(e *v1alpha1.ChaosExperiment) Plan {
 	}
 }
 
-// Whom says in words which instances of a policy are meant.
+// Whom describes which instances of a policy a target selects.
 func Whom(t *v1alpha1.ChaosTarget) string {
 	words := []string{"any one instance"}
 	if t.Count != nil {
@@ -323,7 +325,7 @@ func targetOf(x *v1alpha1.ChaosTargetStatus) Target {
 	}
 }
 
-// timeline puts what is known of the experiment's moments in order.
+// timeline returns the events of the experiment, sorted by time.
 func timeline(e *v1alpha1.ChaosExperiment, r *Report) []Event {
 	all := []Event{{e.CreationTimestamp.UTC(), "the experiment was created"}}
 	add := func(t time.Time, format string, args ...any) {

@@ -11,13 +11,13 @@ import (
 // maxRows is how many members of a database cluster a chart shows.
 const maxRows = 8
 
-// charts draws who was the primary and who a replica at which time; nothing where nobody told.
+// charts draws the role of each member over time. It returns nil if no roles are known.
 func (c *Cluster) charts(r *Report) []chart {
 	shown := slices.DeleteFunc(slices.Clone(c.Members), func(m Member) bool { return len(m.Roles) == 0 })
 	if len(shown) == 0 {
 		return nil
 	}
-	// Of many those that changed tell most.
+	// If there are too many members, show those with the most role changes.
 	slices.SortStableFunc(shown, func(a, b Member) int { return cmp.Compare(len(b.Roles), len(a.Roles)) })
 	shown = shown[:min(len(shown), maxRows)]
 	slices.SortStableFunc(shown, func(a, b Member) int { return cmp.Compare(a.Pod, b.Pod) })
@@ -55,7 +55,7 @@ func (c *Cluster) charts(r *Report) []chart {
 	return []chart{d}
 }
 
-// ending is what has room beside a chart: the names of a cluster's pods differ at their ends.
+// ending shortens a pod name for an axis label. It keeps the end, where the names in a cluster differ.
 func ending(name string) string {
 	const most = 8
 	n := utf8.RuneCountInString(name)

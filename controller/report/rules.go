@@ -13,7 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// withContainer is the reason of a fault that ended with the container it was on.
+// withContainer is the end reason of a fault that ended because its container exited.
 const withContainer = "container ended"
 
 // Severities of a finding.
@@ -23,7 +23,7 @@ const (
 	notice   = "notice"
 )
 
-// rules are asked in this order; each says something or nothing of one target.
+// rules run in this order. Each returns a finding about one target, or nil.
 var rules = []func(*Target, *Report) *Finding{
 	leftBehind, notBack, killed, restarted, stood, failing, gaveUp, unreadErrors, clientsHarmed, slower, behind, crowded, slowlyBack, untouched, unnoticed, fewer,
 }
@@ -36,7 +36,7 @@ func (t *Target) judge(r *Report) {
 	}
 }
 
-// leftBehind: the fault itself is not wholly undone.
+// leftBehind detects an incomplete rollback.
 func leftBehind(t *Target, _ *Report) *Finding {
 	if len(t.Residue) == 0 {
 		return nil
@@ -61,7 +61,7 @@ func notBack(t *Target, _ *Report) *Finding {
 		"run `mooringctl explain` on the node. Common causes are a backlog of work, cold caches and clients that did not reconnect"}
 }
 
-// gone says that it was not there when it was looked at last.
+// gone reports whether the instance was absent in the last step.
 func (t *Target) gone() bool { return len(t.Steps) > 0 && t.Steps[len(t.Steps)-1].Away }
 
 func killed(t *Target, _ *Report) *Finding {
@@ -96,7 +96,7 @@ func restarted(t *Target, _ *Report) *Finding {
 	return f
 }
 
-// stood: for a while hardly a statement was answered.
+// stood detects a period in which the instance answered almost no statements.
 func stood(t *Target, r *Report) *Finding {
 	before, still := t.baselineRate(r), 0.0
 	for _, s := range t.since(0) {
@@ -123,7 +123,7 @@ func failing(t *Target, _ *Report) *Finding {
 	return &Finding{warning, "Statements failed", evidence, "make clients retry with exponential backoff, and check that they retry only the error codes that are safe to retry"}
 }
 
-// slower names what the time went into, where one wait stands out.
+// slower detects a latency increase, and names the dominant kind of wait if there is one.
 func slower(t *Target, _ *Report) *Finding {
 	before, during := t.Before[P99], t.During[P99]
 	if before <= 0 || during < 1.5*before+0.001 {
@@ -148,7 +148,7 @@ func slower(t *Target, _ *Report) *Finding {
 	return f
 }
 
-// waits say what each wait means and what helps.
+// waits contains the description and the advice for each kind of wait.
 var waits = map[Figure][2]string{
 	Waiting + "throttled": {"throttled by the CPU limit", "raise the CPU limit, or test whether fewer active connections complete the same work faster"},
 	Waiting + "run-queue": {"waiting for a CPU", "give the instance dedicated CPU cores, or reduce the number of active connections"},
@@ -182,8 +182,8 @@ func slowlyBack(t *Target, _ *Report) *Finding {
 		"check in the charts which metric recovered last. Common causes are a backlog of statements, cold caches and pools that reconnect slowly"}
 }
 
-// missed says that the fault met nothing. What an agent has counted that does not know the
-// fault any more, or is gone, nobody can say.
+// missed reports whether the fault is known to have had no hits. The count is unknown if the agent
+// restarted or stopped responding.
 func (t *Target) missed() bool {
 	return t.Hits == 0 && t.Reason != "agent restarted" && t.Reason != "agent silent"
 }
@@ -196,7 +196,7 @@ func untouched(t *Target, _ *Report) *Finding {
 		"this run is inconclusive. Check that the instance had a workload that the fault affects, and that the peers, port, path or statement are correct"}
 }
 
-// clientsHarmed covers harm that the server's own figures do not show.
+// clientsHarmed detects an impact on clients that the server's metrics do not show.
 func clientsHarmed(t *Target, _ *Report) *Finding {
 	if t.Clients != Affected || t.Server == Affected {
 		return nil
@@ -212,7 +212,8 @@ func unnoticed(t *Target, _ *Report) *Finding {
 	return &Finding{notice, "Clients of this instance were not affected", t.changed(Rate, P99, Errors, RoundTrip), "no action is needed if you expected this result. Otherwise, increase the intensity or duration of the fault"}
 }
 
-// fewer only says so: how much clients ask for is theirs to decide.
+// fewer detects a lower statement rate after the fault. This is only a notice, because clients determine
+// the load.
 func fewer(t *Target, r *Report) *Finding {
 	share, known := t.share(r)
 	if !known || share >= 0.5 || t.Recovery.State == NotYet || t.Recovery.State == Unknown {
@@ -222,14 +223,14 @@ func fewer(t *Target, r *Report) *Finding {
 		"unless the workload decreased, check whether the clients reconnected, and to which instance"}
 }
 
-// share is how many statements it answered after the fault, of those before.
+// share returns the statement rate after the fault as a fraction of the baseline.
 func (t *Target) share(r *Report) (share float64, known bool) {
 	before, after := t.baselineRate(r), t.After[Rate]
 	_, known = t.After[Rate]
 	return after / max(before, 1), known && before >= 1
 }
 
-// changed says of each figure what it was before, during and after.
+// changed formats the value of each metric before, during and after the fault.
 func (t *Target) changed(figures ...Figure) []string {
 	var out []string
 	for _, f := range figures {
@@ -240,12 +241,12 @@ func (t *Target) changed(figures ...Figure) []string {
 	return out
 }
 
-// since are the steps that end later than so many seconds after the begin.
+// since returns the steps that end after at, which is in seconds since the start of the fault.
 func (t *Target) since(at float64) []Step {
 	return slices.DeleteFunc(slices.Clone(t.Steps), func(s Step) bool { return s.End() <= at })
 }
 
-// codes are the commonest error codes since the fault began.
+// codes lists the most frequent error codes since the fault started.
 func (t *Target) codes() string {
 	sum := map[string]uint64{}
 	for _, s := range t.since(0) {
@@ -261,16 +262,16 @@ func (t *Target) codes() string {
 	return strings.Join(out, ", ")
 }
 
-// Verdict is the whole in one sentence.
+// Verdict is the overall result of an experiment.
 type Verdict struct {
 	// Outcome is "recovered", "undisturbed", "notRecovered", "failed" or "unknown".
 	Outcome string `json:"outcome"`
 	Text    string `json:"text"`
-	// Recovery is how long after the end the last target worked as before, at most, in
-	// seconds; absent where that is not known.
+	// Recovery is an upper bound on the seconds from the end of the fault until the last target
+	// recovered. It is nil if unknown.
 	Recovery *float64 `json:"recoverySeconds,omitempty"`
-	// Server is the impact on the targets' own figures, and Clients that on the clients of their database
-	// clusters. Both are absent from older reports and failed experiments.
+	// Server is the impact on the targets' own metrics. Clients is the impact on the clients of their
+	// database clusters. Both are absent from older reports and failed experiments.
 	Server  Impact `json:"server,omitempty"`
 	Clients Impact `json:"clients,omitempty"`
 }
@@ -351,7 +352,7 @@ func verdict(e *v1alpha1.ChaosExperiment, r *Report) Verdict {
 	return v
 }
 
-// withContainer are the targets whose containers ended, and the fault with them.
+// withContainer returns the pods on which the fault ended because the container exited.
 func (r *Report) withContainer() (pods []string) {
 	for i := range r.Targets {
 		if r.Targets[i].Reason == withContainer {
@@ -361,7 +362,7 @@ func (r *Report) withContainer() (pods []string) {
 	return pods
 }
 
-// failure is what the conditions say of an experiment that failed.
+// failure returns the reason for a failed experiment from its conditions.
 func failure(e *v1alpha1.ChaosExperiment) string {
 	recovery := meta.FindStatusCondition(e.Status.Conditions, v1alpha1.RecoveryVerified)
 	active := meta.FindStatusCondition(e.Status.Conditions, v1alpha1.FaultActive)

@@ -7,13 +7,13 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// inStatus are the names that the outcomes of a Verdict have in a status.
+// inStatus maps the outcomes of a Verdict to their API values.
 var inStatus = map[string]v1alpha1.ExperimentOutcome{
 	"recovered": v1alpha1.OutcomeRecovered, "undisturbed": v1alpha1.OutcomeUndisturbed, "notRecovered": v1alpha1.OutcomeNotRecovered,
 	"failed": v1alpha1.OutcomeFailed, "unknown": v1alpha1.OutcomeUnknown,
 }
 
-// Status is what the status of the experiment has of the report.
+// Status returns the verdict for the experiment's status.
 func (r *Report) Status() *v1alpha1.ExperimentVerdict {
 	v := &v1alpha1.ExperimentVerdict{
 		Outcome: inStatus[r.Verdict.Outcome], Message: clip(r.Verdict.Text),
@@ -41,8 +41,8 @@ func (i Impact) inStatus() v1alpha1.Impact {
 func recoveryTime(c *Cluster) *Found { return &c.RecoveryTime }
 func dataLoss(c *Cluster) *Found     { return &c.DataLoss }
 
-// worstOf is what was found of an objective in the database cluster that was worst. Not known is
-// worse than anything.
+// worstOf returns the worst RTO or RPO among the database clusters. An unknown value counts as the
+// worst.
 func (r *Report) worstOf(objective func(*Cluster) *Found) *Found {
 	worst := &Found{}
 	for i := range r.Clusters {
@@ -53,7 +53,7 @@ func (r *Report) worstOf(objective func(*Cluster) *Found) *Found {
 	return worst
 }
 
-// duration is nil where it is not known.
+// duration returns the value as an API duration, or nil if it is unknown.
 func (f *Found) duration() *v1alpha1.Duration {
 	if f.Seconds == nil {
 		return nil

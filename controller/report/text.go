@@ -6,7 +6,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// figureTitle is the display name of a figure.
+// figureTitle returns the display name of a metric.
 func figureTitle(f Figure) string {
 	switch f {
 	case Rate:
@@ -44,7 +44,7 @@ func figureTitle(f Figure) string {
 	return string(f)
 }
 
-// news says that a server was found to have a role.
+// news describes a change to this role for the timeline.
 func (r Role) news() string {
 	switch r {
 	case Primary:
@@ -59,7 +59,7 @@ func (r Role) news() string {
 	return "was no longer probed for its role"
 }
 
-// recoveryText says how long after the fault an instance worked as before.
+// recoveryText describes when an instance recovered.
 func recoveryText(r Recovery) string {
 	switch r.State {
 	case Recovered:

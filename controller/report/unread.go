@@ -11,8 +11,8 @@ func errorsUnknown(steps []Step) string {
 	return steps[i].ErrorsUnknown
 }
 
-// averageErrors corrects the averages of steps of which some have no error rate: the mean of the
-// others would pass for that of the whole period.
+// averageErrors replaces the mean error rate with a lower bound if some steps have no error rate.
+// Otherwise, the mean of the remaining steps would appear to cover the whole period.
 func averageErrors(mean Figures, steps []Step) {
 	if _, hidden := mean[ErrorsSeen]; !hidden {
 		return
@@ -27,7 +27,7 @@ func averageErrors(mean Figures, steps []Step) {
 	mean[ErrorsSeen] = significant(sum / length)
 }
 
-// unreadErrors keeps a report from passing unread traffic off as free of errors.
+// unreadErrors warns that traffic which the agent could not read may have contained errors.
 func unreadErrors(t *Target, _ *Report) *Finding {
 	if t.ErrorsUnknown == "" {
 		return nil

@@ -47,10 +47,10 @@ func (f fault) hitsStatements() bool {
 // needsRoundTrip reports whether only the round-trip time can show that clients were unaffected.
 func (f fault) needsRoundTrip() bool { return f.kind == "net-delay" || f.kind == "net-duplicate" }
 
-// blindSpot says how the fault can harm a target's clients without changing any measurement. It is empty if
-// normal measurements show that clients were unaffected.
+// blindSpot describes how the fault can harm a target's clients without changing any measurement. It
+// returns "" if normal measurements show that clients were unaffected.
 func (f fault) blindSpot() string {
-	k, _ := chaos.Find(f.kind) // A kind of another release has the unknown symptom.
+	k, _ := chaos.Find(f.kind) // A fault kind that this release does not know gets the default text.
 	switch k.Symptom {
 	case chaos.MeasuredSymptom:
 		return ""
