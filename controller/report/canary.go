@@ -100,15 +100,17 @@ func (c *Canary) checkDowntime(objective v1alpha1.Duration) v1alpha1.ObjectiveSt
 	case err != nil:
 		o.Message = clip(err.Error())
 	case d == nil:
-		o.Message = fmt.Sprintf("write downtime was not measured (limit %v)", limit)
+		o.Message = fmt.Sprintf("write downtime was not measured (limit %s)", formatLimit(limit))
 	case d.Total.Duration > limit:
 		o.Result = v1alpha1.ObjectiveMissed
-		o.Message = fmt.Sprintf("write downtime of %s exceeds the limit of %v", c.downtime(), limit)
+		downtime := c.atLeast() + formatAgainst(d.Total.Duration, limit)
+		o.Message = fmt.Sprintf("write downtime of %s exceeds the limit of %s", downtime, formatLimit(limit))
 	case d.Ongoing:
-		o.Message = fmt.Sprintf("writes still failed when the canary stopped after %s (limit %v)", precise(d.Total.Duration), limit)
+		o.Message = fmt.Sprintf("writes still failed when the canary stopped after %s (limit %s)",
+			formatAgainst(d.Total.Duration, limit), formatLimit(limit))
 	default:
 		o.Result = v1alpha1.ObjectiveMet
-		o.Message = fmt.Sprintf("write downtime of %s is within the limit of %v", c.downtime(), limit)
+		o.Message = fmt.Sprintf("write downtime of %s is within the limit of %s", formatAgainst(d.Total.Duration, limit), formatLimit(limit))
 	}
 	return o
 }

@@ -142,7 +142,7 @@ func (c *Canary) drawTimeline(lasted time.Duration) g.Node {
 	}
 	for _, p := range c.splitBrainPeriods() {
 		lanes = append(lanes, s.lane("Split brain", strings.Join(clipped(p.Pods), " and ")+" accepted writes",
-			precise(length(p.Period)), s.bar("down", p.Start.Time, p.End.Time)))
+			c.format(length(p.Period)), s.bar("down", p.Start.Time, p.End.Time)))
 	}
 	labels := g.Map(s.ticks(), func(t time.Time) g.Node {
 		return g.El("text", percent("x", s.x(t)), g.Attr("y", "14"), g.Attr("text-anchor", "middle"),

@@ -115,14 +115,18 @@ func (c *Canary) origin() time.Time {
 }
 
 func (c *Canary) downtime() string {
-	switch d := c.Downtime; {
-	case d == nil:
+	if c.Downtime == nil {
 		return "unknown"
-	case d.Ongoing:
-		return "at least " + precise(d.Total.Duration)
-	default:
-		return precise(d.Total.Duration)
 	}
+	return c.atLeast() + c.format(c.Downtime.Total.Duration)
+}
+
+// atLeast returns the prefix for a downtime that had not ended, or "".
+func (c *Canary) atLeast() string {
+	if c.stillDown() {
+		return "at least "
+	}
+	return ""
 }
 
 func (c *Canary) downtimeDetail() string {
@@ -135,7 +139,7 @@ func (c *Canary) downtimeDetail() string {
 		return period(d.Periods[0])
 	default:
 		longest := slices.MaxFunc(d.Periods, func(a, b v1alpha1.Period) int { return cmp.Compare(length(a), length(b)) })
-		return fmt.Sprintf("in several periods, the longest %s from %s", precise(length(longest)), period(longest))
+		return fmt.Sprintf("in several periods, the longest %s from %s", c.format(length(longest)), period(longest))
 	}
 }
 
@@ -153,7 +157,7 @@ func (c *Canary) lostDetail() string {
 	}
 	text := fmt.Sprintf("of %d acknowledged", c.Acknowledged)
 	if window, known := c.lossWindow(); known && l.Count > 0 {
-		text += fmt.Sprintf("; window of %s, %s", precise(window), period(*l.Window))
+		text += fmt.Sprintf("; window of %s, %s", c.format(window), period(*l.Window))
 	}
 	return text
 }
@@ -205,7 +209,7 @@ func (c *Canary) splitBrain() string {
 	}
 	slices.Sort(pods)
 	return fmt.Sprintf("%s accepted writes concurrently for %s, starting at %s UTC",
-		strings.Join(clipped(slices.Compact(pods)), " and "), precise(total), clock(c.SplitBrain.Periods[0].Start.Time))
+		strings.Join(clipped(slices.Compact(pods)), " and "), c.format(total), clock(c.SplitBrain.Periods[0].Start.Time))
 }
 
 func stepTitle(s v1alpha1.FailoverStep) string { return cmp.Or(stepTitles[s], string(s)) }
@@ -215,11 +219,6 @@ func withDetail(value, detail string) string {
 		return value
 	}
 	return value + " (" + detail + ")"
-}
-
-// precise keeps milliseconds, so that a measurement just above its limit does not look equal to it.
-func precise(d time.Duration) string {
-	return strconv.FormatFloat(float64(d.Round(time.Millisecond).Milliseconds())/1000, 'f', -1, 64) + " s"
 }
 
 func offset(d time.Duration) string { return fmt.Sprintf("%+.1f s", d.Seconds()) }

@@ -69,12 +69,12 @@ type Found struct {
 }
 
 // value formats the result. how qualifies an estimate, for example "at most" or "about".
-func (f *Found) value(how string) string {
+func (f *Found) value(c *Canary, how string) string {
 	switch {
 	case f.Seconds == nil:
 		return "unknown"
 	case f.Measured:
-		return precise(time.Duration(*f.Seconds*float64(time.Second))) + " (measured)"
+		return c.format(time.Duration(*f.Seconds*float64(time.Second))) + " (measured)"
 	case *f.Seconds == 0:
 		return "0 s"
 	}

@@ -229,7 +229,11 @@ func (x DrillExperiment) section(namespace, step string) g.Node {
 			if d == nil {
 				return pair(title, g.Text("unknown"))
 			}
-			return pair(title, g.Text(string(*d)), g.If(measured, g.Text(" (measured)")))
+			text := string(*d)
+			if parsed, err := d.Parse(); err == nil {
+				text = (&Canary{Objectives: v.Objectives}).format(parsed)
+			}
+			return pair(title, g.Text(text), g.If(measured, g.Text(" (measured)")))
 		}
 		objectives = g.Group{
 			impacts(v.Server, v.Clients),

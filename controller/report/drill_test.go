@@ -62,7 +62,7 @@ func TestADrillSaysWhatBecameOfEachStep(t *testing.T) {
 	_, texts := outline(t, string(page))
 	for _, says := range []string{
 		"databases did not recover", "approved by bob", "not started", "4 min from", "The application bears slow replicas.", "net-delay delay=50ms", "orders-1, orders-2",
-		"NotRecovered.", "1 of 2 targets did not work as before.", "28s", "unknown", "somebody deleted it",
+		"NotRecovered.", "1 of 2 targets did not work as before.", "28 s", "unknown", "somebody deleted it",
 		"kubectl mooring chaos report payday.slow-replicas.slow -n shop", "s3://drills/slow.html",
 	} {
 		require.Contains(t, texts, says)

@@ -166,8 +166,8 @@ func (r *Report) steadyState() g.Node {
 func (r *Report) cluster(c Cluster) g.Node {
 	return h.Section(
 		h.H2(g.Textf("Database cluster %s", c.Name)),
-		h.P(g.Text("Recovery time (RTO): "), h.B(g.Text(c.RecoveryTime.value("at most"))), g.Textf("; %s.", c.RecoveryTime.Text)),
-		h.P(g.Text("Data-loss window (RPO): "), h.B(g.Text(c.DataLoss.value("about"))), g.Textf("; %s.", c.DataLoss.Text)),
+		h.P(g.Text("Recovery time (RTO): "), h.B(g.Text(c.RecoveryTime.value(r.Canary, "at most"))), g.Textf("; %s.", c.RecoveryTime.Text)),
+		h.P(g.Text("Data-loss window (RPO): "), h.B(g.Text(c.DataLoss.value(r.Canary, "about"))), g.Textf("; %s.", c.DataLoss.Text)),
 		drawings(c.charts(r)),
 	)
 }
