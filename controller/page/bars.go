@@ -17,8 +17,8 @@ func bar(label string, marks ...g.Node) g.Node {
 
 func percent(share float64) string { return fmt.Sprintf("%.2f%%", 100*min(max(share, 0), 1)) }
 
-// stretch draws a segment of a bar.
-func stretch(class string, from, to float64) g.Node {
+// segment draws a segment of a bar.
+func segment(class string, from, to float64) g.Node {
 	return g.El("rect", h.Class(class), g.Attr("x", percent(from)), g.Attr("width", percent(max(to-from, 0.004))), g.Attr("height", "100%"))
 }
 
@@ -28,42 +28,42 @@ func mark(class string, at float64) g.Node {
 
 // draw renders the committed share of a resource and its thresholds.
 func (l Line) draw() g.Node {
-	says := fmt.Sprintf("%s committed: %.0f %%", l.What, 100*l.Share)
+	label := fmt.Sprintf("%s committed: %.0f %%", l.What, 100*l.Share)
 	above := ""
 	if l.Level != "" && l.Level != "free" {
 		above = ", above the " + l.Level + " threshold"
 	}
 	class := ""
-	if l.presses() {
+	if l.overloaded() {
 		class = "bad"
 	}
 	lines := fmt.Sprintf("thresholds at %.0f, %.0f and %.0f %%", 100*l.Blue, 100*l.Yellow, 100*l.Red)
 	return h.Div(
-		h.Small(g.Text(says), h.B(h.Class(class), g.Text(above)), g.Text("; "+lines)),
-		bar(says+", "+lines, stretch("used", 0, l.Share), mark("blue", l.Blue), mark("yellow", l.Yellow), mark("red", l.Red)),
+		h.Small(g.Text(label), h.B(h.Class(class), g.Text(above)), g.Text("; "+lines)),
+		bar(label+", "+lines, segment("used", 0, l.Share), mark("blue", l.Blue), mark("yellow", l.Yellow), mark("red", l.Red)),
 	)
 }
 
-// presses reports whether instances should be moved off the node. Exceeding the blue threshold is not a
+// overloaded reports whether instances should be moved off the node. Exceeding the blue threshold is not a
 // problem: it only blocks new instances.
-func (l Line) presses() bool { return l.Level == "yellow" || l.Level == "red" }
+func (l Line) overloaded() bool { return l.Level == "yellow" || l.Level == "red" }
 
-// says describes the node's problems, or returns "" if it has none.
-func (n *Node) says() string {
+// problems describes the node's problems, or returns "" if it has none.
+func (n *Node) problems() string {
 	if n.Trouble != "" {
 		return n.Trouble
 	}
 	var out []string
 	for _, l := range n.Lines {
-		if l.presses() {
+		if l.overloaded() {
 			out = append(out, l.What+" above the "+l.Level+" threshold")
 		}
 	}
 	return strings.Join(out, ", ")
 }
 
-// mostBars limits the targets in a timeline. The table below the timeline lists all targets.
-const mostBars = 16
+// maxBars limits the targets in a timeline. The table below the timeline lists all targets.
+const maxBars = 16
 
 // timeline shows when the fault was active on each target, and its deadline.
 func (c *Course) timeline(now time.Time) g.Node {
@@ -77,17 +77,17 @@ func (c *Course) timeline(now time.Time) g.Node {
 	at := func(t time.Time) float64 { return float64(t.Sub(from)) / float64(to.Sub(from)) }
 	middle := from.Add(to.Sub(from) / 2)
 	return h.Div(h.Class("timeline"),
-		g.Map(c.Targets[:min(len(c.Targets), mostBars)], func(t Target) g.Node {
+		g.Map(c.Targets[:min(len(c.Targets), maxBars)], func(t Target) g.Node {
 			if t.Began.IsZero() {
 				return h.Div(h.Small(g.Text(t.Pod+": not started")), bar("not started"))
 			}
-			until, says := t.Ended, "ended after "
+			until, label := t.Ended, "ended after "
 			if until.IsZero() {
-				until, says = now, "active for "
+				until, label = now, "active for "
 			}
-			says += until.Sub(t.Began).Round(time.Second).String()
-			return h.Div(h.Small(g.Text(t.Pod+": "+says)), bar(says,
-				g.If(t.Ended.IsZero(), stretch("planned", at(t.Began), at(c.Deadline))), stretch("force", at(t.Began), at(until)), g.If(!c.Over, mark("now", at(now)))))
+			label += until.Sub(t.Began).Round(time.Second).String()
+			return h.Div(h.Small(g.Text(t.Pod+": "+label)), bar(label,
+				g.If(t.Ended.IsZero(), segment("planned", at(t.Began), at(c.Deadline))), segment("force", at(t.Began), at(until)), g.If(!c.Over, mark("now", at(now)))))
 		}),
 		h.P(h.Class("soft"), h.Span(g.Text(Stamp(from))), h.Span(g.Text(Stamp(middle))), h.Span(g.Text(Stamp(to)))),
 	)

@@ -16,8 +16,8 @@ func instancePath(i *Instance) string {
 	return "/instances/" + url.PathEscape(i.Namespace) + "/" + url.PathEscape(i.Pod)
 }
 
-// mostRows limits the table rows on a page.
-const mostRows = 500
+// maxRows limits the table rows on a page.
+const maxRows = 500
 
 // Main renders the fleet overview.
 func (f Fleet) Main() Main {
@@ -43,7 +43,7 @@ func (f Fleet) Main() Main {
 			f.agents(),
 		),
 		g.If(f.Host != "" && f.Agents != nil, h.P(h.A(h.Href(nodePath(f.Host)), g.Text("NUMA nodes and thresholds of this host")))),
-		f.ways(), f.namespaces(), f.table(),
+		f.viewLinks(), f.namespaces(), f.table(),
 	}}
 }
 
@@ -60,15 +60,15 @@ func (f Fleet) table() g.Node {
 	case ByGateway:
 		return f.byCluster(true, "No gateways found. Gateways are TiDB and FerretDB servers, and pods whose app.kubernetes.io/component label marks them as gateways. Proxies such as ProxySQL and PgBouncer are not monitored.")
 	}
-	rows := f.Instances[:min(len(f.Instances), mostRows)]
+	rows := f.Instances[:min(len(f.Instances), maxRows)]
 	return g.Group{
 		table("numbers", instanceTitles, g.Map(rows, func(i Instance) g.Node { return i.row() })),
-		left(len(f.Instances)-len(rows), "instances"),
+		omittedNote(len(f.Instances)-len(rows), "instances"),
 	}
 }
 
-// to returns the URL of the fleet overview for a view and a namespace.
-func (f Fleet) to(by By, namespace string) string {
+// viewURL returns the URL of the fleet overview for a view and a namespace.
+func (f Fleet) viewURL(by By, namespace string) string {
 	q := url.Values{}
 	for name, value := range map[string]string{"by": string(by), "namespace": namespace, "host": f.Host} {
 		if value != "" {
@@ -81,8 +81,8 @@ func (f Fleet) to(by By, namespace string) string {
 	return "/?" + q.Encode()
 }
 
-// ways renders the links that switch between the views of the fleet.
-func (f Fleet) ways() g.Node {
+// viewLinks renders the links that switch between the views of the fleet.
+func (f Fleet) viewLinks() g.Node {
 	return h.P(h.Class("ways"), g.Map([]struct {
 		by   By
 		text string
@@ -93,7 +93,7 @@ func (f Fleet) ways() g.Node {
 		if w.by == f.By {
 			return h.B(g.Text(w.text))
 		}
-		return h.A(h.Href(f.to(w.by, f.Namespace)), g.Text(w.text))
+		return h.A(h.Href(f.viewURL(w.by, f.Namespace)), g.Text(w.text))
 	}))
 }
 
@@ -125,7 +125,7 @@ func (f Fleet) namespaces() g.Node {
 		if name == f.Namespace {
 			return h.Li(h.B(g.Text(text)))
 		}
-		return h.Li(h.A(h.Href(f.to(f.By, name)), g.Text(text)))
+		return h.Li(h.A(h.Href(f.viewURL(f.By, name)), g.Text(text)))
 	}
 	return h.Details(h.Summary(g.Text("Namespaces")), h.Ul(one("", "all"), g.Map(f.Namespaces, func(n Namespace) g.Node {
 		text := n.Name + " (" + strconv.Itoa(n.Instances)
@@ -136,8 +136,8 @@ func (f Fleet) namespaces() g.Node {
 	})))
 }
 
-// left renders the number of omitted rows.
-func left(n int, what string) g.Node {
+// omittedNote renders the number of omitted rows.
+func omittedNote(n int, what string) g.Node {
 	if n <= 0 {
 		return nil
 	}
@@ -152,7 +152,7 @@ var (
 // row renders an instance as a row of the fleet table.
 func (i *Instance) row() g.Node {
 	return row(instanceTitles, slices.Concat([]g.Node{
-		h.A(h.Href(instancePath(i)), g.Text(i.Pod)), i.says(), g.Text(i.Namespace), g.Text(i.Cluster), g.Text(i.Role), g.Text(i.Node),
+		h.A(h.Href(instancePath(i)), g.Text(i.Pod)), i.stateCell(), g.Text(i.Namespace), g.Text(i.Cluster), g.Text(i.Role), g.Text(i.Node),
 	}, i.load())...)
 }
 
@@ -188,10 +188,10 @@ func state(faults []string, trouble, well string) g.Node {
 	if len(faults) == 0 && trouble == "" {
 		return g.Group{h.Class("says"), g.Text(well)}
 	}
-	return g.Group{h.Class("says"), g.If(len(faults) > 0, h.B(g.Text("fault: "+apart(faults)+" "))), g.If(trouble != "", h.Span(h.Class("bad"), g.Text(trouble)))}
+	return g.Group{h.Class("says"), g.If(len(faults) > 0, h.B(g.Text("fault: "+joinNames(faults)+" "))), g.If(trouble != "", h.Span(h.Class("bad"), g.Text(trouble)))}
 }
 
-func (i *Instance) says() g.Node {
+func (i *Instance) stateCell() g.Node {
 	return state(i.Faults, i.Trouble, "ready")
 }
 
@@ -211,7 +211,7 @@ func (i *Instance) Detail(steps []report.Step, from float64, findings []report.F
 		h.H1(g.Text(i.Pod)),
 		h.P(h.Class("soft"), g.Textf("%s in namespace %s, %s of cluster %s, on ", i.Engine, i.Namespace, or(i.Role, "an instance"), or(i.Cluster, "no name")),
 			host, g.If(i.Zone != "", g.Text(", NUMA node "+i.Zone))),
-		table("numbers", titles, row(titles, slices.Concat([]g.Node{i.says()}, i.load())...)),
+		table("numbers", titles, row(titles, slices.Concat([]g.Node{i.stateCell()}, i.load())...)),
 		past,
 		h.P(g.Text("For details, run "), h.Code(g.Textf("mooringctl explain %s", i.Pod)), g.Text(" on its node.")),
 	}}
@@ -255,14 +255,14 @@ func (n *Node) draw() g.Node {
 				h.Small(g.Textf("NUMA node %d, CPUs %s, %s of %s in use", z.ID, z.CPUs, report.MemoryInUse.Text(used), report.MemoryInUse.Text(total))),
 				h.Meter(g.Attr("min", "0"), g.Attr("max", "1"), g.Attr("high", "0.9"), h.Value(strconv.FormatFloat(1-z.Free/max(z.Total, 1), 'f', 3, 64))),
 				g.Map(z.Lines, Line.draw),
-				residents(z.Instances),
+				instanceList(z.Instances),
 			)
 		}),
-		g.If(len(n.Loose) > 0, h.Div(h.Small(g.Text("On several NUMA nodes:")), residents(n.Loose))),
+		g.If(len(n.Loose) > 0, h.Div(h.Small(g.Text("On several NUMA nodes:")), instanceList(n.Loose))),
 	)
 }
 
-func residents(all []Instance) g.Node {
+func instanceList(all []Instance) g.Node {
 	all = slices.Clone(all)
 	return h.Ul(g.Map(all, func(i Instance) g.Node {
 		return h.Li(h.A(h.Href(instancePath(&i)), g.Text(i.Pod)), g.If(i.Role != "", h.Small(g.Text(" "+i.Role))), g.If(len(i.Faults) > 0, h.B(g.Text(" fault"))))

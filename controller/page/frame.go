@@ -30,8 +30,8 @@ func Script() string { return script }
 type Main struct {
 	title string
 	body  g.Node
-	// still disables live updates.
-	still bool
+	// static disables live updates.
+	static bool
 	// Halted is true if the kill switch is on.
 	Halted bool
 }
@@ -55,10 +55,10 @@ func (m Main) node() g.Node {
 func (f Frame) Write(w io.Writer, m Main) error {
 	link := func(to, text string) g.Node { return h.A(h.Href(to), g.Text(text)) }
 	newer := g.Group{h.Script(h.Src("/live.js"), h.Defer()), h.NoScript(h.Meta(g.Attr("http-equiv", "refresh"), h.Content("15")))}
-	if m.still {
+	if m.static {
 		newer = nil
 	}
-	return whole(w, m.title, newer,
+	return writeDocument(w, m.title, newer,
 		h.Nav(h.B(g.Text("Mooring")), link("/", "Fleet"), g.If(f.Nodes, link("/nodes", "Nodes")), link("/experiments", "Experiments"), link("/reports", "Reports"),
 			h.Form(h.Method("post"), h.Action("/logout"), h.Small(g.Text(f.User+" ")), h.Button(g.Text("Log out")))),
 		h.P(h.ID("stale"), h.Class("bad"), g.Attr("hidden"), g.Text("Live updates have stopped. Reload the page.")),
@@ -66,14 +66,14 @@ func (f Frame) Write(w io.Writer, m Main) error {
 	)
 }
 
-// Login writes the login form. The second argument explains why the previous token was rejected, and is
+// Login writes the login form. message explains why the previous token was rejected, and is
 // empty on the first attempt.
-func Login(w io.Writer, says string) error {
+func Login(w io.Writer, message string) error {
 	var bad g.Node
-	if says != "" {
-		bad = h.P(h.Class("bad"), g.Text(says))
+	if message != "" {
+		bad = h.P(h.Class("bad"), g.Text(message))
 	}
-	return whole(w, "Log in", nil, h.Main(h.Class("login"),
+	return writeDocument(w, "Log in", nil, h.Main(h.Class("login"),
 		h.H1(g.Text("Mooring")),
 		h.P(g.Text("Log in with a Kubernetes token for this cluster. You can see the namespaces in which you have permission to list DatabasePolicies.")), bad,
 		h.Form(h.Method("post"), h.Action("/login"),
@@ -86,10 +86,10 @@ func Login(w io.Writer, says string) error {
 
 // Apart writes a page with a single message, such as "not found".
 func Apart(w io.Writer, title, text string) error {
-	return whole(w, title, nil, h.Main(h.H1(g.Text(title)), h.P(g.Text(text)), h.P(h.A(h.Href("/"), g.Text("Back to the fleet overview")))))
+	return writeDocument(w, title, nil, h.Main(h.H1(g.Text(title)), h.P(g.Text(text)), h.P(h.A(h.Href("/"), g.Text("Back to the fleet overview")))))
 }
 
-func whole(w io.Writer, title string, head g.Node, body ...g.Node) error {
+func writeDocument(w io.Writer, title string, head g.Node, body ...g.Node) error {
 	err := h.Doctype(h.HTML(h.Lang("en"),
 		h.Head(
 			h.Meta(h.Charset("utf-8")), h.Meta(h.Name("viewport"), h.Content("width=device-width, initial-scale=1")),
@@ -139,8 +139,8 @@ func clock(t time.Time) string {
 	return t.UTC().Format(time.DateTime)
 }
 
-// apart joins the first three names with commas, and appends the number of remaining names.
-func apart(all []string) string {
+// joinNames joins the first three names with commas, and appends the number of remaining names.
+func joinNames(all []string) string {
 	const most = 3
 	if len(all) > most {
 		all = append(slices.Clone(all[:most]), fmt.Sprintf("and %d more", len(all)-most))

@@ -13,9 +13,9 @@ import (
 	"github.com/mooring-dev/mooring/controller/report"
 )
 
-// together aggregates instances. Rates, CPU and memory are sums, and latency and lag are maximums. The
+// aggregate aggregates instances. Rates, CPU and memory are sums, and latency and lag are maximums. The
 // result has a limit only if every instance has one.
-func together(all []Instance) Instance {
+func aggregate(all []Instance) Instance {
 	sum := Instance{Figures: report.Figures{}}
 	cpu, memory := true, true
 	for i := range all {
@@ -109,12 +109,12 @@ func (f Fleet) byHost() g.Node {
 	var known []group
 	if f.Namespace == "" {
 		for i := range f.Machines {
-			known = append(known, group{name: f.Machines[i].Name, trouble: f.Machines[i].says()})
+			known = append(known, group{name: f.Machines[i].Name, trouble: f.Machines[i].problems()})
 		}
 	}
 	all := grouped(known, f.Instances, func(i *Instance) group { return group{name: i.Node} })
 	worstFirst(all)
-	shown := all[:min(len(all), mostRows)]
+	shown := all[:min(len(all), maxRows)]
 	titles := slices.Concat([]string{"Host", "State", "Instances"}, loadTitles)
 	return g.Group{
 		table("numbers", titles, g.Map(shown, func(x group) g.Node {
@@ -122,10 +122,10 @@ func (f Fleet) byHost() g.Node {
 			if x.name != "" {
 				name = h.A(h.Href("/?host="+url.QueryEscape(x.name)), g.Text(x.name))
 			}
-			sum := together(x.all)
+			sum := aggregate(x.all)
 			return row(titles, slices.Concat([]g.Node{name, state(sum.Faults, x.trouble, "ready"), g.Text(strconv.Itoa(len(x.all)))}, sum.load())...)
 		})),
-		left(len(all)-len(shown), "hosts"),
+		omittedNote(len(all)-len(shown), "hosts"),
 		h.P(h.Class("soft"), g.Text(sums)),
 	}
 }
@@ -148,13 +148,13 @@ func (f Fleet) byCluster(gateways bool, none string) g.Node {
 	var rows g.Group
 	shown := 0
 	for _, x := range all {
-		if shown > 0 && shown+len(x.all) > mostRows {
+		if shown > 0 && shown+len(x.all) > maxRows {
 			break
 		}
 		shown += len(x.all)
 		rows = append(rows, x.rows())
 	}
-	return g.Group{table("numbers", instanceTitles, rows), left(len(own)-shown, "instances"), h.P(h.Class("soft"), g.Text(sums))}
+	return g.Group{table("numbers", instanceTitles, rows), omittedNote(len(own)-shown, "instances"), h.P(h.Class("soft"), g.Text(sums))}
 }
 
 // lacksPrimary reports whether the instances include a replica but no primary.
@@ -175,7 +175,7 @@ func (x group) rows() g.Node {
 	if len(x.all) > 1 {
 		count = strconv.Itoa(len(x.all)) + " instances"
 	}
-	sum := together(x.all)
+	sum := aggregate(x.all)
 	titles := slices.Concat([]string{"Cluster", "State", "Namespace", "", "", ""}, loadTitles)
 	return g.Group{h.Tr(h.Class("sum"), cells(titles, slices.Concat([]g.Node{
 		g.Text(or(x.name, "no name")), state(sum.Faults, x.trouble, "ready"), g.Text(x.namespace), g.Text(count), nil, nil,

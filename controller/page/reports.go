@@ -45,13 +45,13 @@ func drills(all []Drill) g.Node {
 
 // Reports lists the reports of workflows and experiments in the given order. left is the number of
 // omitted experiments.
-func Reports(practised []Drill, all []Experiment, left int) Main {
+func Reports(workflows []Drill, all []Experiment, left int) Main {
 	titles := []string{"Experiment", "Phase", "Report", "Ended (UTC)", "Namespace", "Fault", "Policy", "File"}
 	return Main{title: "Reports", body: g.Group{
 		h.H1(g.Text("Reports")),
 		h.P(h.Class("soft"), g.Text("Each experiment that started gets a report 90 seconds after it ends. Deleting the experiment deletes its report, but not the archived file.")),
-		drills(practised),
-		g.If(len(practised) > 0, h.H2(g.Text("Experiments"))),
+		drills(workflows),
+		g.If(len(workflows) > 0, h.H2(g.Text("Experiments"))),
 		table("", titles, g.Map(all, func(e Experiment) g.Node {
 			links := g.Text("archived file only")
 			if e.Report {
@@ -67,7 +67,7 @@ func Reports(practised []Drill, all []Experiment, left int) Main {
 // Beside compares two runs of an experiment. others are further runs that the user can select instead of
 // b.
 func Beside(a, b Experiment, one, other *report.Report, others []Experiment) Main {
-	return Main{title: a.Name + " and " + b.Name, still: true, body: g.Group{
+	return Main{title: a.Name + " and " + b.Name, static: true, body: g.Group{
 		h.Small(g.Text("Comparison of two runs in namespace " + a.Namespace)), h.H1(g.Text(a.Name + " and " + b.Name)),
 		h.P(g.Text("Reports: "), h.A(h.Href(a.reportPath()+"/html"), g.Text(a.Name)), g.Text(" · "), h.A(h.Href(b.reportPath()+"/html"), g.Text(b.Name))),
 		report.Beside(a.Name, b.Name, one, other),

@@ -76,7 +76,7 @@ func finalStatus(e *v1alpha1.ChaosExperiment) v1alpha1.CanaryStatus {
 
 // inconclusive explains why good measurements do not show that the databases tolerate the fault, or returns "".
 func inconclusive(e *v1alpha1.ChaosExperiment) string {
-	noHits := func(x v1alpha1.ChaosTargetStatus) bool { return new(targetOf(&x)).missed() }
+	noHits := func(x v1alpha1.ChaosTargetStatus) bool { return new(targetOf(&x)).hadNoHits() }
 	otherCluster := func(x v1alpha1.ChaosTargetStatus) bool { return x.Cluster != e.Status.Targets[0].Cluster }
 	switch {
 	case e.Status.Phase == v1alpha1.ExperimentAborted:

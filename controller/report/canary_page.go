@@ -146,7 +146,7 @@ func (c *Canary) drawTimeline(lasted time.Duration) g.Node {
 	}
 	labels := g.Map(s.ticks(), func(t time.Time) g.Node {
 		return g.El("text", percent("x", s.x(t)), g.Attr("y", "14"), g.Attr("text-anchor", "middle"),
-			g.Text(brief(t.Sub(s.origin).Seconds())))
+			g.Text(formatOffset(t.Sub(s.origin).Seconds())))
 	})
 	return g.Group{
 		h.H3(g.Text("Failover timeline")),

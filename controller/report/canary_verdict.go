@@ -21,7 +21,7 @@ func (r *Report) addCanary(e *v1alpha1.ChaosExperiment) {
 	if len(r.Clusters) == 1 {
 		r.Clusters[0].useMeasurements(c)
 	}
-	for _, o := range r.beside {
+	for _, o := range r.otherExperiments {
 		if o.To.After(r.Began) && o.From.Before(c.lastRecovery(r.Ended)) {
 			r.missing("Cause of the canary's results: experiment %s affected the same database cluster or node", o.Name)
 		}

@@ -98,7 +98,7 @@ func (a axis) chart(title string, lasted float64, curves ...curve) chart {
 	for _, share := range []float64{0, 0.5, 1} {
 		d.Up = append(d.Up, tick{coordinate(a.y(a.top * share)), of.Text(Figures{of: a.top * share})})
 	}
-	d.Along = a.along()
+	d.Along = a.timeTicks()
 	return d
 }
 
@@ -146,8 +146,8 @@ func (a axis) path(steps []Step, f Figure) string {
 	return b.String()
 }
 
-// along returns the ticks of the time axis, relative to the start of the fault.
-func (a axis) along() []tick {
+// timeTicks returns the ticks of the time axis, relative to the start of the fault.
+func (a axis) timeTicks() []tick {
 	const most = 5
 	step := 10.0
 	for _, s := range []float64{10, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21600, 43200} {
@@ -159,14 +159,14 @@ func (a axis) along() []tick {
 	for at := math.Ceil(a.from/step) * step; at <= a.to && len(out) <= 2*most; at += step {
 		// A label at the right edge would be clipped.
 		if x := a.x(at); x <= chartRight-8 {
-			out = append(out, tick{coordinate(x), brief(at)})
+			out = append(out, tick{coordinate(x), formatOffset(at)})
 		}
 	}
 	return out
 }
 
-// brief formats a signed offset in seconds, minutes or hours.
-func brief(s float64) string {
+// formatOffset formats a signed offset in seconds, minutes or hours.
+func formatOffset(s float64) string {
 	if s == 0 {
 		return "0"
 	}
@@ -205,8 +205,8 @@ func ceiling(f Figure, v float64) float64 {
 
 func coordinate(v float64) string { return strconv.FormatFloat(math.Round(v*10)/10, 'f', -1, 64) }
 
-// drawings renders charts in a grid. It returns nil if there are none.
-func drawings(all []chart) g.Node {
+// chartGrid renders charts in a grid. It returns nil if there are none.
+func chartGrid(all []chart) g.Node {
 	if len(all) == 0 {
 		return nil
 	}

@@ -56,7 +56,7 @@ func (r *Report) observe(pod string, steps []Step) *observation {
 			if r.quiet(&s) {
 				o.before = append(o.before, s)
 			}
-		case slices.ContainsFunc(r.beside, overlaps):
+		case slices.ContainsFunc(r.otherExperiments, overlaps):
 		case s.At < max(r.Lasted, 0.001):
 			o.during = append(o.during, s)
 		default:
@@ -155,7 +155,7 @@ func (o *observation) harm(n normal, s *Step) string {
 	rate, timed := s.Figures[Rate]
 	errors, _ := s.Figures.LeastErrors()
 	exceeds := func(f Figure) bool {
-		limit, known := n.most[f]
+		limit, known := n.limits[f]
 		v, _ := s.Figures.Least(f)
 		return known && v > limit
 	}
@@ -175,7 +175,7 @@ func (o *observation) harm(n normal, s *Step) string {
 
 // ofTarget determines the impact on the clients of a target.
 func (o *observation) ofTarget(t *Target) clientImpact {
-	if t.missed() {
+	if t.hadNoHits() {
 		return impactf(ImpactUnknown, "the fault had no hits on %s", o.pod)
 	}
 	if o.fault.hitsStatements() && t.Hits > 0 {
@@ -254,9 +254,9 @@ func (o *observation) doubt(t *Target) string {
 // sustained change counts.
 func (o *observation) ofBystander() clientImpact {
 	n := o.normal()
-	if limit, known := n.most[P99]; known && o.fault.kind == "net-delay" {
+	if limit, known := n.limits[P99]; known && o.fault.kind == "net-delay" {
 		// A statement that waits for the target takes at least as long as the delay.
-		n.most[P99] = max(limit, o.fault.delay/2)
+		n.limits[P99] = max(limit, o.fault.delay/2)
 	}
 	// After an earlier experiment, the baseline can be minutes old and from a different load.
 	rate, timed := o.latest[Rate]

@@ -89,7 +89,7 @@ type Member struct {
 	// Missing explains why there is no data for the instance.
 	Missing string `json:"missing,omitempty"`
 	// steps contains the statement rate and replication lag over time.
-	steps []pace
+	steps []activity
 	// probed and probeFailure are copied from the instance's Memory.
 	probed       bool
 	probeFailure string
@@ -106,15 +106,15 @@ type RoleStep struct {
 // span is an interval, in seconds after the fault started.
 type span struct{ from, to float64 }
 
-// pace is the statement rate and replication lag of an instance in one step. A negative value means not
+// activity is the statement rate and replication lag of an instance in one step. A negative value means not
 // measured.
-type pace struct {
+type activity struct {
 	span
 	rate, lag float64
 }
 
-// join adds an instance to its database cluster in the report.
-func (r *Report) join(cluster, pod, node string, m Memory, steps []Step) {
+// addMember adds an instance to its database cluster in the report.
+func (r *Report) addMember(cluster, pod, node string, m Memory, steps []Step) {
 	if cluster == "" {
 		return
 	}
@@ -135,7 +135,7 @@ func (r *Report) join(cluster, pod, node string, m Memory, steps []Step) {
 		return -1
 	}
 	for _, s := range steps {
-		x.steps = append(x.steps, pace{span{s.At, s.End()}, measured(s.Figures, Rate), measured(s.Figures, Lag)})
+		x.steps = append(x.steps, activity{span{s.At, s.End()}, measured(s.Figures, Rate), measured(s.Figures, Lag)})
 	}
 	i := slices.IndexFunc(r.Clusters, func(c Cluster) bool { return c.Name == cluster })
 	if i < 0 {
@@ -145,15 +145,15 @@ func (r *Report) join(cluster, pod, node string, m Memory, steps []Step) {
 	r.Clusters[i].Members = append(r.Clusters[i].Members, x)
 }
 
-// conclude computes the RTO and RPO of each database cluster.
-func (r *Report) conclude() {
+// estimateRecovery computes the RTO and RPO of each database cluster.
+func (r *Report) estimateRecovery() {
 	for i := range r.Clusters {
 		c := &r.Clusters[i]
 		slices.SortStableFunc(c.Members, func(a, b Member) int { return cmp.Compare(a.Pod, b.Pod) })
-		if c.told() {
-			c.RecoveryTime, c.DataLoss = c.withoutPrimary(r), c.lost(r)
+		if c.hasKnownPrimary() {
+			c.RecoveryTime, c.DataLoss = c.withoutPrimary(r), c.estimateDataLoss(r)
 		} else {
-			c.RecoveryTime, c.DataLoss = c.withoutAnswers(r), Found{Text: c.untold()}
+			c.RecoveryTime, c.DataLoss = c.withoutAnswers(r), Found{Text: c.whyNoPrimary()}
 		}
 		c.RecoveryTime.Text, c.DataLoss.Text = clip(c.RecoveryTime.Text), clip(c.DataLoss.Text)
 		for j := range c.Members {
@@ -173,22 +173,22 @@ func (r *Report) leaderless() string {
 		return n == 0 || m.Roles[n-1].Role == Primary || m.Roles[n-1].Role == Untold || r.To-m.Roles[n-1].At < longStep.Seconds()
 	}
 	for i := range r.Clusters {
-		if c := &r.Clusters[i]; c.told() && !slices.ContainsFunc(c.Members, has) {
+		if c := &r.Clusters[i]; c.hasKnownPrimary() && !slices.ContainsFunc(c.Members, has) {
 			return c.Name
 		}
 	}
 	return ""
 }
 
-// told reports whether any member reported the primary role at some time.
-func (c *Cluster) told() bool {
+// hasKnownPrimary reports whether any member reported the primary role at some time.
+func (c *Cluster) hasKnownPrimary() bool {
 	return slices.ContainsFunc(c.Members, func(m Member) bool {
 		return slices.ContainsFunc(m.Roles, func(s RoleStep) bool { return s.Role == Primary })
 	})
 }
 
-// untold explains why no primary is known.
-func (c *Cluster) untold() string {
+// whyNoPrimary explains why no primary is known.
+func (c *Cluster) whyNoPrimary() string {
 	for _, m := range c.Members {
 		if m.Missing != "" {
 			return fmt.Sprintf("there is no data for %s: %s", m.Pod, m.Missing)
@@ -205,9 +205,9 @@ func (c *Cluster) untold() string {
 	return "this measurement requires a database login; set `probe` in the DatabasePolicy"
 }
 
-// reigns returns the periods in which a member was certainly a working primary, and those in which it
+// primaryPeriods returns the periods in which a member was certainly a working primary, and those in which it
 // possibly was.
-func (m *Member) reigns(r *Report) (certain, possible []span) {
+func (m *Member) primaryPeriods(r *Report) (certain, possible []span) {
 	if len(m.Roles) == 0 {
 		return nil, []span{{0, r.To}}
 	}
@@ -225,14 +225,14 @@ func (m *Member) reigns(r *Report) (certain, possible []span) {
 		}
 	}
 	// Clients may be cut off from a primary that its agent reaches.
-	if usual := m.usual(); usual >= 1 {
-		certain = without(certain, m.stood(r, usual/10))
+	if usual := m.baselineRate(); usual >= 1 {
+		certain = without(certain, m.stallPeriods(r, usual/10))
 	}
 	return certain, possible
 }
 
-// usual returns the member's average statements per second before the fault.
-func (m *Member) usual() float64 {
+// baselineRate returns the member's average statements per second before the fault.
+func (m *Member) baselineRate() float64 {
 	var sum, length float64
 	for _, s := range m.steps {
 		if s.to <= 0 && s.rate >= 0 {
@@ -242,9 +242,9 @@ func (m *Member) usual() float64 {
 	return sum / max(length, 1)
 }
 
-// stood returns the periods in which the member's statement rate was below least. A period must start
+// stallPeriods returns the periods in which the member's statement rate was below least. A period must start
 // during the fault, because a later drop may only mean that clients are idle.
-func (m *Member) stood(r *Report, least float64) (out []span) {
+func (m *Member) stallPeriods(r *Report, least float64) (out []span) {
 	stands := false
 	for _, s := range m.steps {
 		stands = s.to > 0 && s.rate >= 0 && s.rate < least && (stands || s.from < max(r.Lasted, longStep.Seconds()))
@@ -259,11 +259,11 @@ func (m *Member) stood(r *Report, least float64) (out []span) {
 func (c *Cluster) withoutPrimary(r *Report) Found {
 	var certain, possible []span
 	for i := range c.Members {
-		sure, maybe := c.Members[i].reigns(r)
+		sure, maybe := c.Members[i].primaryPeriods(r)
 		certain, possible = append(certain, sure...), append(possible, maybe...)
 	}
-	most, since, until := missing(certain, r.To)
-	least, _, _ := missing(possible, r.To)
+	most, since, until := gaps(certain, r.To)
+	least, _, _ := gaps(possible, r.To)
 	from := r.at(since).UTC().Format(time.TimeOnly)
 	switch {
 	case most == 0:
@@ -291,7 +291,7 @@ func (c *Cluster) withoutPrimary(r *Report) Found {
 // primary returns the pod that was certainly the primary at the given time, or "".
 func (c *Cluster) primary(r *Report, at float64) string {
 	for i := range c.Members {
-		certain, _ := c.Members[i].reigns(r)
+		certain, _ := c.Members[i].primaryPeriods(r)
 		if slices.ContainsFunc(certain, func(s span) bool { return s.from <= at && s.to >= at }) {
 			return c.Members[i].Pod
 		}
@@ -299,35 +299,35 @@ func (c *Cluster) primary(r *Report, at float64) string {
 	return ""
 }
 
-// telling is the minimum number of statements per baseline step that is needed to detect an outage. With
+// minStatementsPerStep is the minimum number of statements per baseline step that is needed to detect an outage. With
 // fewer, an almost empty step may only mean that clients were idle.
-const telling = 20
+const minStatementsPerStep = 20
 
 // withoutAnswers estimates the RTO as the time in which the whole cluster answered almost no statements.
 func (c *Cluster) withoutAnswers(r *Report) Found {
 	usual, step, least := 0.0, 0.0, math.Inf(1)
 	for i := range c.Members {
 		m := &c.Members[i]
-		if !slices.ContainsFunc(m.steps, func(s pace) bool { return s.rate >= 0 }) {
-			return Found{Text: c.untold()}
+		if !slices.ContainsFunc(m.steps, func(s activity) bool { return s.rate >= 0 }) {
+			return Found{Text: c.whyNoPrimary()}
 		}
-		usual += m.usual()
+		usual += m.baselineRate()
 		for _, s := range m.steps {
 			step, least = max(step, s.to-s.from), min(least, s.to-s.from)
 		}
 	}
-	if usual*least < telling {
-		return Found{Text: "there were too few statements to measure an outage, and " + c.untold()}
+	if usual*least < minStatementsPerStep {
+		return Found{Text: "there were too few statements to measure an outage, and " + c.whyNoPrimary()}
 	}
 	var answered []span
 	for i := range c.Members {
 		m := &c.Members[i]
-		answered = append(answered, without([]span{{0, r.To}}, m.stood(r, max(m.usual()/10, usual/float64(20*len(c.Members)))))...)
+		answered = append(answered, without([]span{{0, r.To}}, m.stallPeriods(r, max(m.baselineRate()/10, usual/float64(20*len(c.Members)))))...)
 	}
-	stood, since, until := missing(answered, r.To)
+	stood, since, until := gaps(answered, r.To)
 	switch {
 	case stood == 0 && len(c.Members) > 1:
-		return Found{Text: c.untold()} // replicas may have answered
+		return Found{Text: c.whyNoPrimary()} // replicas may have answered
 	case stood == 0:
 		return Found{Seconds: &stood, Resolution: step, Text: "the cluster answered statements throughout, sampled every " + seconds(step)}
 	case until >= r.To:
@@ -336,8 +336,8 @@ func (c *Cluster) withoutAnswers(r *Report) Found {
 	return Found{Seconds: &stood, Resolution: step, Text: fmt.Sprintf("estimated from the statement rate, sampled every %s: almost no statements were answered from %s", seconds(step), r.at(since).UTC().Format(time.TimeOnly))}
 }
 
-// lost estimates the RPO from the replication lag of promoted replicas.
-func (c *Cluster) lost(r *Report) Found {
+// estimateDataLoss estimates the RPO from the replication lag of promoted replicas.
+func (c *Cluster) estimateDataLoss(r *Report) Found {
 	var all []Found
 	unheard := ""
 	for i := range c.Members {
@@ -348,7 +348,7 @@ func (c *Cluster) lost(r *Report) Found {
 		was := Role("")
 		for _, s := range m.Roles {
 			if s.Role == Primary && was == Replica && s.At > 0 {
-				all = append(all, c.behind(r, m, s))
+				all = append(all, c.lagAtPromotion(r, m, s))
 			}
 			if s.Role == Primary || s.Role == Replica {
 				was = s.Role
@@ -357,7 +357,7 @@ func (c *Cluster) lost(r *Report) Found {
 	}
 	switch {
 	case len(all) > 0:
-		return slices.MaxFunc(all, func(a, b Found) int { return cmp.Compare(a.most(), b.most()) })
+		return slices.MaxFunc(all, func(a, b Found) int { return cmp.Compare(a.sortKey(), b.sortKey()) })
 	case unheard != "":
 		return Found{Text: fmt.Sprintf("it is unknown whether %s was promoted", unheard)}
 	case c.primary(r, r.To) == "":
@@ -366,20 +366,20 @@ func (c *Cluster) lost(r *Report) Found {
 	return Found{Seconds: new(float64), Text: "no replica was promoted, so no data was lost in a failover"}
 }
 
-// most returns the value for comparisons. An unknown value is greater than any other.
-func (f *Found) most() float64 {
+// sortKey returns the value for comparisons. An unknown value is greater than any other.
+func (f *Found) sortKey() float64 {
 	if f.Seconds == nil {
 		return math.Inf(1)
 	}
 	return *f.Seconds
 }
 
-// behind returns the lag of a promoted replica at the time when the previous primary was last seen.
+// lagAtPromotion returns the lag of a promoted replica at the time when the previous primary was last seen.
 // Later values are misleading, because the reported lag keeps growing although nothing is written.
-func (c *Cluster) behind(r *Report, heir *Member, took RoleStep) Found {
+func (c *Cluster) lagAtPromotion(r *Report, heir *Member, took RoleStep) Found {
 	change := math.Inf(-1)
 	for i := range c.Members {
-		certain, _ := c.Members[i].reigns(r)
+		certain, _ := c.Members[i].primaryPeriods(r)
 		for _, s := range certain {
 			if &c.Members[i] != heir && s.from < took.At {
 				change = max(change, min(s.to, took.After))
@@ -389,7 +389,7 @@ func (c *Cluster) behind(r *Report, heir *Member, took RoleStep) Found {
 	if math.IsInf(change, -1) {
 		change = took.After
 	}
-	known := pace{lag: -1}
+	known := activity{lag: -1}
 	for _, s := range heir.steps {
 		if s.lag >= 0 && s.to <= change {
 			known = s
@@ -420,9 +420,9 @@ func without(all, cut []span) []span {
 	return all
 }
 
-// missing finds the gaps that no span covers between the start of the fault and end. It returns their
+// gaps finds the gaps that no span covers between the start of the fault and end. It returns their
 // total length, the start of the first and the end of the last.
-func missing(all []span, end float64) (sum, since, until float64) {
+func gaps(all []span, end float64) (sum, since, until float64) {
 	all = append(slices.Clone(all), span{end, end})
 	slices.SortFunc(all, func(a, b span) int { return cmp.Compare(a.from, b.from) })
 	at := 0.0

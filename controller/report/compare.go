@@ -30,7 +30,7 @@ func Table(all ...*Report) [][]string {
 		{"outcome", func(r *Report) string { return r.Verdict.Outcome }},
 		{"server", func(r *Report) string { return string(cmp.Or(r.Verdict.Server, ImpactUnknown)) }},
 		{"clients", func(r *Report) string { return string(cmp.Or(r.Verdict.Clients, ImpactUnknown)) }},
-		{"recovery", (*Report).slowest},
+		{"recovery", (*Report).worstRecovery},
 		{"recovery time (RTO)", func(r *Report) string { return r.worstOf(recoveryTime).value(r.Canary, "at most") }},
 		{"data-loss window (RPO)", func(r *Report) string { return r.worstOf(dataLoss).value(r.Canary, "about") }},
 		{"statements per second", func(r *Report) string { return r.worst(Rate, false) }},
@@ -59,7 +59,7 @@ func (r *Report) worst(f Figure, up bool) string {
 	if f == Errors && slices.ContainsFunc(r.Targets, func(t Target) bool { return t.ErrorsUnknown != "" }) {
 		return "unknown"
 	}
-	t := r.hardest(f, up)
+	t := r.mostAffected(f, up)
 	if t == nil {
 		return "not measured"
 	}
@@ -70,8 +70,8 @@ func (r *Report) worst(f Figure, up bool) string {
 	return text
 }
 
-// hardest returns the target on which a metric worsened most, or nil if it was not measured on any.
-func (r *Report) hardest(f Figure, up bool) *Target {
+// mostAffected returns the target on which a metric worsened most, or nil if it was not measured on any.
+func (r *Report) mostAffected(f Figure, up bool) *Target {
 	var worst *Target
 	hurt := 0.0
 	for i := range r.Targets {
@@ -103,7 +103,7 @@ func Beside(name, other string, one, two *Report) g.Node {
 		var both []curve
 		for i, r := range []*Report{one, two} {
 			own := curve{name: []string{name, other}[i], of: f}
-			if t := r.hardest(f, f != Rate); t != nil {
+			if t := r.mostAffected(f, f != Rate); t != nil {
 				own.steps = t.Steps
 			}
 			both = append(both, own)
@@ -114,12 +114,12 @@ func Beside(name, other string, one, two *Report) g.Node {
 		table("", []string{"", name, other}, g.Map(Table(one, two), func(line []string) g.Node {
 			return h.Tr(h.Th(g.Text(line[0])), cell(line[1]), cell(line[2]))
 		})),
-		drawings(all),
+		chartGrid(all),
 	}
 }
 
-// slowest describes the worst recovery among the targets.
-func (r *Report) slowest() string {
+// worstRecovery describes the worst recovery among the targets.
+func (r *Report) worstRecovery() string {
 	order := map[RecoveryState]int{Undisturbed: 1, Recovered: 2, Unknown: 3, NotYet: 4}
 	worst := Recovery{State: Unknown}
 	for i := range r.Targets {

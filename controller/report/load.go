@@ -89,7 +89,7 @@ func (t *Target) explainByLoad(f *Finding) bool {
 	return true
 }
 
-func gaveUp(t *Target, _ *Report) *Finding {
+func statementsAbandoned(t *Target, _ *Report) *Finding {
 	if max(t.During[Abandoned], t.After[Abandoned]) <= 1.5*t.Before[Abandoned] {
 		return nil
 	}

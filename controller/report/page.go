@@ -27,7 +27,7 @@ func Stylesheet() string { return style }
 // type, which would add megabytes to the controller's memory.
 func (r *Report) HTML(w io.Writer) error {
 	outcome := outcomes[r.Verdict.Outcome]
-	page := sheet(fmt.Sprintf("%s: %s", r.Name, outcome),
+	page := htmlDocument(fmt.Sprintf("%s: %s", r.Name, outcome),
 		h.Header(
 			h.Small(g.Textf("Chaos experiment in namespace %s", r.Namespace)),
 			h.H1(g.Text(r.Name)),
@@ -55,8 +55,8 @@ func (r *Report) HTML(w io.Writer) error {
 	return nil
 }
 
-// sheet returns a self-contained HTML document without scripts.
-func sheet(title string, body ...g.Node) g.Node {
+// htmlDocument returns a self-contained HTML document without scripts.
+func htmlDocument(title string, body ...g.Node) g.Node {
 	return h.Doctype(h.HTML(h.Lang("en"),
 		h.Head(
 			h.Meta(h.Charset("utf-8")),
@@ -168,7 +168,7 @@ func (r *Report) cluster(c Cluster) g.Node {
 		h.H2(g.Textf("Database cluster %s", c.Name)),
 		h.P(g.Text("Recovery time (RTO): "), h.B(g.Text(c.RecoveryTime.value(r.Canary, "at most"))), g.Textf("; %s.", c.RecoveryTime.Text)),
 		h.P(g.Text("Data-loss window (RPO): "), h.B(g.Text(c.DataLoss.value(r.Canary, "about"))), g.Textf("; %s.", c.DataLoss.Text)),
-		drawings(c.charts(r)),
+		chartGrid(c.charts(r)),
 	)
 }
 
@@ -199,7 +199,7 @@ func (r *Report) section(t Target) g.Node {
 		soft("%s%s on %s", role, cluster, t.Node),
 		h.P(h.B(g.Textf("Recovery: %s.", recoveryText(t.Recovery))), g.Textf(" The fault had %d hits%s. %s.", t.Hits, ended, after)),
 		message,
-		drawings(t.charts(r)),
+		chartGrid(t.charts(r)),
 		t.figures(),
 		Findings(t.Findings),
 		list("Changes on the node", t.Changes, func(s string) g.Node { return h.Code(g.Text(s)) }),
@@ -243,7 +243,7 @@ func (r *Report) after(t time.Time) string {
 	if r.Began.IsZero() {
 		return ""
 	}
-	return brief(float64(t.Sub(r.Began).Round(time.Second) / time.Second))
+	return formatOffset(float64(t.Sub(r.Began).Round(time.Second) / time.Second))
 }
 
 // list renders a bulleted list, or returns nil if there are no items.

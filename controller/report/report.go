@@ -24,8 +24,8 @@ const (
 	maxLines  = 8
 	maxText   = 400
 	maxGuards = v1alpha1.MaxGuards
-	// absurd is larger than any valid measurement, in any unit.
-	absurd = 1e18
+	// maxValue is larger than any valid measurement, in any unit.
+	maxValue = 1e18
 )
 
 // BackWithin is the time that databases have to recover after a fault, as the scenario templates state.
@@ -70,7 +70,7 @@ type Report struct {
 	// Missing lists the data that is unavailable, with the reasons.
 	Missing []string `json:"missing,omitempty"`
 
-	beside []Other
+	otherExperiments []Other
 	// conclusive means that the canary measured all targets until they had recovered.
 	conclusive bool
 	// impacts has the client impact of each target, followed by those of the other members.
@@ -171,7 +171,7 @@ type Memory struct {
 }
 
 // The baseline period is as long as the fault, within these limits.
-const least, longest = 2 * time.Minute, 10 * time.Minute
+const minBaseline, maxBaseline = 2 * time.Minute, 10 * time.Minute
 
 // Window returns the period that a report covers, or zero values if no fault started. after is how far
 // the period extends beyond the end of the fault.
@@ -181,7 +181,7 @@ func Window(e *v1alpha1.ChaosExperiment) (from, to time.Time, after time.Duratio
 		return time.Time{}, time.Time{}, 0
 	}
 	lasted := max(0, ended.Sub(began))
-	return began.Add(-min(max(lasted, least), longest)), ended.Add(Watched), Watched
+	return began.Add(-min(max(lasted, minBaseline), maxBaseline)), ended.Add(Watched), Watched
 }
 
 func timeOf(t *metav1.MicroTime) time.Time {
@@ -198,7 +198,7 @@ func New(e *v1alpha1.ChaosExperiment, now time.Time, beside []Other, remember fu
 	r := &Report{
 		Version: version, Namespace: e.Namespace, Name: e.Name, UID: string(e.UID), Made: now.UTC().Truncate(time.Second),
 		Plan: planOf(e), Scenario: e.Spec.Scenario.DeepCopy(), Phase: string(e.Status.Phase), Hits: e.Status.Hits,
-		Began: timeOf(e.Status.StartedAt), Ended: timeOf(e.Status.EndedAt), beside: beside, Canary: CanaryOf(e),
+		Began: timeOf(e.Status.StartedAt), Ended: timeOf(e.Status.EndedAt), otherExperiments: beside, Canary: CanaryOf(e),
 	}
 	r.conclusive = r.Canary != nil && !r.Canary.stillDown() && inconclusive(e) == ""
 	from, to, _ := Window(e)
@@ -211,8 +211,8 @@ func New(e *v1alpha1.ChaosExperiment, now time.Time, beside []Other, remember fu
 		if !from.IsZero() && x.StartedAt != nil {
 			m := remember(x)
 			m.moved = slices.ContainsFunc(others, func(o Bystander) bool { return o.replaces(x) })
-			r.take(&t, m)
-			r.join(x.Cluster, x.Pod, x.Node, m, t.Steps)
+			r.evaluateTarget(&t, m)
+			r.addMember(x.Cluster, x.Pod, x.Node, m, t.Steps)
 		}
 		if i >= maxCurves {
 			t.Steps = nil
@@ -222,9 +222,9 @@ func New(e *v1alpha1.ChaosExperiment, now time.Time, beside []Other, remember fu
 	for _, o := range others {
 		steps := r.steps(o.Memory)
 		r.impacts = append(r.impacts, r.observe(o.Pod, steps).ofBystander())
-		r.join(o.Cluster, o.Pod, o.Node, o.Memory, slices.DeleteFunc(steps, func(s Step) bool { return s.End() <= r.From }))
+		r.addMember(o.Cluster, o.Pod, o.Node, o.Memory, slices.DeleteFunc(steps, func(s Step) bool { return s.End() <= r.From }))
 	}
-	r.conclude()
+	r.estimateRecovery()
 	if n := len(r.Targets); n > maxCurves {
 		r.missing("Charts of %d targets: the report has charts for the first %d targets and averages for all targets", n-maxCurves, maxCurves)
 	}
@@ -245,8 +245,8 @@ func (r *Report) missing(format string, args ...any) {
 	r.Missing = append(r.Missing, clip(fmt.Sprintf(format, args...)))
 }
 
-// take evaluates the agent's history of a target and stores the results in t.
-func (r *Report) take(t *Target, m Memory) {
+// evaluateTarget evaluates the agent's history of a target and stores the results in t.
+func (r *Report) evaluateTarget(t *Target, m Memory) {
 	switch {
 	case m.Missing != "":
 		r.missing("Measurements of %s: %s", t.Pod, m.Missing)
@@ -270,14 +270,14 @@ func (r *Report) steps(m Memory) []Step {
 	var out []Step
 	for _, s := range m.Steps {
 		s.At = round(s.Start.Sub(r.Began).Seconds())
-		maps.DeleteFunc(s.Figures, func(_ Figure, v float64) bool { return !(v >= 0 && v < absurd) })
+		maps.DeleteFunc(s.Figures, func(_ Figure, v float64) bool { return !(v >= 0 && v < maxValue) })
 		out = append(out, s.Step)
 	}
 	slices.SortStableFunc(out, func(a, b Step) int { return int(a.At - b.At) })
 	if out = withAbsence(out); m.moved {
 		return out
 	}
-	return withLoss(out, r.To)
+	return withFinalAbsence(out, r.To)
 }
 
 // at converts seconds since the start of the fault to an absolute time.
@@ -353,7 +353,7 @@ func timeline(e *v1alpha1.ChaosExperiment, r *Report) []Event {
 		for _, m := range r.Clusters[i].Members {
 			for j, s := range m.Roles {
 				if j > 0 && s.At > r.From && s.At <= r.To {
-					add(r.at(s.At), "%s %s", m.Pod, s.Role.news())
+					add(r.at(s.At), "%s %s", m.Pod, s.Role.eventText())
 				}
 			}
 		}

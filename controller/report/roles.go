@@ -23,11 +23,11 @@ func (c *Cluster) charts(r *Report) []chart {
 	slices.SortStableFunc(shown, func(a, b Member) int { return cmp.Compare(a.Pod, b.Pod) })
 	a := axis{from: r.From, to: max(r.To, r.From+1), top: float64(len(shown))}
 	primary, replica := line{"primary", "a", ""}, line{"replica", "b", ""}
-	d := chart{Title: "Roles", Fault: coordinate(a.x(0)), Width: coordinate(max(2, a.x(r.Lasted)-a.x(0))), Along: a.along()}
-	var says []string
+	d := chart{Title: "Roles", Fault: coordinate(a.x(0)), Width: coordinate(max(2, a.x(r.Lasted)-a.x(0))), Along: a.timeTicks()}
+	var labels []string
 	for i, m := range shown {
 		row := coordinate(a.y(a.top - float64(i) - 0.5))
-		d.Up = append(d.Up, tick{row, ending(m.Pod)})
+		d.Up = append(d.Up, tick{row, shortPodName(m.Pod)})
 		for j, s := range m.Roles {
 			until := a.to
 			if j+1 < len(m.Roles) {
@@ -43,7 +43,7 @@ func (c *Cluster) charts(r *Report) []chart {
 			case Replica:
 				replica.Path += path
 			}
-			says = append(says, fmt.Sprintf("%s %s from %s", m.Pod, s.Role, brief(round(max(s.At, a.from)))))
+			labels = append(labels, fmt.Sprintf("%s %s from %s", m.Pod, s.Role, formatOffset(round(max(s.At, a.from)))))
 		}
 	}
 	for _, l := range []line{primary, replica} {
@@ -51,12 +51,12 @@ func (c *Cluster) charts(r *Report) []chart {
 			d.Lines = append(d.Lines, l)
 		}
 	}
-	d.Label = strings.Join(says, "; ")
+	d.Label = strings.Join(labels, "; ")
 	return []chart{d}
 }
 
-// ending shortens a pod name for an axis label. It keeps the end, where the names in a cluster differ.
-func ending(name string) string {
+// shortPodName shortens a pod name for an axis label. It keeps the end, where the names in a cluster differ.
+func shortPodName(name string) string {
 	const most = 8
 	n := utf8.RuneCountInString(name)
 	if n <= most {

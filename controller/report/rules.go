@@ -25,7 +25,7 @@ const (
 
 // rules run in this order. Each returns a finding about one target, or nil.
 var rules = []func(*Target, *Report) *Finding{
-	leftBehind, notBack, killed, restarted, stood, failing, gaveUp, unreadErrors, clientsHarmed, slower, behind, crowded, slowlyBack, untouched, unnoticed, fewer,
+	incompleteRollback, notRecovered, killed, restarted, statementsStalled, failing, statementsAbandoned, unreadErrors, clientsHarmed, slower, lagIncreased, connectionsIncreased, slowRecovery, faultHadNoHits, clientsUnaffected, rateDecreased,
 }
 
 func (t *Target) judge(r *Report) {
@@ -36,8 +36,8 @@ func (t *Target) judge(r *Report) {
 	}
 }
 
-// leftBehind detects an incomplete rollback.
-func leftBehind(t *Target, _ *Report) *Finding {
+// incompleteRollback detects an incomplete rollback.
+func incompleteRollback(t *Target, _ *Report) *Finding {
 	if len(t.Residue) == 0 {
 		return nil
 	}
@@ -45,7 +45,7 @@ func leftBehind(t *Target, _ *Report) *Finding {
 		"compare these settings with the intended configuration, and restore them manually before the next experiment"}
 }
 
-func notBack(t *Target, _ *Report) *Finding {
+func notRecovered(t *Target, _ *Report) *Finding {
 	if t.Recovery.State != NotYet {
 		return nil
 	}
@@ -96,8 +96,8 @@ func restarted(t *Target, _ *Report) *Finding {
 	return f
 }
 
-// stood detects a period in which the instance answered almost no statements.
-func stood(t *Target, r *Report) *Finding {
+// statementsStalled detects a period in which the instance answered almost no statements.
+func statementsStalled(t *Target, r *Report) *Finding {
 	before, still := t.baselineRate(r), 0.0
 	for _, s := range t.since(0) {
 		if rate, known := s.Figures[Rate]; known && rate < before/10 {
@@ -158,7 +158,7 @@ var waits = map[Figure][2]string{
 	Waiting + "client":    {"waiting for clients to read results", "check the network to the clients, and how the clients handle large results"},
 }
 
-func behind(t *Target, _ *Report) *Finding {
+func lagIncreased(t *Target, _ *Report) *Finding {
 	if t.During[Lag] <= t.Before[Lag]+1 && t.After[Lag] <= t.Before[Lag]+1 {
 		return nil
 	}
@@ -166,7 +166,7 @@ func behind(t *Target, _ *Report) *Finding {
 		"check that clients do not read from stale replicas, and that the data loss of a failover at this lag is acceptable"}
 }
 
-func crowded(t *Target, _ *Report) *Finding {
+func connectionsIncreased(t *Target, _ *Report) *Finding {
 	before, most := t.Before[Connections], max(t.During[Connections], t.After[Connections])
 	if before < 1 || most < 2*before || most < before+10 {
 		return nil
@@ -174,7 +174,7 @@ func crowded(t *Target, _ *Report) *Finding {
 	return &Finding{notice, "Clients opened more connections", t.changed(Connections), "limit the size of the connection pools. Each additional connection slows an overloaded database further"}
 }
 
-func slowlyBack(t *Target, _ *Report) *Finding {
+func slowRecovery(t *Target, _ *Report) *Finding {
 	if t.Recovery.State != Recovered || t.Recovery.Seconds <= 15 {
 		return nil
 	}
@@ -182,14 +182,14 @@ func slowlyBack(t *Target, _ *Report) *Finding {
 		"check in the charts which metric recovered last. Common causes are a backlog of statements, cold caches and pools that reconnect slowly"}
 }
 
-// missed reports whether the fault is known to have had no hits. The count is unknown if the agent
+// hadNoHits reports whether the fault is known to have had no hits. The count is unknown if the agent
 // restarted or stopped responding.
-func (t *Target) missed() bool {
+func (t *Target) hadNoHits() bool {
 	return t.Hits == 0 && t.Reason != "agent restarted" && t.Reason != "agent silent"
 }
 
-func untouched(t *Target, _ *Report) *Finding {
-	if !t.missed() {
+func faultHadNoHits(t *Target, _ *Report) *Finding {
+	if !t.hadNoHits() {
 		return nil
 	}
 	return &Finding{warning, "The fault had no hits", []string{"the kernel never applied the fault"},
@@ -205,16 +205,16 @@ func clientsHarmed(t *Target, _ *Report) *Finding {
 		"check the application's latency and errors for this period. Server-side metrics do not show this effect"}
 }
 
-func unnoticed(t *Target, _ *Report) *Finding {
+func clientsUnaffected(t *Target, _ *Report) *Finding {
 	if t.Hits == 0 || t.During[Rate] == 0 || t.Recovery.State != Undisturbed || t.Clients != Unaffected || t.ErrorsUnknown != "" {
 		return nil
 	}
 	return &Finding{notice, "Clients of this instance were not affected", t.changed(Rate, P99, Errors, RoundTrip), "no action is needed if you expected this result. Otherwise, increase the intensity or duration of the fault"}
 }
 
-// fewer detects a lower statement rate after the fault. This is only a notice, because clients determine
+// rateDecreased detects a lower statement rate after the fault. This is only a notice, because clients determine
 // the load.
-func fewer(t *Target, r *Report) *Finding {
+func rateDecreased(t *Target, r *Report) *Finding {
 	share, known := t.share(r)
 	if !known || share >= 0.5 || t.Recovery.State == NotYet || t.Recovery.State == Unknown {
 		return nil
@@ -283,7 +283,7 @@ func verdict(e *v1alpha1.ChaosExperiment, r *Report) Verdict {
 	count := map[RecoveryState]int{}
 	longest, missed := 0.0, 0
 	for i := range r.Targets {
-		if r.Targets[i].missed() {
+		if r.Targets[i].hadNoHits() {
 			missed++
 		}
 		x := r.Targets[i].Recovery

@@ -46,7 +46,7 @@ func dataLoss(c *Cluster) *Found     { return &c.DataLoss }
 func (r *Report) worstOf(objective func(*Cluster) *Found) *Found {
 	worst := &Found{}
 	for i := range r.Clusters {
-		if f := objective(&r.Clusters[i]); i == 0 || f.most() > worst.most() {
+		if f := objective(&r.Clusters[i]); i == 0 || f.sortKey() > worst.sortKey() {
 			worst = f
 		}
 	}

@@ -44,8 +44,8 @@ func figureTitle(f Figure) string {
 	return string(f)
 }
 
-// news describes a change to this role for the timeline.
-func (r Role) news() string {
+// eventText describes a change to this role for the timeline.
+func (r Role) eventText() string {
 	switch r {
 	case Primary:
 		return "reported the primary role"

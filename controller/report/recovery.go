@@ -22,7 +22,7 @@ func withAbsence(steps []Step) []Step {
 	var out []Step
 	for i, s := range steps {
 		if i > 0 && s.At > 0 && s.At-steps[i-1].End() > longStep.Seconds() {
-			gone := away(steps[i-1].End(), s.At, &s)
+			gone := absentStep(steps[i-1].End(), s.At, &s)
 			gone.Restarts, s.Restarts = s.Restarts, 0
 			out = append(out, gone)
 		}
@@ -31,17 +31,17 @@ func withAbsence(steps []Step) []Step {
 	return out
 }
 
-// withLoss appends an absent step if the instance had not returned by the end of the report.
-func withLoss(steps []Step, to float64) []Step {
+// withFinalAbsence appends an absent step if the instance had not returned by the end of the report.
+func withFinalAbsence(steps []Step, to float64) []Step {
 	if n := len(steps); n > 0 && to-steps[n-1].End() > goneAfter.Seconds() {
-		return append(steps, away(steps[n-1].End(), to, &steps[n-1]))
+		return append(steps, absentStep(steps[n-1].End(), to, &steps[n-1]))
 	}
 	return steps
 }
 
-// away returns a step in which the instance was absent. Its statement rate is zero if other has a rate,
+// absentStep returns a step in which the instance was absent. Its statement rate is zero if other has a rate,
 // and unknown otherwise.
-func away(from, to float64, other *Step) Step {
+func absentStep(from, to float64, other *Step) Step {
 	from = max(0, from)
 	s := Step{At: round(from), Seconds: round(to - from), Figures: Figures{}, Away: true}
 	if _, measured := other.Figures[Rate]; measured {
@@ -122,14 +122,14 @@ func (t *Target) recovered(r *Report, m *Memory, n normal, steps []Step) Recover
 	}
 	found := recovery(n, steps, r.Lasted)
 	if found.State == NotYet {
-		n.asked = r.Lasted
+		n.rateUntil = r.Lasted
 		found = recovery(n, steps, r.Lasted)
 	}
 	back := found.State == Undisturbed || found.State == Recovered
 	switch {
 	case last.Role == Silent && since > 0 && r.To-since >= longStep.Seconds() && !m.moved:
 		t.NotBack = "the server stopped responding to the agent on its node"
-	case back && last.Role == Untold && n.rate > 0 && mute(steps, r.Lasted):
+	case back && last.Role == Untold && n.rate > 0 && answersNothing(steps, r.Lasted):
 		t.NotBack = "clients were connected, but no statement was answered after the fault"
 	case back && demoted:
 		return Recovery{Recovered, round(max(found.Seconds, since-r.Lasted))}
@@ -140,8 +140,8 @@ func (t *Target) recovered(r *Report, m *Memory, n normal, steps []Step) Recover
 	return found
 }
 
-// mute reports whether clients are connected but no statement was answered after the fault ended.
-func mute(steps []Step, lasted float64) bool {
+// answersNothing reports whether clients are connected but no statement was answered after the fault ended.
+func answersNothing(steps []Step, lasted float64) bool {
 	answered := func(s Step) bool { return s.At >= lasted && s.Figures[Rate] > 0 }
 	return !slices.ContainsFunc(steps, answered) && steps[len(steps)-1].Figures[Connections] > 0
 }
@@ -180,15 +180,15 @@ func significant(v float64) float64 {
 
 // normal is the normal range of an instance's metrics, derived from the time before the fault.
 type normal struct {
-	// rate is the minimum statements per second, or 0 for no minimum. The next field has the maximum of
+	// rate is the minimum statements per second, or 0 for no minimum. limits has the maximum of
 	// each other metric.
-	rate float64
-	most Figures
+	rate   float64
+	limits Figures
 	// failing is the share of statements that failed. work roughly estimates the number of concurrent
 	// statements.
 	failing, work float64
-	// asked is the time until which the minimum rate applies.
-	asked float64
+	// rateUntil is the time until which the minimum rate applies.
+	rateUntil float64
 	// changed is when the instance's role changed. After that, its rate and latency are not comparable
 	// with the baseline.
 	changed float64
@@ -196,7 +196,7 @@ type normal struct {
 
 // normalOf derives the normal range from the baseline steps, with a margin for normal variation.
 func normalOf(before []Step) normal {
-	n := normal{most: Figures{}, asked: math.Inf(1), changed: math.Inf(1)}
+	n := normal{limits: Figures{}, rateUntil: math.Inf(1), changed: math.Inf(1)}
 	mean := average(before)
 	// Below one statement per second, a step without statements is normal.
 	if rate := baselineRate(before, mean[Rate]); rate >= 1 {
@@ -209,20 +209,20 @@ func normalOf(before []Step) normal {
 			times, plus float64
 		}{{P99, 1.5, 0.001}, {Errors, 1.5, 0.1}, {Lag, 1, 1}} {
 			if v, ok := s.Figures.Least(rule.figure); ok {
-				n.most[rule.figure] = max(n.most[rule.figure], v*rule.times+rule.plus)
+				n.limits[rule.figure] = max(n.limits[rule.figure], v*rule.times+rule.plus)
 			}
 		}
 	}
 	return n
 }
 
-func (n normal) holds(s *Step) bool {
+func (n normal) contains(s *Step) bool {
 	rate, timed := s.Figures[Rate]
 	other := s.End() > n.changed
-	if s.Restarts > 0 || s.Away || timed && rate < n.rate && s.At < n.asked && !other {
+	if s.Restarts > 0 || s.Away || timed && rate < n.rate && s.At < n.rateUntil && !other {
 		return false
 	}
-	for f, most := range n.most {
+	for f, most := range n.limits {
 		v, ok := s.Figures.Least(f)
 		switch {
 		case !ok || v <= most:
@@ -242,7 +242,7 @@ func (n normal) holds(s *Step) bool {
 func recovery(n normal, steps []Step, lasted float64) Recovery {
 	end := len(steps) - 1
 	gone := end >= 0 && steps[end].Away // an absent instance needs no baseline
-	if end < 0 || !gone && (n.rate == 0 && len(n.most) == 0 || steps[end].At < lasted) {
+	if end < 0 || !gone && (n.rate == 0 && len(n.limits) == 0 || steps[end].At < lasted) {
 		return Recovery{State: Unknown} // no baseline, or no measurement after the fault
 	}
 	// An instance that is normal in the first step after BackWithin has recovered. Later steps are
@@ -253,12 +253,12 @@ func recovery(n normal, steps []Step, lasted float64) Recovery {
 	}
 	// Ignore a single abnormal step at the end if the previous one was normal, because every workload
 	// has outliers.
-	if end > 0 && steps[end-1].At >= lasted && n.holds(&steps[end-1]) && !gone && steps[end].Restarts == 0 {
+	if end > 0 && steps[end-1].At >= lasted && n.contains(&steps[end-1]) && !gone && steps[end].Restarts == 0 {
 		steps = steps[:end]
 	}
 	last := -1
 	for i := range steps {
-		if !n.holds(&steps[i]) {
+		if !n.contains(&steps[i]) {
 			last = i
 		}
 	}

@@ -86,7 +86,7 @@ func NewDrill(w *v1alpha1.ChaosWorkflow, now time.Time, find func(name string) *
 }
 
 func (d *Drill) add(w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep, find func(string) *v1alpha1.ChaosExperiment) {
-	x := DrillStep{Name: step.Name, Does: does(step)}
+	x := DrillStep{Name: step.Name, Does: describeStep(step)}
 	for i := range w.Status.Steps {
 		s := &w.Status.Steps[i]
 		if s.Name != step.Name {
@@ -106,8 +106,8 @@ func (d *Drill) add(w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep, find
 	d.Steps = append(d.Steps, x)
 }
 
-// does describes the action of a step.
-func does(s *v1alpha1.WorkflowStep) string {
+// describeStep describes the action of a step.
+func describeStep(s *v1alpha1.WorkflowStep) string {
 	switch {
 	case len(s.Run) > 0:
 		return "runs " + strings.Join(s.Run, ", ")
@@ -175,7 +175,7 @@ func (d *Drill) HTML(w io.Writer) error {
 	if !d.Began.IsZero() {
 		took = pair("Duration", g.Text(between(d.Began, d.Ended)+" from "), moment(d.Began, time.RFC3339))
 	}
-	page := sheet(d.Name+": "+d.Phase,
+	page := htmlDocument(d.Name+": "+d.Phase,
 		h.Header(
 			h.Small(g.Textf("Chaos workflow in namespace %s", d.Namespace)),
 			h.H1(g.Text(d.Name)),
@@ -209,22 +209,22 @@ func (s DrillStep) row() g.Node {
 	if s.State != "" {
 		state, at = strings.ToLower(s.State), moment(s.Began, time.TimeOnly)
 	}
-	says := ""
+	message := ""
 	if s.ApprovedBy != "" {
-		says = ", approved by " + s.ApprovedBy
+		message = ", approved by " + s.ApprovedBy
 	}
 	if s.Text != "" {
-		says += ": " + s.Text
+		message += ": " + s.Text
 	}
-	return h.Tr(h.Td(at), cell(between(s.Began, s.Ended)), h.Td(h.B(g.Text(s.Name)), g.Textf(" %s; %s%s", s.Does, state, says)))
+	return h.Tr(h.Td(at), cell(between(s.Began, s.Ended)), h.Td(h.B(g.Text(s.Name)), g.Textf(" %s; %s%s", s.Does, state, message)))
 }
 
 // section renders the summary of an experiment and the location of its full report.
 func (x DrillExperiment) section(namespace, step string) g.Node {
-	verdict, says := x.Phase, x.Text
+	verdict, message := x.Phase, x.Text
 	var objectives, proves, own g.Node
 	if v := x.Verdict; v != nil {
-		verdict, says = string(v.Outcome), v.Message
+		verdict, message = string(v.Outcome), v.Message
 		found := func(title string, d *v1alpha1.Duration, measured bool) g.Node {
 			if d == nil {
 				return pair(title, g.Text("unknown"))
@@ -256,7 +256,7 @@ func (x DrillExperiment) section(namespace, step string) g.Node {
 	return h.Section(
 		h.H2(g.Text(x.Name)),
 		soft("step %s", step),
-		h.P(h.B(g.Textf("%s.", verdict)), g.Textf(" %s", says)),
+		h.P(h.B(g.Textf("%s.", verdict)), g.Textf(" %s", message)),
 		h.Dl(
 			proves,
 			pair("Fault", g.Text(x.Fault)),

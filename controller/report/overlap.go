@@ -20,7 +20,7 @@ func Reach(e *v1alpha1.ChaosExperiment, beside []Other) time.Time {
 	began := timeOf(e.Status.StartedAt)
 	for _, o := range beside {
 		if !from.IsZero() && o.From.Before(began) && o.To.Add(BackWithin).After(from) {
-			return began.Add(-longest)
+			return began.Add(-maxBaseline)
 		}
 	}
 	return from
@@ -29,7 +29,7 @@ func Reach(e *v1alpha1.ChaosExperiment, beside []Other) time.Time {
 // quiet reports whether a step overlaps neither another experiment nor the recovery period after it.
 func (r *Report) quiet(s *Step) bool {
 	from, to := r.at(s.At), r.at(s.End())
-	for _, o := range r.beside {
+	for _, o := range r.otherExperiments {
 		if o.From.Before(to) && o.To.Add(BackWithin).After(from) {
 			return false
 		}
@@ -41,9 +41,9 @@ func (r *Report) quiet(s *Step) bool {
 // started after this one had ended, or one that left the databases less than BackWithin to recover.
 func (r *Report) cutShort() *Other {
 	end := r.at(r.To)
-	for i, o := range r.beside {
+	for i, o := range r.otherExperiments {
 		if o.From.Before(end) && o.To.After(r.Ended) && (o.From.After(r.Ended) || o.To.Add(BackWithin).After(end)) {
-			return &r.beside[i]
+			return &r.otherExperiments[i]
 		}
 	}
 	return nil
