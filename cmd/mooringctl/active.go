@@ -51,7 +51,7 @@ func yesNo(b *bool) string {
 func probes(a *agentpb.Active) string {
 	var words []string
 	for _, p := range a.GetProbes() {
-		words = append(words, p.GetKind()+" "+short(p.GetTook().AsDuration()))
+		words = append(words, p.GetKind()+" "+shortDuration(p.GetTook().AsDuration()))
 	}
 	return strings.Join(words, ", ")
 }

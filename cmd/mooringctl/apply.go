@@ -22,17 +22,17 @@ import (
 
 // apply sends one request and prints the result.
 func (c *client) apply(ctx context.Context, r *agentpb.ApplyRequest) error {
-	return c.once(ctx, func(ctx context.Context, a agentpb.AgentClient) error {
+	return c.callWithTimeout(ctx, func(ctx context.Context, a agentpb.AgentClient) error {
 		reply, err := a.Apply(ctx, r)
 		if err != nil {
 			return err
 		}
-		return c.answer(r, reply)
+		return c.printResult(r, reply)
 	})
 }
 
-// answer prints the reply to a request in the selected output format.
-func (c *client) answer(r *agentpb.ApplyRequest, reply *agentpb.ApplyReply) error {
+// printResult prints the reply to a request in the selected output format.
+func (c *client) printResult(r *agentpb.ApplyRequest, reply *agentpb.ApplyReply) error {
 	if c.format == "json" {
 		return c.json(reply)
 	}
@@ -93,7 +93,7 @@ func (c *client) pinCommand() *cobra.Command {
 			"  mooringctl pin orders-db              # the policy chooses\n" +
 			"  mooringctl pin ledger-db --policy minimal-nodes\n" +
 			"  mooringctl pin orders-db --node all   # remove the pin",
-		Args: exactly("INSTANCE"),
+		Args: exactArgs("INSTANCE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			p := &agentpb.Placement{Policy: policy, Cores: cores}
 			switch n, err := strconv.ParseInt(node, 10, 32); {
@@ -138,7 +138,7 @@ func (c *client) resizeCommand() *cobra.Command {
 			"limits.",
 		Example: "  mooringctl resize orders-db --cpu 2 --memory 8Gi\n  mooringctl resize orders-db --cpu 1500m\n" +
 			"  mooringctl resize orders-db --memory 4Gi --cache   # also resize the buffer pool\n  mooringctl resize orders-db --cpu-burst 50%",
-		Args: exactly("INSTANCE"),
+		Args: exactArgs("INSTANCE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s := &agentpb.Size{}
 			if cmd.Flags().Changed("cpu-burst") {
@@ -176,7 +176,7 @@ func (c *client) resizeCommand() *cobra.Command {
 				s.MemoryBytes = &b
 			}
 			if s.CpuMillicores == nil && s.MemoryBytes == nil {
-				return c.takeUp(cmd.Context(), args[0])
+				return c.watchLatestResize(cmd.Context(), args[0])
 			}
 			r := &agentpb.ApplyRequest{
 				Uid: newUID("resize"), Instance: args[0], DryRun: dry, Force: force, Raw: raw, AboveRed: aboveRed,
@@ -197,7 +197,7 @@ func (c *client) resizeCommand() *cobra.Command {
 				z.Timeout = durationpb.New(within)
 			}
 			r.Desired = &agentpb.ApplyRequest_Resize{Resize: z}
-			if err := watchedBy(z, soak); err != nil {
+			if err := setSoak(z, soak); err != nil {
 				return err
 			}
 			return c.resize(cmd.Context(), r)
@@ -243,8 +243,8 @@ func (c *client) faultCommand() *cobra.Command {
 	return cmd
 }
 
-// oneShotWithin is the default deadline for injecting a one-shot fault.
-const oneShotWithin = 10 * time.Second
+// oneShotDeadline is the default deadline for injecting a one-shot fault.
+const oneShotDeadline = 10 * time.Second
 
 func (c *client) faultStartCommand() *cobra.Command {
 	var duration time.Duration
@@ -259,19 +259,19 @@ func (c *client) faultStartCommand() *cobra.Command {
 			"A fault that cannot be rolled back finishes immediately and needs no duration. A fault that ends\n" +
 			"with its container is not injected again after a container restart. For that, run an experiment with\n" +
 			"`kubectl mooring chaos run --on-container-restart resume`.\n\n" +
-			kinds(),
+			kindsHelp(),
 		Example: "  mooringctl fault start net-delay orders-db --duration 10s --set delay=100ms",
-		Args:    exactly("KIND", "INSTANCE"),
+		Args:    exactArgs("KIND", "INSTANCE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !cmd.Flags().Changed("duration") && !recoverable(args[0]) {
-				duration = oneShotWithin
+				duration = oneShotDeadline
 			} else if !cmd.Flags().Changed("duration") {
 				return errors.New("--duration is required, such as --duration 10s")
 			}
 			if duration <= 0 {
 				return fmt.Errorf("--duration %v must be greater than zero", duration)
 			}
-			p, err := pairs(set)
+			p, err := parseParams(set)
 			if err != nil {
 				return err
 			}
@@ -308,8 +308,8 @@ func (c *client) faultListCommand() *cobra.Command {
 	}
 }
 
-// kinds lists the faults and their parameters for --help.
-func kinds() string {
+// kindsHelp lists the faults and their parameters for --help.
+func kindsHelp() string {
 	var b strings.Builder
 	b.WriteString("Kinds:\n")
 	for _, k := range chaos.Kinds() {
@@ -328,8 +328,8 @@ func kinds() string {
 	return b.String()
 }
 
-// pairs splits NAME=VALUE arguments.
-func pairs(set []string) (map[string]string, error) {
+// parseParams splits NAME=VALUE arguments.
+func parseParams(set []string) (map[string]string, error) {
 	m := map[string]string{}
 	for _, s := range set {
 		k, v, ok := strings.Cut(s, "=")
@@ -344,8 +344,8 @@ func pairs(set []string) (map[string]string, error) {
 	return m, nil
 }
 
-// exactly requires one argument for each name. Its error names the missing argument.
-func exactly(names ...string) cobra.PositionalArgs {
+// exactArgs requires one argument for each name. Its error names the missing argument.
+func exactArgs(names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) < len(names) {
 			return fmt.Errorf("%s: missing argument %s", cmd.Name(), names[len(args)])

@@ -11,8 +11,8 @@ import (
 	"github.com/mooring-dev/mooring/chaos"
 )
 
-// answerWithin is how long a shell waits for the agent when it completes a name.
-const answerWithin = time.Second
+// completionTimeout is how long a shell waits for the agent when it completes a name.
+const completionTimeout = time.Second
 
 // completions maps command paths to one completion function per argument.
 func (c *client) completions() map[string][]func(context.Context) []string {
@@ -46,7 +46,7 @@ func (c *client) complete(root *cobra.Command) {
 
 // instanceNames returns the names of this node's instances, with IDs in place of ambiguous names.
 func (c *client) instanceNames(ctx context.Context) []string {
-	return uniqueNames(c.glance(ctx).GetInstances())
+	return uniqueNames(c.quickStatus(ctx).GetInstances())
 }
 
 // uniqueNames returns the name of each instance, or its ID if the name is ambiguous.
@@ -69,7 +69,7 @@ func uniqueNames(all []*agentpb.Instance) []string {
 // faultNames returns the UIDs of the faults that have not ended.
 func (c *client) faultNames(ctx context.Context) []string {
 	var names []string
-	for _, f := range c.glance(ctx).GetFaults() {
+	for _, f := range c.quickStatus(ctx).GetFaults() {
 		if f.GetPhase() != "ended" {
 			names = append(names, f.GetUid())
 		}
@@ -77,9 +77,9 @@ func (c *client) faultNames(ctx context.Context) []string {
 	return names
 }
 
-// glance returns the agent's status, or nil if the agent does not respond within the completion timeout.
-func (c *client) glance(ctx context.Context) (s *agentpb.StatusReply) {
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+// quickStatus returns the agent's status, or nil if the agent does not respond within the completion timeout.
+func (c *client) quickStatus(ctx context.Context) (s *agentpb.StatusReply) {
+	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
 	defer cancel()
 	_ = c.call(ctx, func(ctx context.Context, a agentpb.AgentClient) (err error) {
 		s, err = a.Status(ctx, &agentpb.StatusRequest{})

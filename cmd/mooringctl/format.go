@@ -39,8 +39,8 @@ func cpu(m int64) string {
 	return fmt.Sprintf("%dm", m)
 }
 
-// confinedTo returns the NUMA nodes that an instance is pinned to. The set is empty if it is not pinned.
-func confinedTo(i *agentpb.Instance) numa.CPUSet {
+// pinnedNodes returns the NUMA nodes that an instance is pinned to. The set is empty if it is not pinned.
+func pinnedNodes(i *agentpb.Instance) numa.CPUSet {
 	if i.NumaNode != nil {
 		return numa.NewCPUSet(int(i.GetNumaNode()))
 	}
@@ -51,7 +51,7 @@ func confinedTo(i *agentpb.Instance) numa.CPUSet {
 	return nodes
 }
 
-func numaNode(i *agentpb.Instance) string { return cmp.Or(confinedTo(i).String(), "any") }
+func numaNode(i *agentpb.Instance) string { return cmp.Or(pinnedNodes(i).String(), "any") }
 
 func share(i *agentpb.Instance) string {
 	if i.LocalShare == nil {
@@ -60,8 +60,8 @@ func share(i *agentpb.Instance) string {
 	return fmt.Sprintf("%.1f%%", 100*i.GetLocalShare())
 }
 
-// short rounds a duration for display.
-func short(d time.Duration) string {
+// shortDuration rounds a duration for display.
+func shortDuration(d time.Duration) string {
 	switch {
 	case d >= time.Second:
 		return d.Round(time.Millisecond).String()

@@ -86,28 +86,28 @@ func execute(cmd *cobra.Command, name string, args []string, stderr io.Writer) i
 	case err == nil:
 		return 0
 	case errors.As(err, &failed):
-		fmt.Fprintf(stderr, "%s: %s\n", name, says(failed))
+		fmt.Fprintf(stderr, "%s: %s\n", name, errorText(failed))
 		if failed.code == codes.InvalidArgument {
 			return 2
 		}
 		return 1
 	case errors.As(err, &local):
-		fmt.Fprintf(stderr, "%s: %s\n", name, says(local))
+		fmt.Fprintf(stderr, "%s: %s\n", name, errorText(local))
 		return 1
 	case errors.As(err, &cluster):
-		fmt.Fprintf(stderr, "%s: %s\n", name, says(err))
+		fmt.Fprintf(stderr, "%s: %s\n", name, errorText(err))
 		return cluster.ExitStatus()
 	}
 	if errors.Is(err, context.Canceled) {
 		fmt.Fprintf(stderr, "%s: interrupted\n", name)
 		return 1
 	}
-	fmt.Fprintf(stderr, "%s: %s\nrun `%s --help` for usage\n", name, says(err), ran.CommandPath())
+	fmt.Fprintf(stderr, "%s: %s\nrun `%s --help` for usage\n", name, errorText(err), ran.CommandPath())
 	return 2
 }
 
-// says returns an error message without control characters, because it can contain untrusted text.
-func says(err error) string { return screen.CleanLines(err.Error()) }
+// errorText returns an error message without control characters, because it can contain untrusted text.
+func errorText(err error) string { return screen.CleanLines(err.Error()) }
 
 // agentError is an error that came from the agent or from reaching it.
 type agentError struct {
@@ -161,7 +161,7 @@ func (c *client) call(ctx context.Context, f func(context.Context, agentpb.Agent
 	}
 	options := []grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())}
 	if c.format != "json" { // JSON output escapes control characters itself
-		options = append(options, grpc.WithDefaultCallOptions(grpc.ForceCodec(harmless{})))
+		options = append(options, grpc.WithDefaultCallOptions(grpc.ForceCodec(sanitizingCodec{})))
 	}
 	conn, err := grpc.NewClient("unix:"+c.socket, options...)
 	if err != nil {
@@ -187,8 +187,8 @@ func (c *client) call(ctx context.Context, f func(context.Context, agentpb.Agent
 	return err
 }
 
-// once is like call, but applies --timeout.
-func (c *client) once(ctx context.Context, f func(context.Context, agentpb.AgentClient) error) error {
+// callWithTimeout is like call, but applies --timeout.
+func (c *client) callWithTimeout(ctx context.Context, f func(context.Context, agentpb.AgentClient) error) error {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
 	return c.call(ctx, f)

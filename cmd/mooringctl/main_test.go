@@ -190,7 +190,7 @@ func TestRequestsCarryWhatWasTyped(t *testing.T) {
 	require.Equal(t, map[string]string{"delay": "100ms"}, r.GetFault().GetParams())
 	require.Equal(t, 10*time.Second, r.GetFault().GetDuration().AsDuration())
 	require.True(t, r.GetFault().GetNotAfter().AsTime().After(time.Now().Add(10*time.Second)))
-	require.Equal(t, oneShotWithin, last("fault start process-kill orders").GetFault().GetDuration().AsDuration())
+	require.Equal(t, oneShotDeadline, last("fault start process-kill orders").GetFault().GetDuration().AsDuration())
 	first, second := last("pin orders"), last("pin orders")
 	require.NotEqual(t, first.GetUid(), second.GetUid())
 	r = last("fault stop f1")

@@ -75,9 +75,9 @@ func (c *client) numaCommand() *cobra.Command {
 		Example: "  mooringctl numa\n  mooringctl numa orders-db",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.once(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error {
+			return c.callWithTimeout(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error {
 				if len(args) > 0 {
-					return c.where(ctx, a, args[0])
+					return c.printMemoryDistribution(ctx, a, args[0])
 				}
 				s, err := a.Status(ctx, &agentpb.StatusRequest{})
 				if err != nil {
@@ -96,8 +96,8 @@ func (c *client) numaCommand() *cobra.Command {
 	}
 }
 
-// where prints the distribution of an instance's memory across NUMA nodes.
-func (c *client) where(ctx context.Context, a agentpb.AgentClient, instance string) error {
+// printMemoryDistribution prints the distribution of an instance's memory across NUMA nodes.
+func (c *client) printMemoryDistribution(ctx context.Context, a agentpb.AgentClient, instance string) error {
 	r, err := a.Where(ctx, &agentpb.WhereRequest{Instance: instance})
 	if err != nil {
 		return err
@@ -133,7 +133,7 @@ func viewNodes(s *agentpb.StatusReply) ([]numaNodeView, error) {
 		}
 		v.StrandedMillicores, v.StrandedBytes = numa.Stranded(v.RoomMillicores, v.RoomBytes)
 		for _, i := range s.GetInstances() {
-			on := confinedTo(i)
+			on := pinnedNodes(i)
 			here := on.Contains(int(n.GetId()))
 			r := i.GetResources()
 			bytes := r.GetNodeBytes()[n.GetId()]
@@ -157,7 +157,7 @@ func viewNodes(s *agentpb.StatusReply) ([]numaNodeView, error) {
 func (c *client) printNodes(nodes []numaNodeView) error {
 	for _, n := range nodes {
 		others := max(0, n.TotalBytes-n.FreeBytes-n.InstanceBytes)
-		fmt.Fprintf(c.out, "NUMA node %d, CPUs %s%s\n", n.ID, n.CPUs, n.parts())
+		fmt.Fprintf(c.out, "NUMA node %d, CPUs %s%s\n", n.ID, n.CPUs, n.topologyText())
 		fmt.Fprintf(c.out, "  CPU     [%s] %s of %s CPUs allocated\n", bar(n.CPUMillicores, n.SetAsideMillicores, 0), cores(n.SetAsideMillicores), cores(n.CPUMillicores))
 		fmt.Fprintf(c.out, "  memory  [%s] %s instances (#), %s other processes and cache (+), %s free of %s\n",
 			bar(n.TotalBytes, n.InstanceBytes, others), size(n.InstanceBytes), size(others), size(n.FreeBytes), size(n.TotalBytes))
@@ -179,8 +179,8 @@ func (c *client) printNodes(nodes []numaNodeView) error {
 	return nil
 }
 
-// parts formats the node's cores, caches, reserved CPUs and network interfaces.
-func (n *numaNodeView) parts() string {
+// topologyText formats the node's cores, caches, reserved CPUs and network interfaces.
+func (n *numaNodeView) topologyText() string {
 	if n.Cores == 0 {
 		return ""
 	}

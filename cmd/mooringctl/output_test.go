@@ -46,7 +46,7 @@ func TestExplainNeedsNoArgumentWithOneInstance(t *testing.T) {
 
 func TestRollbackReasonIsPrintedOnce(t *testing.T) {
 	var out bytes.Buffer
-	f := follower{out: &out, lines: true}
+	f := stepPrinter{out: &out, lines: true}
 	end := &agentpb.Resizing{State: "RolledBack", Step: "p99: 3x baseline; it has CPU 2 again"}
 	require.Equal(t, end.GetStep(), f.outcome(end), "the reason has not been printed yet")
 	f.print(&agentpb.Resizing{State: "RollingBack", Step: "restoring CPU 2: p99: 3x baseline"})

@@ -24,7 +24,7 @@ func (c *client) planCommand() *cobra.Command {
 			"moves one at a time with `mooringctl pin`, and run plan again after each.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return c.once(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error {
+			return c.callWithTimeout(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error {
 				r, err := a.Plan(ctx, &agentpb.PlanRequest{})
 				if err != nil {
 					return err
@@ -44,7 +44,7 @@ func (c *client) printPlan(moves []*agentpb.PlannedMove) {
 		fmt.Fprintln(c.out, "No moves are recommended.")
 	}
 	for _, m := range moves {
-		when := whenMoved(m.GetNodePool(), m)
+		when := moveSchedule(m.GetNodePool(), m)
 		if m.GetNodePool() == "" {
 			when = "manual; " + when
 		}

@@ -27,12 +27,12 @@ func (c *client) profileCommand() *cobra.Command {
 			"its per-minute usage. Older weeks have less weight, with a half-life of two weeks. Hours are in UTC\n" +
 			"on every node.",
 		Example: "  mooringctl profile orders-db\n  mooringctl profile orders-db --resource statements\n  mooringctl profile orders-db -o json",
-		Args:    exactly("INSTANCE"),
+		Args:    exactArgs("INSTANCE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !slices.Contains(names, resource) {
 				return fmt.Errorf("invalid --resource %q: use one of %s", resource, strings.Join(names, ", "))
 			}
-			return c.once(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error {
+			return c.callWithTimeout(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error {
 				r, err := a.Profile(ctx, &agentpb.ProfileRequest{Instance: args[0]})
 				if err != nil {
 					return err
@@ -60,7 +60,7 @@ func (c *client) adviseCommand() *cobra.Command {
 		Example: "  mooringctl advise\n  mooringctl advise orders-db --early",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.once(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error {
+			return c.callWithTimeout(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error {
 				r, err := a.Advise(ctx, &agentpb.AdviseRequest{Instance: strings.Join(args, ""), Early: early})
 				if err != nil {
 					return err
@@ -146,7 +146,7 @@ func (c *client) printPool(p *agentpb.Pool) error {
 	}
 	for _, m := range p.GetMoves() {
 		fmt.Fprintf(c.out, "\nNUMA node %d is above its yellow threshold and node %d has capacity: mooringctl pin %s --node %d\n  %s of memory would move; %s\n",
-			m.GetFrom(), m.GetTo(), m.GetInstance(), m.GetTo(), size(m.GetBytes()), whenMoved(mover, m))
+			m.GetFrom(), m.GetTo(), m.GetInstance(), m.GetTo(), size(m.GetBytes()), moveSchedule(mover, m))
 	}
 	if m := p.GetLast(); m != nil {
 		came := "done"
@@ -157,23 +157,23 @@ func (c *client) printPool(p *agentpb.Pool) error {
 		}
 		fmt.Fprintf(c.out, "\nlast NodePool move: %s from NUMA node %d to %d, %s: %s\n",
 			m.GetInstance(), m.GetFrom(), m.GetTo(), m.GetBegan().AsTime().Format("2006-01-02 15:04 UTC"), came)
-		if felt := felt(m.GetClients()); felt != "" {
-			fmt.Fprintln(c.out, "  "+felt)
+		if impact := latencyImpact(m.GetClients()); impact != "" {
+			fmt.Fprintln(c.out, "  "+impact)
 		}
 	}
 	return nil
 }
 
-// proposed is a NUMA move that the agent recommends.
-type proposed interface {
+// proposedMove is a NUMA move that the agent recommends.
+type proposedMove interface {
 	GetNow() bool
 	GetNotNow() string
 	GetQuietFrom() *timestamppb.Timestamp
 }
 
-// whenMoved describes when the NodePool will start a move. Without a NodePool, it names the instance's
+// moveSchedule describes when the NodePool will start a move. Without a NodePool, it names the instance's
 // next quiet hour.
-func whenMoved(nodePool string, m proposed) string {
+func moveSchedule(nodePool string, m proposedMove) string {
 	switch {
 	case m.GetNow():
 		return fmt.Sprintf("NodePool %q will start this move in the next few minutes", nodePool)

@@ -31,14 +31,14 @@ func (c *client) recordsCommand() *cobra.Command {
 			"context. A gap is a period in which the audit lacks statements sent over TLS.",
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			f := &following{ask: &agentpb.RecordsRequest{Kinds: kinds}}
+			f := &recordStream{request: &agentpb.RecordsRequest{Kinds: kinds}}
 			if len(args) == 1 {
-				f.ask.Instance = args[0]
+				f.request.Instance = args[0]
 			}
 			if follow {
 				return c.followRecords(cmd.Context(), f)
 			}
-			return c.once(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error { return c.printRecords(ctx, a, f) })
+			return c.callWithTimeout(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error { return c.printRecords(ctx, a, f) })
 		},
 	}
 	cmd.Flags().StringSliceVar(&kinds, "kind", nil, "kinds or classes to show: slow, failed, read, write, ddl, privilege, statement, login, refused, logout, gap (default: all)")
@@ -46,51 +46,51 @@ func (c *client) recordsCommand() *cobra.Command {
 	return cmd
 }
 
-// comeBack is the interval between attempts to reconnect to the agent.
-const comeBack = 300 * time.Millisecond
+// reconnectInterval is the interval between attempts to reconnect to the agent.
+const reconnectInterval = 300 * time.Millisecond
 
-// following is the position and state of a record stream, kept across reconnects.
-type following struct {
-	ask *agentpb.RecordsRequest
-	// served is true once an agent has accepted the stream. The next field is the last error shown to
+// recordStream is the position and state of a record stream, kept across reconnects.
+type recordStream struct {
+	request *agentpb.RecordsRequest
+	// connected is true once an agent has accepted the stream. lastError is the last error shown to
 	// the user.
-	served bool
-	told   codes.Code
+	connected bool
+	lastError codes.Code
 }
 
 // followRecords prints records until it is interrupted. It reconnects if the agent restarts.
-func (c *client) followRecords(ctx context.Context, f *following) error {
+func (c *client) followRecords(ctx context.Context, f *recordStream) error {
 	for {
 		err := c.call(ctx, func(ctx context.Context, a agentpb.AgentClient) error { return c.printRecords(ctx, a, f) })
 		var failed *agentError
-		if !f.served || !errors.As(err, &failed) || failed.code == codes.InvalidArgument {
+		if !f.connected || !errors.As(err, &failed) || failed.code == codes.InvalidArgument {
 			return err
 		}
-		if f.told != failed.code && c.format != "json" {
+		if f.lastError != failed.code && c.format != "json" {
 			fmt.Fprintf(c.out, "%s; waiting to reconnect\n", screen.Clean(failed.text))
 		}
-		f.told = failed.code
+		f.lastError = failed.code
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(comeBack):
+		case <-time.After(reconnectInterval):
 		}
 	}
 }
 
 // printRecords prints records until the stream ends. It removes control characters and line breaks from
 // names, because any database client can choose them, even one whose login fails.
-func (c *client) printRecords(ctx context.Context, a agentpb.AgentClient, f *following) error {
-	stream, err := a.Records(ctx, f.ask)
+func (c *client) printRecords(ctx context.Context, a agentpb.AgentClient, f *recordStream) error {
+	stream, err := a.Records(ctx, f.request)
 	if err != nil {
 		return err
 	}
 	const row = "%-12s %-9s %-9s %-24s %-12s %-21s %10s %8s %-8s %s\n"
-	if c.format != "json" && !f.served {
+	if c.format != "json" && !f.connected {
 		fmt.Fprintf(c.out, row, "TIME", "KIND", "CLASS", "INSTANCE", "USER", "CLIENT", "TOOK", "ROWS", "CODE", "STATEMENT")
 	}
 	if head, _ := stream.Header(); head != nil { // without a header, Recv returns the error
-		f.served, f.told = true, codes.OK
+		f.connected, f.lastError = true, codes.OK
 	}
 	for {
 		rec, err := stream.Recv()
@@ -101,8 +101,8 @@ func (c *client) printRecords(ctx context.Context, a agentpb.AgentClient, f *fol
 		case err != nil:
 			return err
 		}
-		restarted := f.ask.GetRun() != 0 && f.ask.GetRun() != rec.GetRun()
-		f.ask.After, f.ask.Run = rec.GetNumber(), rec.GetRun()
+		restarted := f.request.GetRun() != 0 && f.request.GetRun() != rec.GetRun()
+		f.request.After, f.request.Run = rec.GetNumber(), rec.GetRun()
 		if c.format == "json" {
 			if err := screen.JSONLine(c.out, rec); err != nil {
 				return err

@@ -21,11 +21,11 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// lookEvery is the interval at which the CLI polls the agent for progress.
-const lookEvery = 500 * time.Millisecond
+// pollInterval is the interval at which the CLI polls the agent for progress.
+const pollInterval = 500 * time.Millisecond
 
-// watchedBy copies the soak duration and guards to a resize request. soak may be nil.
-func watchedBy(r *agentpb.Resize, soak *v1alpha1.Soak) error {
+// setSoak copies the soak duration and guards to a resize request. soak may be nil.
+func setSoak(r *agentpb.Resize, soak *v1alpha1.Soak) error {
 	if soak == nil {
 		return nil
 	}
@@ -54,27 +54,27 @@ func watchedBy(r *agentpb.Resize, soak *v1alpha1.Soak) error {
 func (c *client) resize(ctx context.Context, r *agentpb.ApplyRequest) error {
 	var reply *agentpb.ApplyReply
 	var reached peer.Peer // has no address if the request was never sent
-	err := c.once(ctx, func(ctx context.Context, a agentpb.AgentClient) (err error) {
+	err := c.callWithTimeout(ctx, func(ctx context.Context, a agentpb.AgentClient) (err error) {
 		reply, err = a.Apply(ctx, r, grpc.Peer(&reached))
 		return err
 	})
 	var lost *agentError
 	if errors.As(err, &lost) && lost.code == codes.Unavailable && reached.Addr != nil && !r.GetDryRun() {
-		return c.unanswered(ctx, r)
+		return c.recoverResize(ctx, r)
 	}
 	if err != nil {
 		return err
 	}
 	if z := reply.GetResizing(); z != nil {
-		return c.followResize(ctx, reply.GetInstance(), z.GetUid(), r.GetResize().GetAbort())
+		return c.watchResize(ctx, reply.GetInstance(), z.GetUid(), r.GetResize().GetAbort())
 	}
-	return c.answer(r, reply)
+	return c.printResult(r, reply)
 }
 
-// unanswered determines the result of a request after the agent exited without responding. It waits for
+// recoverResize determines the result of a request after the agent exited without responding. It waits for
 // the agent to restart. It does not resend the request, because a single-step resize stores no UID by
 // which the agent could detect the duplicate.
-func (c *client) unanswered(ctx context.Context, r *agentpb.ApplyRequest) error {
+func (c *client) recoverResize(ctx context.Context, r *agentpb.ApplyRequest) error {
 	if c.format != "json" {
 		fmt.Fprintf(c.out, "the agent exited before it responded; waiting up to %s for it to restart\n", screen.Duration(c.timeout))
 	}
@@ -86,9 +86,9 @@ func (c *client) unanswered(ctx context.Context, r *agentpb.ApplyRequest) error 
 	state, open := v1alpha1.ResizeState(z.GetState()), z != nil && z.GetEnded() == nil
 	switch {
 	case z.GetUid() == r.GetUid():
-		return c.followResize(ctx, id, z.GetUid(), false)
+		return c.watchResize(ctx, id, z.GetUid(), false)
 	case asked.GetAbort() && (state == v1alpha1.TargetRollingBack || state == v1alpha1.TargetRolledBack):
-		return c.followResize(ctx, id, z.GetUid(), true)
+		return c.watchResize(ctx, id, z.GetUid(), true)
 	case asked.GetAbort() && open:
 		return &localError{fmt.Errorf("the resize of %s was not aborted and is still in progress: retry the command", id)}
 	case asked.GetAbort():
@@ -123,21 +123,21 @@ func (c *client) awaitInstance(ctx context.Context, ref string) (*agentpb.Instan
 	waiting, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
 	for {
-		if found, _ := c.named(waiting, ref); len(found) == 1 { // an error means that the agent is not running yet
+		if found, _ := c.findInstances(waiting, ref); len(found) == 1 { // an error means that the agent is not running yet
 			return found[0], nil
 		}
 		select {
 		case <-waiting.Done():
 			return nil, &localError{fmt.Errorf("the agent exited before it responded, and no agent has reported %s since: "+
 				"a resize that had started resumes when the agent restarts; check with `mooringctl resize %[1]s`", ref)}
-		case <-time.After(lookEvery):
+		case <-time.After(pollInterval):
 		}
 	}
 }
 
-// named returns the instances whose ID or name is ref.
-func (c *client) named(ctx context.Context, ref string) (found []*agentpb.Instance, err error) {
-	err = c.once(ctx, func(ctx context.Context, a agentpb.AgentClient) error {
+// findInstances returns the instances whose ID or name is ref.
+func (c *client) findInstances(ctx context.Context, ref string) (found []*agentpb.Instance, err error) {
+	err = c.callWithTimeout(ctx, func(ctx context.Context, a agentpb.AgentClient) error {
 		s, err := a.Status(ctx, &agentpb.StatusRequest{})
 		for _, in := range s.GetInstances() {
 			if in.GetId() == ref || in.GetName() == ref {
@@ -149,9 +149,9 @@ func (c *client) named(ctx context.Context, ref string) (found []*agentpb.Instan
 	return found, err
 }
 
-// takeUp shows the progress of the instance's latest resize.
-func (c *client) takeUp(ctx context.Context, ref string) error {
-	found, err := c.named(ctx, ref)
+// watchLatestResize shows the progress of the instance's latest resize.
+func (c *client) watchLatestResize(ctx context.Context, ref string) error {
+	found, err := c.findInstances(ctx, ref)
 	switch {
 	case err != nil:
 		return err
@@ -162,51 +162,51 @@ func (c *client) takeUp(ctx context.Context, ref string) error {
 	case found[0].GetResizing() == nil:
 		return fmt.Errorf("specify --cpu, --memory or both: no resize of %q is in progress", ref)
 	}
-	return c.followResize(ctx, found[0].GetId(), found[0].GetResizing().GetUid(), false)
+	return c.watchResize(ctx, found[0].GetId(), found[0].GetResizing().GetUid(), false)
 }
 
-// followResize shows the progress of a resize until it finishes. It tolerates an agent restart, because
+// watchResize shows the progress of a resize until it finishes. It tolerates an agent restart, because
 // the new agent resumes the resize.
-func (c *client) followResize(ctx context.Context, id, uid string, aborted bool) error {
+func (c *client) watchResize(ctx context.Context, id, uid string, aborted bool) error {
 	out := c.out
 	if c.format == "json" {
 		out = io.Discard // JSON output contains only the final result
 	}
 	bar := screen.NewBar(out)
 	defer bar.Close()
-	f := follower{out: bar, lines: !bar.Terminal() && c.format != "json"}
-	for heard := time.Now(); ; {
-		in, at, err := c.resizing(ctx, id)
+	f := stepPrinter{out: bar, lines: !bar.Terminal() && c.format != "json"}
+	for lastSeen := time.Now(); ; {
+		in, at, err := c.instanceStatus(ctx, id)
 		z := in.GetResizing()
 		switch {
 		case ctx.Err() != nil:
 			return &localError{fmt.Errorf("stopped watching; the resize continues: run `mooringctl resize %s` to see its status, or add --abort to roll it back", id)}
-		case z == nil && time.Since(heard) > c.timeout:
+		case z == nil && time.Since(lastSeen) > c.timeout:
 			return &localError{errors.Join(fmt.Errorf("no status received for %s in %s; the resize continues whenever the agent is running", id, screen.Duration(c.timeout)), err)}
 		case z == nil:
 		case z.GetUid() != uid:
 			return &localError{fmt.Errorf("another resize of %s has started in the meantime", id)}
 		default:
-			heard = time.Now()
+			lastSeen = time.Now()
 			f.print(z)
 			bar.Show(progress(in))
 			// Wait for a snapshot taken after the resize ended, so that it has the final limits.
 			if z.GetEnded() != nil && at.After(z.GetEnded().AsTime()) {
 				bar.Close()
-				return c.resized(in, aborted, f.outcome(z))
+				return c.printResizeResult(in, aborted, f.outcome(z))
 			}
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(lookEvery):
+		case <-time.After(pollInterval):
 		}
 	}
 }
 
-// resizing returns an instance and the time of its snapshot. The instance is nil if it is unknown or the
+// instanceStatus returns an instance and the time of its snapshot. The instance is nil if it is unknown or the
 // agent is unreachable.
-func (c *client) resizing(ctx context.Context, id string) (in *agentpb.Instance, at time.Time, err error) {
-	err = c.once(ctx, func(ctx context.Context, a agentpb.AgentClient) error {
+func (c *client) instanceStatus(ctx context.Context, id string) (in *agentpb.Instance, at time.Time, err error) {
+	err = c.callWithTimeout(ctx, func(ctx context.Context, a agentpb.AgentClient) error {
 		s, err := a.Status(ctx, &agentpb.StatusRequest{})
 		at = s.GetTime().AsTime()
 		for _, i := range s.GetInstances() {
@@ -219,8 +219,8 @@ func (c *client) resizing(ctx context.Context, id string) (in *agentpb.Instance,
 	return in, at, err
 }
 
-// follower prints each step of a resize once.
-type follower struct {
+// stepPrinter prints each step of a resize once.
+type stepPrinter struct {
 	out io.Writer
 	// lines is true if there is no progress bar. The current step is then printed as a line.
 	lines   bool
@@ -230,7 +230,7 @@ type follower struct {
 	reason string
 }
 
-func (f *follower) print(z *agentpb.Resizing) {
+func (f *stepPrinter) print(z *agentpb.Resizing) {
 	for _, line := range z.GetDone()[min(f.printed, len(z.GetDone())):] {
 		fmt.Fprintln(f.out, line)
 		f.printed++
@@ -245,7 +245,7 @@ func (f *follower) print(z *agentpb.Resizing) {
 }
 
 // outcome returns the last step of a finished resize, without repeating the reason for its rollback.
-func (f *follower) outcome(z *agentpb.Resizing) string {
+func (f *stepPrinter) outcome(z *agentpb.Resizing) string {
 	if rest, ok := strings.CutPrefix(z.GetStep(), f.reason); ok && f.reason != "" {
 		return "the resize was stopped for the reason above" + rest
 	}
@@ -260,13 +260,13 @@ func progress(in *agentpb.Instance) screen.Progress {
 	}
 }
 
-// resized prints the result of a resize. For an aborted resize, a completed rollback counts as success.
-func (c *client) resized(in *agentpb.Instance, aborted bool, outcome string) error {
-	z, well := in.GetResizing(), v1alpha1.TargetVerified
+// printResizeResult prints the result of a resize. For an aborted resize, a completed rollback counts as success.
+func (c *client) printResizeResult(in *agentpb.Instance, aborted bool, outcome string) error {
+	z, want := in.GetResizing(), v1alpha1.TargetVerified
 	if aborted {
-		well = v1alpha1.TargetRolledBack
+		want = v1alpha1.TargetRolledBack
 	}
-	if z.GetState() != string(well) {
+	if z.GetState() != string(want) {
 		return &localError{errors.New(outcome)}
 	}
 	if c.format == "json" {

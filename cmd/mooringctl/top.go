@@ -89,7 +89,7 @@ func (t *top) check() error {
 }
 
 func (t *top) run(ctx context.Context, a agentpb.AgentClient) error {
-	if err := t.look(ctx, a); err != nil {
+	if err := t.sample(ctx, a); err != nil {
 		return err
 	}
 	// Rates need two samples, so wait for the second before the first frame.
@@ -101,7 +101,7 @@ func (t *top) run(ctx context.Context, a agentpb.AgentClient) error {
 		return t.print(&f)
 	}
 	next := func(ctx context.Context, sort string) (screen.Frame, error) {
-		err := t.look(ctx, a)
+		err := t.sample(ctx, a)
 		return t.frame(sort), err
 	}
 	if t.client.format == "json" {
@@ -124,15 +124,15 @@ func (t *top) wait(ctx context.Context, a agentpb.AgentClient) error {
 			return nil
 		case <-tick.C:
 		}
-		if err := t.look(ctx, a); err != nil {
+		if err := t.sample(ctx, a); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// look reads the counters. It ignores a reply with the same timestamp as the previous one.
-func (t *top) look(ctx context.Context, a agentpb.AgentClient) error {
+// sample reads the counters. It ignores a reply with the same timestamp as the previous one.
+func (t *top) sample(ctx context.Context, a agentpb.AgentClient) error {
 	ctx, cancel := context.WithTimeout(ctx, t.client.timeout)
 	defer cancel()
 	r, err := a.Counters(ctx, &agentpb.CountersRequest{Instance: t.instance}, grpc.MaxCallRecvMsgSize(maxCounters))
@@ -220,7 +220,7 @@ func (c *client) explainCommand() *cobra.Command {
 		Example: "  mooringctl explain\n  mooringctl explain orders-db\n  mooringctl explain orders-db --since 30m -o json",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.once(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error {
+			return c.callWithTimeout(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error {
 				instance, err := namedOrOnlyInstance(ctx, a, args)
 				if err != nil {
 					return err

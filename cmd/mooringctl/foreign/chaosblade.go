@@ -45,9 +45,9 @@ func (d *draft) blade(spec fields) []*draft {
 	all := []*draft{d}
 	list, _ := spec.take("experiments").([]any)
 	if len(list) == 0 {
-		d.refuse(spec.at("experiments"), "specify a list of at least one experiment")
+		d.reject(spec.at("experiments"), "specify a list of at least one experiment")
 	}
-	if d.refuseUnknown(); len(d.reasons) > 0 {
+	if d.rejectUnknown(); len(d.reasons) > 0 {
 		return all
 	}
 	for i, one := range list {
@@ -66,19 +66,19 @@ func (d *draft) bladeExperiment(e fields) {
 	what := target + " " + action
 	read := bladeFaults()[cmp.Or(bladeAliases()[what], what)]
 	if scope != "pod" && scope != "container" || read == nil {
-		d.refuse(e.path, "%q with scope %q is not supported: use scope pod or container with one of %s",
+		d.reject(e.path, "%q with scope %q is not supported: use scope pod or container with one of %s",
 			what, scope, strings.Join(slices.Sorted(maps.Keys(bladeFaults())), ", "))
 		e.skip()
 		return
 	}
 	m := d.matchers(e)
 	d.bladeTarget(m)
-	d.lasts(m.at("timeout"), withSeconds(m.text("timeout")))
+	d.setDuration(m.at("timeout"), withSeconds(m.text("timeout")))
 	read(d, m)
 	m.drop(bladeOnly, "chaosblade-path", "chaosblade-override", "chaosblade-deploy-mode", "chaosblade-download-url",
 		"is-docker-network", "use-sidecar-container-network", "cgroup-root", "debug", "waiting-time")
 	d.inContainer(m.at("container-names"), words(m.text("container-names")))
-	m.spare("Mooring affects only the database container: name it in container-names", "container-ids", "container-index")
+	m.rejectIfSet("Mooring affects only the database container: name it in container-names", "container-ids", "container-index")
 }
 
 const bladeOnly = "ignored: this option configures ChaosBlade itself"
@@ -88,10 +88,10 @@ func (d *draft) matchers(e fields) fields {
 	m := d.fields(e.at("matchers"), map[string]any{})
 	for _, f := range e.list("matchers") {
 		name, values := f.text("name"), f.texts("value")
-		if _, twice := m.left[name]; twice || name == "" {
-			d.refuse(f.path, "each matcher must have a unique name")
+		if _, twice := m.unread[name]; twice || name == "" {
+			d.reject(f.path, "each matcher must have a unique name")
 		}
-		m.left[name] = strings.Join(values, ",")
+		m.unread[name] = strings.Join(values, ",")
 	}
 	return m
 }
@@ -104,12 +104,12 @@ func (d *draft) bladeTarget(m fields) {
 	for _, pair := range words(m.text("labels")) {
 		key, value, ok := strings.Cut(pair, "=")
 		if !ok {
-			d.refuse(m.at("labels"), "%q must be KEY=VALUE", pair)
+			d.reject(m.at("labels"), "%q must be KEY=VALUE", pair)
 		}
 		values[key] = append(values[key], value)
 	}
 	if len(values)+len(d.target.Pods) == 0 {
-		d.refuse(m.path, "no pods are selected: specify names or labels")
+		d.reject(m.path, "no pods are selected: specify names or labels")
 	}
 	if len(values) > 0 {
 		d.target.Selector = &metav1.LabelSelector{}
@@ -126,13 +126,13 @@ func (d *draft) bladeTarget(m fields) {
 	number, percent := m.text("evict-count"), m.text("evict-percent")
 	switch {
 	case number != "" && percent != "":
-		d.refuse(m.at("evict-count"), "cannot be combined with evict-percent: remove one of them")
+		d.reject(m.at("evict-count"), "cannot be combined with evict-percent: remove one of them")
 	case number != "":
 		d.count(m.at("evict-count"), number, "")
 	default:
 		d.count(m.at("evict-percent"), cmp.Or(percent, "100"), "%")
 	}
-	m.spare("Mooring cannot select pods per group: remove this matcher", "evict-group")
+	m.rejectIfSet("Mooring cannot select pods per group: remove this matcher", "evict-group")
 	m.drop("ignored: Mooring always selects instances at random", "random")
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// received is the warning for faults that affect outgoing packets in the original tool.
-const received = "the instance's incoming packets are affected instead of its outgoing packets"
+// ingressWarning is the warning for faults that affect outgoing packets in the original tool.
+const ingressWarning = "the instance's incoming packets are affected instead of its outgoing packets"
 
 // bladeTraffic converts the matchers that select connections, and adds them to params.
 func (d *draft) bladeTraffic(m fields, params map[string]string) map[string]string {
@@ -21,12 +21,12 @@ func (d *draft) bladeTraffic(m fields, params map[string]string) map[string]stri
 	if params["ports"] != "" {
 		d.widen(m.path, "Mooring matches a port at either end of a connection", "select the traffic by address only")
 	}
-	m.spare("exclusions are not supported: list the affected peers in destination-ip", "exclude-port", "exclude-ip")
-	m.spare("Mooring cannot restrict a fault to one protocol: remove this matcher", "protocol")
+	m.rejectIfSet("exclusions are not supported: list the affected peers in destination-ip", "exclude-port", "exclude-ip")
+	m.rejectIfSet("Mooring cannot restrict a fault to one protocol: remove this matcher", "protocol")
 	d.onlyInterface(m.at("interface"), m.text("interface"))
 	m.drop(bladeOnly, "force", "ignore-peer-port")
 	if params["direction"] == "" {
-		d.note(m.path, "%s", received)
+		d.note(m.path, "%s", ingressWarning)
 	}
 	return params
 }
@@ -49,7 +49,7 @@ func (d *draft) ports(path, text string) string {
 		low, err := strconv.ParseUint(from, 10, 16)
 		high, wrong := strconv.ParseUint(to, 10, 16)
 		if err != nil || wrong != nil || low == 0 || high < low || high-low >= maxPorts {
-			d.refuse(path, "%q must be a port or a range of up to %d ports, such as 8000-8003", word, maxPorts)
+			d.reject(path, "%q must be a port or a range of up to %d ports, such as 8000-8003", word, maxPorts)
 			continue
 		}
 		for p := int(low); p <= int(high); p++ {
@@ -94,16 +94,16 @@ func (d *draft) bladeDrop(m fields) {
 	case "out":
 		direction, peer, self = "from", "destination", "source"
 	default:
-		d.refuse(m.at("network-traffic"), "%q must be in or out", way)
+		d.reject(m.at("network-traffic"), "%q must be in or out", way)
 		m.skip()
 		return
 	}
 	theirs, own := m.text(peer+"-port"), m.text(self+"-port")
 	if theirs != "" && own != "" {
-		d.refuse(m.at(peer+"-port"), "cannot be combined with %s-port: remove one of them", self)
+		d.reject(m.at(peer+"-port"), "cannot be combined with %s-port: remove one of them", self)
 	}
-	m.spare("Mooring cannot filter by the instance's own address: remove this matcher", self+"-ip")
-	m.spare("Mooring cannot filter packets by content: remove this matcher", "string-pattern")
+	m.rejectIfSet("Mooring cannot filter by the instance's own address: remove this matcher", self+"-ip")
+	m.rejectIfSet("Mooring cannot filter packets by content: remove this matcher", "string-pattern")
 	params := map[string]string{"direction": direction, "peers": d.peers(m.at(peer+"-ip"), words(m.text(peer+"-ip"))), "ports": d.ports(m.path, theirs+own)}
 	if params["ports"] != "" {
 		d.widen(m.path, "Mooring matches a port at either end of a connection", "select the traffic by address only")
@@ -116,14 +116,14 @@ func (d *draft) bladeFill(m fields) {
 		m.drop("ignored: percent takes precedence", "reserve")
 		d.add("disk-fill", map[string]string{"free": "0"})
 	} else {
-		reserve, given := m.whole("reserve", 0, 1<<30)
+		reserve, given := m.integer("reserve", 0, 1<<30)
 		if percent != "" || !given {
-			d.refuse(m.path, "diskFill needs the amount of space to leave free: specify reserve, or a percent of 100")
+			d.reject(m.path, "diskFill needs the amount of space to leave free: specify reserve, or a percent of 100")
 		}
 		d.add("disk-fill", map[string]string{"free": strconv.FormatInt(reserve, 10) + "Mi"})
 	}
 	if dir := path.Clean("/" + m.text("path")); d.options.DataDir == "" || dir != path.Clean("/"+d.options.DataDir) {
-		d.refuse(m.at("path"), "Mooring affects only the database's data volume: if it is mounted at %q, pass --data-dir %[1]s", dir)
+		d.reject(m.at("path"), "Mooring affects only the database's data volume: if it is mounted at %q, pass --data-dir %[1]s", dir)
 	}
 	m.drop("ignored: percent and reserve take precedence", "size")
 	m.drop("ignored: the space is released when the fault ends", "retain-handle")
@@ -151,7 +151,7 @@ func (d *draft) countCPUs(path, list string) int {
 		low, errLow := strconv.ParseUint(from, 10, 16)
 		high, errHigh := strconv.ParseUint(cmp.Or(to, from), 10, 16)
 		if errLow != nil || errHigh != nil || high < low {
-			d.refuse(path, "%q must be a list of CPUs, such as 0,2-3", list)
+			d.reject(path, "%q must be a list of CPUs, such as 0,2-3", list)
 			return 0
 		}
 		count += int(high-low) + 1
@@ -163,7 +163,7 @@ func (d *draft) bladeMemory(m fields) {
 	params := map[string]string{"percent": m.text("mem-percent")}
 	if params["percent"] == "" {
 		params["percent"] = "100"
-		if reserve, given := m.whole("reserve", 0, 1<<30); given {
+		if reserve, given := m.integer("reserve", 0, 1<<30); given {
 			params["free"] = strconv.FormatInt(reserve, 10) + "Mi"
 		}
 	}
@@ -180,7 +180,7 @@ func (d *draft) bladeKill(m fields) {
 		"11": "SEGV", "12": "USR2", "13": "PIPE", "14": "ALRM", "15": "TERM", "24": "XCPU", "25": "XFSZ",
 	}[number]
 	if !known {
-		d.refuse(m.at("signal"), "%q is not a supported signal: use 1-4, 6-15, 24 or 25", number)
+		d.reject(m.at("signal"), "%q is not a supported signal: use 1-4, 6-15, 24 or 25", number)
 	}
 	d.add("process-kill", map[string]string{"signal": signal})
 	d.bladeProcess(m, "the signal is sent to the database server's main process")
@@ -204,10 +204,10 @@ func isServer(name string) bool {
 func (d *draft) bladeProcess(m fields, happens string) {
 	name := cmp.Or(m.text("process"), m.text("process-cmd"))
 	if !isServer(path.Base(name)) {
-		d.refuse(m.at("process"), "%q must be a database server, such as mysqld: Mooring affects no other process", name)
+		d.reject(m.at("process"), "%q must be a database server, such as mysqld: Mooring affects no other process", name)
 	}
 	d.note(m.at("process"), "%s", happens)
-	m.spare("Mooring affects only the database server: remove this matcher", "local-port", "exclude-process", "pid")
+	m.rejectIfSet("Mooring affects only the database server: remove this matcher", "local-port", "exclude-process", "pid")
 	m.drop("ignored: Mooring finds the server process itself", "process-cmd", "count", "ignore-not-found", "signal")
 }
 

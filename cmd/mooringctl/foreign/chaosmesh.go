@@ -30,9 +30,9 @@ func meshKinds() map[string]meshKind {
 // mesh converts the spec of a Chaos Mesh experiment of the given kind.
 func (d *draft) mesh(kind string, spec fields) {
 	d.path = spec.path
-	spec.spare("remote clusters are not supported: remove this field and apply the result in that cluster", "remoteCluster")
+	spec.rejectIfSet("remote clusters are not supported: remove this field and apply the result in that cluster", "remoteCluster")
 	d.meshMode(spec)
-	d.lasts(spec.at("duration"), spec.text("duration"))
+	d.setDuration(spec.at("duration"), spec.text("duration"))
 	d.meshSelector(spec.object("selector"))
 	// Chaos Mesh 1.x has containerName.
 	for _, name := range []string{"containerNames", "containerName"} {
@@ -45,7 +45,7 @@ func (d *draft) mesh(kind string, spec fields) {
 func (d *draft) meshEmbedded(parent fields, typeField, kind string) {
 	member := meshKinds()[kind].member
 	if member == "" {
-		d.refuse(parent.at(typeField), "%q is not supported: use one of %s", kind, meshKindNames())
+		d.reject(parent.at(typeField), "%q is not supported: use one of %s", kind, meshKindNames())
 		parent.skip()
 		return
 	}
@@ -69,9 +69,9 @@ func (d *draft) meshMode(spec fields) {
 	case "fixed-percent":
 		d.count(path, value, "%")
 	case "random-max-percent":
-		d.refuse(spec.at("mode"), "Mooring cannot target a random percentage of the instances: use fixed-percent")
+		d.reject(spec.at("mode"), "Mooring cannot target a random percentage of the instances: use fixed-percent")
 	default:
-		d.refuse(spec.at("mode"), "%q must be one, all, fixed or fixed-percent", mode)
+		d.reject(spec.at("mode"), "%q must be one, all, fixed or fixed-percent", mode)
 	}
 }
 
@@ -85,15 +85,15 @@ func (d *draft) meshSelector(s fields) {
 		d.inNamespace(pods.path, named...)
 		d.target.Pods = pods.texts(d.namespace)
 		if len(d.target.Pods) == 0 {
-			d.refuse(pods.path, "no pods are listed for namespace %s", d.namespace)
+			d.reject(pods.path, "no pods are listed for namespace %s", d.namespace)
 		}
 		pods.drop("ignored: these pods are in another namespace", named...)
 		s.drop("ignored, as in Chaos Mesh when pods are listed", "labelSelectors", "expressionSelectors", "fieldSelectors",
 			"podPhaseSelectors", "nodes", "nodeSelectors", "annotationSelectors")
 		return
 	}
-	if len(spaces) == 0 && d.home != "" {
-		spaces = []string{d.home}
+	if len(spaces) == 0 && d.sourceNamespace != "" {
+		spaces = []string{d.sourceNamespace}
 	}
 	d.inNamespace(s.at("namespaces"), spaces...)
 	d.target.Selector = labelSelector(s)
@@ -101,13 +101,13 @@ func (d *draft) meshSelector(s fields) {
 	if name := by.text("metadata.name"); name != "" {
 		d.target.Pods = []string{name}
 	}
-	by.spare(byLabel, by.names()...)
+	by.rejectIfSet(byLabel, by.names()...)
 	if phases := s.texts("podPhaseSelectors"); len(phases) > 0 && !slices.Contains(phases, "Running") {
-		d.refuse(s.at("podPhaseSelectors"), "Mooring targets only running instances: add Running")
+		d.reject(s.at("podPhaseSelectors"), "Mooring targets only running instances: add Running")
 	} else if len(phases) > 1 {
 		d.note(s.at("podPhaseSelectors"), "only running instances are targeted")
 	}
-	s.spare(byLabel, "nodes", "nodeSelectors", "annotationSelectors")
+	s.rejectIfSet(byLabel, "nodes", "nodeSelectors", "annotationSelectors")
 }
 
 // labelSelector returns nil if the selector has no label requirements.
@@ -126,7 +126,7 @@ func labelSelector(s fields) *metav1.LabelSelector {
 
 // meshPod reads the fault of a PodChaos.
 func (d *draft) meshPod(spec fields) {
-	grace, _ := spec.whole("gracePeriod", 0, 3600)
+	grace, _ := spec.integer("gracePeriod", 0, 3600)
 	switch action := spec.text("action"); action {
 	case "pod-kill":
 		if grace == 0 {
@@ -143,7 +143,7 @@ func (d *draft) meshPod(spec fields) {
 		d.note(spec.at("action"), "converted to freeze: the server is suspended instead of stopped, "+
 			"so connections hang instead of being refused, and no crash recovery follows")
 	default:
-		d.refuse(spec.at("action"), "%q must be pod-kill, container-kill or pod-failure", action)
+		d.reject(spec.at("action"), "%q must be pod-kill, container-kill or pod-failure", action)
 	}
 }
 
@@ -161,14 +161,14 @@ func (d *draft) meshDNS(spec fields) {
 		d.add("dns-wrong", map[string]string{})
 		d.note(spec.at("action"), "every name resolves to 192.0.2.1 instead of a random address")
 	default:
-		d.refuse(spec.at("action"), "%q must be error or random", action)
+		d.reject(spec.at("action"), "%q must be error or random", action)
 	}
 }
 
 // meshTime reads the fault of a TimeChaos.
 func (d *draft) meshTime(spec fields) {
 	if clocks := spec.texts("clockIds"); len(clocks) > 0 && !slices.Contains(clocks, "CLOCK_REALTIME") {
-		d.refuse(spec.at("clockIds"), "clockSkew shifts only the wall clock: add CLOCK_REALTIME")
+		d.reject(spec.at("clockIds"), "clockSkew shifts only the wall clock: add CLOCK_REALTIME")
 	} else if len(clocks) > 1 {
 		d.note(spec.at("clockIds"), "only the wall clock (CLOCK_REALTIME) is shifted")
 	}

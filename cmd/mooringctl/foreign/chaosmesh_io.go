@@ -11,10 +11,10 @@ func (d *draft) meshIO(spec fields) {
 	action := spec.text("action")
 	methods := d.methods(spec)
 	percent := spec.text("percent")
-	below := d.below(spec)
+	below := d.relativePath(spec)
 	switch action {
 	case "latency":
-		d.always(spec, percent)
+		d.requireAllOperations(spec, percent)
 		if below != "" {
 			d.widen(spec.at("path"), "diskDelay affects the whole volume", "remove path")
 		}
@@ -25,7 +25,7 @@ func (d *draft) meshIO(spec fields) {
 		d.meshErrno(spec, methods, percent, below)
 	case "mistake":
 		if d.operations(spec, methods) == "write" {
-			d.refuse(spec.at("methods"), "diskCorruption affects only reads: add READ")
+			d.reject(spec.at("methods"), "diskCorruption affects only reads: add READ")
 		}
 		accept := d.acceptDamage(spec.at("action"), "diskCorruption")
 		if percent == "" {
@@ -34,7 +34,7 @@ func (d *draft) meshIO(spec fields) {
 		d.add("disk-corruption", map[string]string{"accept": accept, "percent": percent, "path": below})
 		spec.object("mistake").drop("ignored: Mooring corrupts one byte per read, and no writes", "filling", "maxOccurrences", "maxLength")
 	default:
-		d.refuse(spec.at("action"), "%q is not supported: use latency, fault or mistake", action)
+		d.reject(spec.at("action"), "%q is not supported: use latency, fault or mistake", action)
 	}
 	spec.drop("ignored, as in Chaos Mesh with action "+action, "attr", "mistake", "errno", "delay")
 }
@@ -42,12 +42,12 @@ func (d *draft) meshIO(spec fields) {
 // meshBlock reads the fault of a BlockChaos.
 func (d *draft) meshBlock(spec fields) {
 	if action := spec.text("action"); action != "delay" {
-		d.refuse(spec.at("action"), "%q is not supported: use delay", action)
+		d.reject(spec.at("action"), "%q is not supported: use delay", action)
 		spec.skip()
 		return
 	}
 	if volume := spec.text("volumeName"); volume == "" {
-		d.refuse(spec.at("volumeName"), "this field is required")
+		d.reject(spec.at("volumeName"), "this field is required")
 	} else {
 		d.widen(spec.at("volumeName"), "diskDelay affects the database's data volume, which may not be "+volume,
 			"use an IOChaos with volumePath")
@@ -64,7 +64,7 @@ func (d *draft) meshErrno(spec fields, methods []string, percent, below string) 
 	kind := map[string]string{"2": "file-missing", "5": "io-error", "13": "file-denied", "28": "disk-full", "30": "disk-read-only"}[errno]
 	switch kind {
 	case "":
-		d.refuse(spec.at("errno"), "%q is not supported: use 2 (ENOENT), 5 (EIO), 13 (EACCES), 28 (ENOSPC) or 30 (EROFS)", errno)
+		d.reject(spec.at("errno"), "%q is not supported: use 2 (ENOENT), 5 (EIO), 13 (EACCES), 28 (ENOSPC) or 30 (EROFS)", errno)
 		return
 	case "io-error":
 		d.add(kind, map[string]string{"operations": d.operations(spec, methods), "percent": percent, "path": below})
@@ -81,11 +81,11 @@ func (d *draft) meshErrno(spec fields, methods []string, percent, below string) 
 		d.note(at, "only operations that change files fail")
 	default:
 		if !includes("open") {
-			d.refuse(at, "with errno %s, Mooring fails only attempts to open files: add OPEN", errno)
+			d.reject(at, "with errno %s, Mooring fails only attempts to open files: add OPEN", errno)
 		}
 		d.note(at, "only attempts to open files fail; files that are already open are not affected")
 	}
-	d.always(spec, percent)
+	d.requireAllOperations(spec, percent)
 	params := map[string]string{"path": below}
 	if kind != "disk-full" && d.options.AcceptDamage {
 		params["accept"] = "damage"
@@ -95,8 +95,8 @@ func (d *draft) meshErrno(spec fields, methods []string, percent, below string) 
 	d.add(kind, params)
 }
 
-// always checks the percent field for a fault that always affects every operation.
-func (d *draft) always(spec fields, percent string) {
+// requireAllOperations checks the percent field for a fault that always affects every operation.
+func (d *draft) requireAllOperations(spec fields, percent string) {
 	if percent != "" && percent != "100" {
 		d.widen(spec.at("percent"), "this fault affects all operations instead of "+percent+"%", "remove percent")
 	}
@@ -112,7 +112,7 @@ func (d *draft) methods(spec fields) []string {
 	for i, method := range methods {
 		methods[i] = strings.ToLower(method)
 		if !slices.Contains(strings.Fields(fileMethods), methods[i]) {
-			d.refuse(spec.at("methods"), "%q must be a file system operation, such as READ, WRITE or OPEN", method)
+			d.reject(spec.at("methods"), "%q must be a file system operation, such as READ, WRITE or OPEN", method)
 		}
 	}
 	return methods
@@ -132,20 +132,20 @@ func (d *draft) operations(spec fields, methods []string) string {
 	case write:
 		return "write"
 	}
-	d.refuse(spec.at("methods"), "this fault affects only reads and writes: add READ or WRITE")
+	d.reject(spec.at("methods"), "this fault affects only reads and writes: add READ or WRITE")
 	return ""
 }
 
-// below returns the affected path relative to the data directory, or "" for the whole volume.
-func (d *draft) below(spec fields) string {
+// relativePath returns the affected path relative to the data directory, or "" for the whole volume.
+func (d *draft) relativePath(spec fields) string {
 	volume, given, at := path.Clean("/"+spec.text("volumePath")), spec.text("path"), spec.at("path")
 	data := path.Clean("/" + d.options.DataDir)
 	if volume == "/" {
-		d.refuse(spec.at("volumePath"), "specify the mount path of the data volume")
+		d.reject(spec.at("volumePath"), "specify the mount path of the data volume")
 		return ""
 	}
 	if data != volume && !strings.HasPrefix(data, volume+"/") {
-		d.refuse(spec.at("volumePath"), "Mooring affects only the database's data volume: if it is mounted at %q, "+
+		d.reject(spec.at("volumePath"), "Mooring affects only the database's data volume: if it is mounted at %q, "+
 			"pass --data-dir with the data directory, which is this path or a directory below it", volume)
 		return ""
 	}
@@ -165,12 +165,12 @@ func (d *draft) below(spec fields) string {
 	rest, inside := strings.CutPrefix(files, data+"/")
 	switch {
 	case exact && (files == volume || files == data):
-		d.refuse(at, "%q matches only the directory itself: add /**/* to match its files", given)
+		d.reject(at, "%q matches only the directory itself: add /**/* to match its files", given)
 	case files == volume:
 	case files == data:
 		d.widen(at, "the fault affects the whole volume, including files outside the data directory", "use "+volume+"/**/*")
 	case !inside || rest == "any" || strings.ContainsAny(rest, `*?[]{}\`): // "any" is the parameter value for all files
-		d.refuse(at, "%q must be one file or one directory below the data directory %s", given, data)
+		d.reject(at, "%q must be one file or one directory below the data directory %s", given, data)
 	case exact:
 		d.note(at, "converted to %s, relative to the data directory %s; if this is a directory, its files are affected too", rest, data)
 		return rest

@@ -17,7 +17,7 @@ import (
 // traffic.
 func (d *draft) onlyInterface(path, name string) {
 	if name != "" && name != "eth0" {
-		d.refuse(path, "Mooring cannot restrict a fault to interface %s: remove this field", name)
+		d.reject(path, "Mooring cannot restrict a fault to interface %s: remove this field", name)
 	}
 }
 
@@ -26,7 +26,7 @@ func (d *draft) meshNetwork(spec fields) {
 	action, direction := spec.text("action"), spec.text("direction")
 	toward, known := map[string]string{"": "from", "to": "from", "from": "to", "both": "both"}[direction]
 	if !known {
-		d.refuse(spec.at("direction"), "%q must be to, from or both", direction)
+		d.reject(spec.at("direction"), "%q must be to, from or both", direction)
 	}
 	params := d.meshPeers(spec)
 	for _, name := range []string{"device", "targetDevice"} {
@@ -44,21 +44,21 @@ func (d *draft) meshNetwork(spec fields) {
 		shapes = []string{"bandwidth"}
 		spec.drop("ignored, as in Chaos Mesh with action bandwidth", "delay", "loss", "duplicate", "corrupt", "rate")
 	case action != "netem" && !slices.Contains(shapes, action):
-		d.refuse(spec.at("action"), "%q must be delay, loss, duplicate, corrupt, partition, bandwidth or netem", action)
+		d.reject(spec.at("action"), "%q must be delay, loss, duplicate, corrupt, partition, bandwidth or netem", action)
 		spec.skip()
 		return
 	default:
 		spec.drop("ignored, as in Chaos Mesh with action "+action, "bandwidth")
 	}
 	shapes = slices.DeleteFunc(shapes, func(shape string) bool {
-		absent := blank(spec.left[shape])
+		absent := blank(spec.unread[shape])
 		if absent {
 			spec.take(shape)
 		}
 		return absent
 	})
 	if len(shapes) == 0 {
-		d.refuse(spec.at("action"), "%s requires at least one of delay, loss, duplicate, corrupt, rate and bandwidth", action)
+		d.reject(spec.at("action"), "%s requires at least one of delay, loss, duplicate, corrupt, rate and bandwidth", action)
 		return
 	}
 	line := map[string]string{}
@@ -69,11 +69,11 @@ func (d *draft) meshNetwork(spec fields) {
 	case lossy && len(line) == 1:
 		params["direction"] = toward
 	case toward == "from":
-		d.note(spec.at("direction"), "%s", received)
+		d.note(spec.at("direction"), "%s", ingressWarning)
 	case toward == "both":
 		d.note(spec.at("direction"), "only the instance's incoming packets are affected")
 	}
-	d.badLine(line, params)
+	d.addImpairment(line, params)
 }
 
 // meshShape converts one impairment, such as delay or loss, to parameters of net-impair.
@@ -105,9 +105,9 @@ func (d *draft) meshShape(shape string, s fields, line map[string]string) {
 	}
 }
 
-// badLine adds the fault for a set of impairments: a specific kind if one matches, and otherwise
+// addImpairment adds the fault for a set of impairments: a specific kind if one matches, and otherwise
 // net-impair.
-func (d *draft) badLine(line, traffic map[string]string) {
+func (d *draft) addImpairment(line, traffic map[string]string) {
 	kind, params := "net-impair", line
 	switch names := strings.Join(slices.Sorted(maps.Keys(line)), " "); names {
 	case "delay", "delay jitter":
@@ -134,7 +134,7 @@ var tcRate = regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?)(?:([kmgt])(i?))?(bit|bps
 func (d *draft) rate(path, text string) string {
 	match := tcRate.FindStringSubmatch(strings.ToLower(strings.ReplaceAll(text, " ", "")))
 	if match == nil {
-		d.refuse(path, "%q must be a rate with a unit, such as 1mbps (bytes) or 8mbit (bits)", text)
+		d.reject(path, "%q must be a rate with a unit, such as 1mbps (bytes) or 8mbit (bits)", text)
 		return ""
 	}
 	rate, _ := strconv.ParseFloat(match[1], 64)
@@ -154,33 +154,33 @@ func (d *draft) rate(path, text string) string {
 // meshPeers reads the other end of the affected connections.
 func (d *draft) meshPeers(spec fields) map[string]string {
 	external, target := spec.texts("externalTargets"), spec.object("target")
-	if len(target.left) == 0 {
+	if len(target.unread) == 0 {
 		if len(external) == 0 {
 			d.note(spec.path, "traffic with the node and the API server is not affected")
 		}
 		return map[string]string{"peers": d.peers(spec.at("externalTargets"), external)}
 	}
 	if len(external) > 0 {
-		d.refuse(spec.at("externalTargets"), "cannot be combined with target: split the experiment in two")
+		d.reject(spec.at("externalTargets"), "cannot be combined with target: split the experiment in two")
 	}
 	switch mode, value := target.text("mode"), target.text("value"); {
 	case mode == "all", mode == "fixed-percent" && value == "100":
 	case slices.Contains([]string{"one", "fixed", "fixed-percent", "random-max-percent"}, mode):
 		d.widen(target.at("mode"), "peerPods includes all matching pods", "use mode all with labels that match only the intended peers")
 	default:
-		d.refuse(target.at("mode"), "%q must be all", mode)
+		d.reject(target.at("mode"), "%q must be all", mode)
 	}
 	s := target.object("selector")
 	params := map[string]string{"peer-namespace": d.peerNamespace(s)}
 	labels := labelSelector(s)
 	if selector, err := metav1.LabelSelectorAsSelector(labels); err != nil {
-		d.refuse(s.path, "invalid selector: %s", oneLine(err))
+		d.reject(s.path, "invalid selector: %s", oneLine(err))
 	} else if labels == nil {
-		d.refuse(s.path, "specify at least one label in labelSelectors or expressionSelectors")
+		d.reject(s.path, "specify at least one label in labelSelectors or expressionSelectors")
 	} else {
 		params["peer-pods"] = selector.String()
 	}
-	s.spare("Mooring selects peers only by label: use labelSelectors",
+	s.rejectIfSet("Mooring selects peers only by label: use labelSelectors",
 		"pods", "fieldSelectors", "podPhaseSelectors", "nodes", "nodeSelectors", "annotationSelectors")
 	return params
 }
@@ -188,17 +188,17 @@ func (d *draft) meshPeers(spec fields) map[string]string {
 // peerNamespace returns the namespace of a target selector, or "" if it is that of the instances.
 func (d *draft) peerNamespace(s fields) string {
 	namespaces := slices.Compact(slices.Sorted(slices.Values(s.texts("namespaces"))))
-	namespace := cmp.Or(d.home, d.options.Namespace)
+	namespace := cmp.Or(d.sourceNamespace, d.options.Namespace)
 	if len(namespaces) > 0 {
 		namespace = namespaces[0]
 	}
 	switch {
 	case len(namespaces) > 1:
-		d.refuse(s.at("namespaces"), "peers must be in one namespace: write one experiment for each of %s", strings.Join(namespaces, ", "))
+		d.reject(s.at("namespaces"), "peers must be in one namespace: write one experiment for each of %s", strings.Join(namespaces, ", "))
 	case namespace == d.namespace:
 		return ""
 	case namespace == "":
-		d.refuse(s.at("namespaces"), "the namespace of the peers is unknown: specify it here or in metadata.namespace")
+		d.reject(s.at("namespaces"), "the namespace of the peers is unknown: specify it here or in metadata.namespace")
 	}
 	return namespace
 }
@@ -215,7 +215,7 @@ func (d *draft) peers(path string, all []string) string {
 			text = a.String()
 		}
 		if err != nil || strings.Contains(text, "%") {
-			d.refuse(path, "%q must be an IP address or a CIDR range: host names and ports are not supported", word)
+			d.reject(path, "%q must be an IP address or a CIDR range: host names and ports are not supported", word)
 			continue
 		}
 		out = append(out, text)

@@ -13,10 +13,10 @@ import (
 // meshSchedule reads a Schedule.
 func (d *draft) meshSchedule(spec fields) {
 	d.cron(spec.at("schedule"), spec.text("schedule"))
-	if n, given := spec.whole("startingDeadlineSeconds", 10, 24*60*60); given {
+	if n, given := spec.integer("startingDeadlineSeconds", 10, 24*60*60); given {
 		d.schedule.StartingDeadline = new(v1alpha1.DurationOf(time.Duration(n) * time.Second))
 	}
-	if n, given := spec.whole("historyLimit", 0, 100); given {
+	if n, given := spec.integer("historyLimit", 0, 100); given {
 		d.schedule.History = new(int32(n))
 	}
 	switch policy := spec.text("concurrencyPolicy"); policy {
@@ -24,7 +24,7 @@ func (d *draft) meshSchedule(spec fields) {
 	case "Allow":
 		d.note(spec.at("concurrencyPolicy"), "runs never overlap: each waits for the previous run to finish")
 	default:
-		d.refuse(spec.at("concurrencyPolicy"), "%q must be Forbid or Allow", policy)
+		d.reject(spec.at("concurrencyPolicy"), "%q must be Forbid or Allow", policy)
 	}
 	if kind := spec.text("type"); kind == "Workflow" {
 		d.meshWorkflow(spec.object("workflow"))
@@ -35,7 +35,7 @@ func (d *draft) meshSchedule(spec fields) {
 
 // meshScheduler reads the schedule that Chaos Mesh 1.x puts inside an experiment.
 func (d *draft) meshScheduler(scheduler fields) {
-	if len(scheduler.left) > 0 {
+	if len(scheduler.unread) > 0 {
 		d.cron(scheduler.at("cron"), scheduler.text("cron"))
 	}
 }
@@ -70,7 +70,7 @@ func (d *draft) every(path, text string) string {
 	const day, week = 24 * time.Hour, 7 * 24 * time.Hour
 	interval, err := time.ParseDuration(text)
 	if err != nil || interval <= 0 || interval > week {
-		d.refuse(path, "@every %s must have a duration of at most 168h, such as @every 1h; otherwise use a cron expression", text)
+		d.reject(path, "@every %s must have a duration of at most 168h, such as @every 1h; otherwise use a cron expression", text)
 		return ""
 	}
 	unit, cycle, format := time.Minute, time.Hour, "*/%d * * * *"

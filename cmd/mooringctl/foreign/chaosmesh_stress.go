@@ -12,16 +12,16 @@ import (
 
 // meshStress reads a StressChaos, which can have a CPU and a memory fault.
 func (d *draft) meshStress(spec fields) {
-	spec.spare("stress-ng arguments are not supported: use stressors instead", "stressngStressors")
+	spec.rejectIfSet("stress-ng arguments are not supported: use stressors instead", "stressngStressors")
 	both := spec.object("stressors")
-	if cpu := both.object("cpu"); len(cpu.left) > 0 {
+	if cpu := both.object("cpu"); len(cpu.unread) > 0 {
 		workers := d.workers(cpu)
 		d.add("cpu-burn", map[string]string{"percent": cpu.text("load"), "cpu": strconv.FormatInt(workers, 10)})
 		d.note(cpu.at("load"), "the load is a percentage of %d CPUs, or of the instance's CPU limit if that is lower; "+
 			"the instance must have a CPU limit", workers)
 		d.stressOptions(cpu, workers)
 	}
-	if memory := both.object("memory"); len(memory.left) > 0 {
+	if memory := both.object("memory"); len(memory.unread) > 0 {
 		percent := d.memoryPercent(memory.at("size"), cmp.Or(memory.text("size"), "95%"))
 		d.add("memory-load", map[string]string{"percent": percent})
 		d.note(memory.path, "the fault allocates memory until the pod, including the database, uses %s%% of its limit; "+
@@ -32,7 +32,7 @@ func (d *draft) meshStress(spec fields) {
 	}
 	switch len(d.faults) {
 	case 0:
-		d.refuse(both.path, "specify cpu, memory or both")
+		d.reject(both.path, "specify cpu, memory or both")
 	case 2:
 		d.note(both.path, "cpu and memory become separate experiments")
 		if len(d.target.Pods) != 1 && d.target.Count.String() != "100%" {
@@ -44,9 +44,9 @@ func (d *draft) meshStress(spec fields) {
 // workers returns the workers field. It is required, because a stressor without workers does nothing in
 // Chaos Mesh.
 func (d *draft) workers(stressor fields) int64 {
-	n, given := stressor.whole("workers", 1, 8192)
+	n, given := stressor.integer("workers", 1, 8192)
 	if !given {
-		d.refuse(stressor.at("workers"), "this field is required")
+		d.reject(stressor.at("workers"), "this field is required")
 	}
 	return n
 }
@@ -89,10 +89,10 @@ func (d *draft) memoryPercent(path, size string) string {
 	bytes, err := humanize.ParseBytes(size)
 	switch {
 	case err != nil || bytes == 0:
-		d.refuse(path, "%q must be a size such as 512MB or 1GiB, or a percentage such as 80%%", size)
+		d.reject(path, "%q must be a size such as 512MB or 1GiB, or a percentage such as 80%%", size)
 		return ""
 	case d.options.MemoryLimit <= 0:
-		d.refuse(path, "converting %s requires the pod's memory limit: pass --memory-limit, such as --memory-limit 4Gi", size)
+		d.reject(path, "converting %s requires the pod's memory limit: pass --memory-limit, such as --memory-limit 4Gi", size)
 		return ""
 	}
 	percent := math.Floor(1e6*float64(bytes)/float64(d.options.MemoryLimit)) / 1e4

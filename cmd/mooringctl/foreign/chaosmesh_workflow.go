@@ -48,7 +48,7 @@ func (d *draft) meshWorkflow(spec fields) {
 	for _, template := range spec.list("templates") {
 		name := template.text("name")
 		if _, duplicate := w.templates[name]; duplicate || name == "" {
-			d.refuse(template.at("name"), "each template must have a unique name")
+			d.reject(template.at("name"), "each template must have a unique name")
 			template.skip()
 			continue
 		}
@@ -72,10 +72,10 @@ func (w *workflow) convert(path, name string) []step {
 	known, seen := w.converted[name]
 	switch {
 	case !defined:
-		d.refuse(path, "there is no template named %q", name)
+		d.reject(path, "there is no template named %q", name)
 		return nil
 	case seen && known == nil:
-		d.refuse(path, "template %q contains itself", name)
+		d.reject(path, "template %q contains itself", name)
 		return nil
 	case seen:
 		return *known
@@ -89,7 +89,7 @@ func (w *workflow) convert(path, name string) []step {
 		steps = w.children(template, name, kind, deadline)
 	case "Suspend":
 		if deadline == 0 {
-			d.refuse(template.at("deadline"), "a Suspend template requires a deadline, such as 30s")
+			d.reject(template.at("deadline"), "a Suspend template requires a deadline, such as 30s")
 		}
 		steps = []step{{name: name, pause: deadline}}
 	default:
@@ -109,13 +109,13 @@ func (w *workflow) children(template fields, name, kind string, deadline time.Du
 		case kind == "Serial":
 			steps = append(steps, part...)
 		case len(part) > 1:
-			d.refuse(path, "the sequence %q cannot run in parallel with other steps: move it to a Serial template", child)
+			d.reject(path, "the sequence %q cannot run in parallel with other steps: move it to a Serial template", child)
 		case len(part) == 1:
 			together.run, together.pause = append(together.run, part[0].run...), max(together.pause, part[0].pause)
 			steps = []step{together}
 		}
 		if len(steps) > maxSteps || len(together.run) > maxSteps {
-			d.refuse(path, "a ChaosWorkflow has at most %d steps: split the workflow", maxSteps)
+			d.reject(path, "a ChaosWorkflow has at most %d steps: split the workflow", maxSteps)
 			return nil
 		}
 	}
@@ -124,7 +124,7 @@ func (w *workflow) children(template fields, name, kind string, deadline time.Du
 		length += s.length()
 	}
 	if deadline > 0 && length > deadline {
-		d.refuse(template.at("deadline"), "%v would interrupt steps that take %v, but Mooring runs each step in full: "+
+		d.reject(template.at("deadline"), "%v would interrupt steps that take %v, but Mooring runs each step in full: "+
 			"shorten the steps or extend the deadline", deadline, length)
 	} else if deadline > 0 {
 		d.note(template.at("deadline"), "ignored: each step has its own duration")
@@ -134,7 +134,7 @@ func (w *workflow) children(template fields, name, kind string, deadline time.Du
 
 // experiment reads a template that injects a fault.
 func (w *workflow) experiment(template fields, name, kind string, deadline time.Duration) *draft {
-	d := &draft{report: w.parent.report, options: w.parent.options, name: name, home: w.parent.home}
+	d := &draft{report: w.parent.report, options: w.parent.options, name: name, sourceNamespace: w.parent.sourceNamespace}
 	d.deadline, d.durationPath = deadline, template.at("deadline")
 	if kind != "Schedule" {
 		d.meshEmbedded(template, "templateType", kind)
@@ -144,7 +144,7 @@ func (w *workflow) experiment(template fields, name, kind string, deadline time.
 	text := schedule.text("schedule")
 	// Any other schedule may not be due before the deadline, in which case the original injects nothing.
 	if interval, err := time.ParseDuration(strings.TrimPrefix(text, "@every ")); err != nil || interval >= deadline {
-		d.refuse(schedule.at("schedule"), "%q must be an @every interval that is shorter than the template's deadline", text)
+		d.reject(schedule.at("schedule"), "%q must be an @every interval that is shorter than the template's deadline", text)
 	}
 	d.note(schedule.at("schedule"), "the experiment runs once instead of %s, because a step cannot repeat", text)
 	schedule.drop("ignored: the experiment runs once", "concurrencyPolicy", "historyLimit", "startingDeadlineSeconds")
@@ -162,11 +162,11 @@ func (d *draft) workflowObjects(names map[string]bool) []runtime.Object {
 		for _, child := range s.run {
 			if _, done := experiments[child]; !done {
 				if len(experiments) > 0 && child.namespace != d.namespace {
-					d.refuse(child.path, "all steps must select pods in one namespace, but found %q and %q", d.namespace, child.namespace)
+					d.reject(child.path, "all steps must select pods in one namespace, but found %q and %q", d.namespace, child.namespace)
 				}
 				d.namespace, experiments[child] = child.namespace, nil
 				for _, x := range child.specs() {
-					name := free(shortName(child.name), "experiments", local)
+					name := uniqueName(shortName(child.name), "experiments", local)
 					template := d.template(x, d.objectMeta(d.name+"-"+name, names).Name)
 					all, experiments[child] = append(all, template), append(experiments[child], name)
 					addExperiment(&spec, name, template.Name, x)
@@ -177,7 +177,7 @@ func (d *draft) workflowObjects(names map[string]bool) []runtime.Object {
 		spec.Steps = append(spec.Steps, workflowStep(s, run, local))
 	}
 	if len(d.reasons) == 0 && len(all) == 0 {
-		d.refuse(d.path, "the workflow injects no fault")
+		d.reject(d.path, "the workflow injects no fault")
 	}
 	if len(d.reasons) > 0 {
 		return nil
@@ -227,7 +227,7 @@ func addExperiment(spec *v1alpha1.ChaosWorkflowSpec, name, template string, x v1
 }
 
 func workflowStep(s step, run []string, local map[string]bool) v1alpha1.WorkflowStep {
-	name := func(base string) string { return free(shortName(base), "steps", local) }
+	name := func(base string) string { return uniqueName(shortName(base), "steps", local) }
 	out := v1alpha1.WorkflowStep{Name: name(s.name)}
 	switch pause := new(v1alpha1.DurationOf(s.pause)); {
 	case s.pause == 0:

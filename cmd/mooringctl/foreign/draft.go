@@ -21,9 +21,9 @@ type draft struct {
 	*report
 	options Options
 	name    string
-	// home is the namespace of the original resource, and namespace that of the selected pods.
-	home, namespace string
-	paused          bool
+	// sourceNamespace is the namespace of the original resource, and namespace that of the selected pods.
+	sourceNamespace, namespace string
+	paused                     bool
 	// several is true if the resource defines more than one experiment.
 	several bool
 	target  v1alpha1.ChaosTarget
@@ -57,7 +57,7 @@ const pauseAnnotation = "experiment.chaos-mesh.org/pause"
 // sets.
 func (d *draft) metadata(m fields) {
 	d.name = cmp.Or(m.text("name"), strings.TrimSuffix(m.text("generateName"), "-"))
-	d.home = m.text("namespace")
+	d.sourceNamespace = m.text("namespace")
 	for _, name := range []string{"uid", "resourceVersion", "generation", "creationTimestamp", "managedFields", "finalizers", "selfLink",
 		"deletionTimestamp", "deletionGracePeriodSeconds"} {
 		m.take(name)
@@ -76,11 +76,11 @@ func (d *draft) inNamespace(path string, all ...string) {
 	want := d.options.Namespace
 	switch {
 	case len(all) == 0:
-		d.namespace = cmp.Or(want, d.home)
+		d.namespace = cmp.Or(want, d.sourceNamespace)
 	case want != "" && !slices.Contains(all, want):
-		d.refuse(path, "the file selects pods in namespace %s, but --namespace is %s", strings.Join(all, ", "), want)
+		d.reject(path, "the file selects pods in namespace %s, but --namespace is %s", strings.Join(all, ", "), want)
 	case want == "" && len(all) > 1:
-		d.refuse(path, "an experiment targets pods in one namespace: choose one of %s with --namespace", strings.Join(all, ", "))
+		d.reject(path, "an experiment targets pods in one namespace: choose one of %s with --namespace", strings.Join(all, ", "))
 	case len(all) > 1:
 		d.note(path, "only the pods in namespace %s are targeted", want)
 		d.namespace = want
@@ -89,8 +89,8 @@ func (d *draft) inNamespace(path string, all ...string) {
 	}
 }
 
-// lasts sets the fault's duration. It stays 0 if neither the file nor the options specify one.
-func (d *draft) lasts(path, text string) {
+// setDuration sets the fault's duration. It stays 0 if neither the file nor the options specify one.
+func (d *draft) setDuration(path, text string) {
 	d.durationPath = cmp.Or(d.durationPath, path)
 	d.duration = cmp.Or(d.parseDuration(path, text), d.deadline, d.options.Duration)
 	if d.deadline > 0 {
@@ -105,7 +105,7 @@ func (d *draft) parseDuration(path, text string) time.Duration {
 	}
 	t, err := time.ParseDuration(text)
 	if err != nil || t < time.Second {
-		d.refuse(path, "%q must be a duration of at least 1s, with a unit, such as 30s or 5m", text)
+		d.reject(path, "%q must be a duration of at least 1s, with a unit, such as 30s or 5m", text)
 	}
 	return max(t, time.Second)
 }
@@ -122,7 +122,7 @@ func withSeconds(text string) string {
 func (d *draft) inContainer(path string, names []string) {
 	for _, name := range names {
 		if name != d.options.Container {
-			d.refuse(path, "Mooring affects only the database container: if that is %s, pass --container %s", name, name)
+			d.reject(path, "Mooring affects only the database container: if that is %s, pass --container %s", name, name)
 		}
 	}
 }
@@ -135,7 +135,7 @@ func (d *draft) count(path, value, unit string) {
 		most = 100
 	}
 	if err != nil || n < 1 || n > most {
-		d.refuse(path, "%q must be a whole number from 1 to %d", value, most)
+		d.reject(path, "%q must be a whole number from 1 to %d", value, most)
 		return
 	}
 	switch {

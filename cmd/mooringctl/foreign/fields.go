@@ -9,9 +9,9 @@ import (
 
 // fields are the members of one object in a file. Reading a member removes it; those that remain are unknown.
 type fields struct {
-	d    *draft
-	path string
-	left map[string]any
+	d      *draft
+	path   string
+	unread map[string]any
 	// known are the names that were looked up, for suggesting a spelling.
 	known *[]string
 }
@@ -32,13 +32,13 @@ func (f fields) at(name string) string {
 
 func (f fields) take(name string) any {
 	*f.known = append(*f.known, name)
-	v := f.left[name]
-	delete(f.left, name)
+	v := f.unread[name]
+	delete(f.unread, name)
 	return v
 }
 
 // skip discards the remaining members of an object that is already rejected or ignored as a whole.
-func (f fields) skip() { clear(f.left) }
+func (f fields) skip() { clear(f.unread) }
 
 // scalar formats a string, number or Boolean. It returns "" for nil, and false for other types.
 func scalar(v any) (string, bool) {
@@ -61,20 +61,20 @@ func scalar(v any) (string, bool) {
 func (f fields) text(name string) string {
 	s, ok := scalar(f.take(name))
 	if !ok {
-		f.d.refuse(f.at(name), "must be a single value")
+		f.d.reject(f.at(name), "must be a single value")
 	}
 	return s
 }
 
-// whole consumes an integer field in the range low to high, and reports whether it was set.
-func (f fields) whole(name string, low, high int64) (int64, bool) {
+// integer consumes an integer field in the range low to high, and reports whether it was set.
+func (f fields) integer(name string, low, high int64) (int64, bool) {
 	s := f.text(name)
 	if s == "" {
 		return 0, false
 	}
 	n, err := strconv.ParseInt(s, 10, 64)
 	if err != nil || n < low || n > high {
-		f.d.refuse(f.at(name), "%q must be a whole number from %d to %d", s, low, high)
+		f.d.reject(f.at(name), "%q must be a whole number from %d to %d", s, low, high)
 	}
 	return n, true
 }
@@ -90,7 +90,7 @@ func (f fields) texts(name string) []string {
 	for _, v := range list {
 		s, ok := scalar(v)
 		if !ok || v == nil {
-			f.d.refuse(f.at(name), "must be a list of single values")
+			f.d.reject(f.at(name), "must be a list of single values")
 			return nil
 		}
 		out = append(out, s)
@@ -103,7 +103,7 @@ func (f fields) object(name string) fields {
 	v := f.take(name)
 	members, ok := v.(map[string]any)
 	if !ok && v != nil {
-		f.d.refuse(f.at(name), "must be a mapping of fields")
+		f.d.reject(f.at(name), "must be a mapping of fields")
 	}
 	return f.d.fields(f.at(name), members)
 }
@@ -113,7 +113,7 @@ func (f fields) list(name string) []fields {
 	v := f.take(name)
 	items, ok := v.([]any)
 	if !ok && v != nil {
-		f.d.refuse(f.at(name), "must be a list")
+		f.d.reject(f.at(name), "must be a list")
 	}
 	var out []fields
 	for i, item := range items {
@@ -121,7 +121,7 @@ func (f fields) list(name string) []fields {
 		if members, ok := item.(map[string]any); ok {
 			out = append(out, f.d.fields(path, members))
 		} else {
-			f.d.refuse(path, "must be a mapping of fields")
+			f.d.reject(path, "must be a mapping of fields")
 		}
 	}
 	return out
@@ -130,14 +130,14 @@ func (f fields) list(name string) []fields {
 // labels consumes a map of strings.
 func (f fields) labels(name string) map[string]string {
 	o := f.object(name)
-	if len(o.left) == 0 {
+	if len(o.unread) == 0 {
 		return nil
 	}
 	out := map[string]string{}
 	for _, key := range o.names() {
-		switch o.left[key].(type) {
+		switch o.unread[key].(type) {
 		case bool, float64: // the original spelling, such as "on" or "1.10", is lost
-			f.d.refuse(o.at(key), "must be a string: put the value in quotes")
+			f.d.reject(o.at(key), "must be a string: put the value in quotes")
 		}
 		out[key] = o.text(key)
 	}
@@ -145,7 +145,7 @@ func (f fields) labels(name string) map[string]string {
 }
 
 // names returns the sorted names of the unread fields.
-func (f fields) names() []string { return slices.Sorted(maps.Keys(f.left)) }
+func (f fields) names() []string { return slices.Sorted(maps.Keys(f.unread)) }
 
 // drop consumes known fields that are not converted, and warns about each one that has an effect.
 func (f fields) drop(why string, names ...string) {
@@ -156,14 +156,14 @@ func (f fields) drop(why string, names ...string) {
 	}
 }
 
-// spare rejects the experiment if one of the named fields is set. These fields restrict the fault in a
+// rejectIfSet rejects the experiment if one of the named fields is set. These fields restrict the fault in a
 // way that Mooring cannot express.
-func (f fields) spare(why string, names ...string) {
+func (f fields) rejectIfSet(why string, names ...string) {
 	for _, name := range names {
 		// Even false or 0 can be a restriction.
 		v := f.take(name)
 		if s, single := scalar(v); single && s != "" || !single && !blank(v) {
-			f.d.refuse(f.at(name), "%s", why)
+			f.d.reject(f.at(name), "%s", why)
 		}
 	}
 }

@@ -111,12 +111,12 @@ func drafts(document *manifest.Document, o Options) []*draft {
 	case version == "chaosblade.io/v1alpha1" && kind == "ChaosBlade":
 		return d.blade(top.object("spec"))
 	default:
-		d.refuse("kind", "%s of %s is not supported: use %s, Schedule or Workflow of chaos-mesh.org/v1alpha1, "+
+		d.reject("kind", "%s of %s is not supported: use %s, Schedule or Workflow of chaos-mesh.org/v1alpha1, "+
 			"or ChaosBlade of chaosblade.io/v1alpha1", kind, version, meshKindNames())
 		top.skip()
 	}
 	if d.paused && d.schedule == nil {
-		d.refuse("metadata.annotations", "the experiment is paused, but the result would start immediately: remove %s", pauseAnnotation)
+		d.reject("metadata.annotations", "the experiment is paused, but the result would start immediately: remove %s", pauseAnnotation)
 	}
 	return []*draft{d}
 }

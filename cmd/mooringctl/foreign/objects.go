@@ -15,7 +15,7 @@ import (
 
 // objects returns the draft's validated resources, or nil if it is rejected. names holds the names in use.
 func (d *draft) objects(names map[string]bool) []runtime.Object {
-	d.refuseUnknown()
+	d.rejectUnknown()
 	var all []runtime.Object
 	if d.workflow != nil {
 		all = d.workflowObjects(names)
@@ -24,7 +24,7 @@ func (d *draft) objects(names map[string]bool) []runtime.Object {
 	}
 	for _, object := range all {
 		if err := manifest.Validate(object); err != nil {
-			d.refuse("", "the converted %s is invalid: %s", object.GetObjectKind().GroupVersionKind().Kind, oneLine(err))
+			d.reject("", "the converted %s is invalid: %s", object.GetObjectKind().GroupVersionKind().Kind, oneLine(err))
 		}
 	}
 	if len(d.reasons) > 0 {
@@ -61,11 +61,11 @@ func typeOf(kind string) metav1.TypeMeta {
 }
 
 func (d *draft) objectMeta(name string, names map[string]bool) metav1.ObjectMeta {
-	return metav1.ObjectMeta{Name: free(name, d.namespace, names), Namespace: d.namespace}
+	return metav1.ObjectMeta{Name: uniqueName(name, d.namespace, names), Namespace: d.namespace}
 }
 
-// free reserves a name within a scope, and appends a number if it is taken.
-func free(name, scope string, names map[string]bool) string {
+// uniqueName reserves a name within a scope, and appends a number if it is taken.
+func uniqueName(name, scope string, names map[string]bool) string {
 	out := name
 	for n := 2; names[scope+"/"+out]; n++ {
 		out = fmt.Sprintf("%s-%d", name, n)
@@ -80,7 +80,7 @@ func (d *draft) specs() []v1alpha1.ChaosExperimentSpec {
 	slices.Sort(d.target.Pods)
 	d.target.Pods = slices.Compact(d.target.Pods)
 	if _, err := metav1.LabelSelectorAsSelector(d.target.Selector); err != nil {
-		d.refuse(d.path, "invalid selector: %s", oneLine(err))
+		d.reject(d.path, "invalid selector: %s", oneLine(err))
 	}
 	var specs []v1alpha1.ChaosExperimentSpec
 	for _, f := range d.faults {
@@ -100,12 +100,12 @@ func (d *draft) spec(f fault) v1alpha1.ChaosExperimentSpec {
 	s := v1alpha1.ChaosExperimentSpec{Target: *d.target.DeepCopy(), Duration: metav1.Duration{Duration: d.duration}}
 	k, err := chaos.Find(f.kind)
 	if err != nil {
-		d.refuse(d.path, "%s", err)
+		d.reject(d.path, "%s", err)
 		return s
 	}
 	switch {
 	case d.duration == 0 && k.Lasts():
-		d.refuse(d.durationPath, "a duration is required: add one, or pass --duration, such as --duration 60s")
+		d.reject(d.durationPath, "a duration is required: add one, or pass --duration, such as --duration 60s")
 	case d.duration == 0:
 		s.Duration.Duration = min(defaultTimeout, k.MaxDuration)
 		d.note(d.durationPath, "not specified, so the timeout of %s is %v; pass --duration to change it", k.Name, s.Duration.Duration)
@@ -130,7 +130,7 @@ func (d *draft) spec(f fault) v1alpha1.ChaosExperimentSpec {
 		s.Fault, err = d.options.Fault(f.kind, set)
 	}
 	if err != nil {
-		d.refuse(d.path, "%s", oneLine(err))
+		d.reject(d.path, "%s", oneLine(err))
 	}
 	if prerequisite := k.Prerequisite(); prerequisite != "" {
 		d.note(d.path, "a default installation cannot run %s: it requires %s", k.Name, prerequisite)

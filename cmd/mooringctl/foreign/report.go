@@ -26,16 +26,16 @@ func (r *report) note(path, format string, args ...any) {
 	r.notes = append(r.notes, r.message(path, fmt.Sprintf(format, args...)))
 }
 
-// refuse rejects the experiment.
-func (r *report) refuse(path, format string, args ...any) {
+// reject rejects the experiment.
+func (r *report) reject(path, format string, args ...any) {
 	r.reasons = append(r.reasons, r.message(path, fmt.Sprintf(format, args...)))
 }
 
-// refuseUnknown rejects the fields that were never read. A misspelled restriction would widen the fault.
-func (r *report) refuseUnknown() {
+// rejectUnknown rejects the fields that were never read. A misspelled restriction would widen the fault.
+func (r *report) rejectUnknown() {
 	for _, f := range r.open {
 		for _, name := range f.names() {
-			r.refuse(f.at(name), "%s", manifest.UnknownField(name, *f.known))
+			r.reject(f.at(name), "%s", manifest.UnknownField(name, *f.known))
 		}
 	}
 	r.open = nil
@@ -47,13 +47,13 @@ func (d *draft) widen(path, effect, remedy string) {
 		d.note(path, "wider than the original: %s", effect)
 		return
 	}
-	d.refuse(path, "the result would be wider than the original, because %s: %s, or pass --allow-wider", effect, remedy)
+	d.reject(path, "the result would be wider than the original, because %s: %s, or pass --allow-wider", effect, remedy)
 }
 
 // acceptDamage returns the accept parameter of a fault that requires it.
 func (d *draft) acceptDamage(path, fault string) string {
 	if !d.options.AcceptDamage {
-		d.refuse(path, "the equivalent fault, %s, can cause permanent damage: pass --accept-damage to convert it", fault)
+		d.reject(path, "the equivalent fault, %s, can cause permanent damage: pass --accept-damage to convert it", fault)
 	}
 	return "damage"
 }

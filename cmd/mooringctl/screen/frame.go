@@ -245,7 +245,7 @@ func (f *Frame) sort(by string) {
 
 // Lines renders the frame and truncates each line to the given width.
 func (f *Frame) Lines(columns int) []string {
-	head := fmt.Sprintf("node %s  agent %s  probe %s  %s  over %s", f.Node, f.Agent, f.Probe, f.Time.Local().Format(time.TimeOnly), span(toSpan(f.Interval)))
+	head := fmt.Sprintf("node %s  agent %s  probe %s  %s  over %s", f.Node, f.Agent, f.Probe, f.Time.Local().Format(time.TimeOnly), shortDuration(toDuration(f.Interval)))
 	if f.Lost > 0 {
 		head += fmt.Sprintf("  %d not counted", f.Lost)
 	}
@@ -267,7 +267,7 @@ func (f *Frame) Lines(columns int) []string {
 	return lines
 }
 
-func toSpan(seconds float64) time.Duration { return time.Duration(seconds * float64(time.Second)) }
+func toDuration(seconds float64) time.Duration { return time.Duration(seconds * float64(time.Second)) }
 
 func (f *Frame) instanceLines() []string {
 	t := table{head: strings.Fields("INSTANCE ENGINE CALLS/S ERR/S MEAN P99 INFL LOAD CPU% THR% MEM% BLK% TX OLDEST NOTE"), left: map[int]bool{0: true, 1: true, 14: true}}
@@ -292,9 +292,9 @@ func (f *Frame) instanceLines() []string {
 		if in.CPUOfLimit == nil && in.CPU != nil {
 			cpu = number(*in.CPU) + "c"
 		}
-		t.add(in.Name, in.Engine, dash(rates, number(in.Calls)), dash(rates, lowerBound(in.Errors, in.ErrorsUnknown)), dash(rates, span(toSpan(in.Mean))), dash(rates, span(toSpan(in.P99))),
+		t.add(in.Name, in.Engine, dash(rates, number(in.Calls)), dash(rates, lowerBound(in.Errors, in.ErrorsUnknown)), dash(rates, shortDuration(toDuration(in.Mean))), dash(rates, shortDuration(toDuration(in.P99))),
 			dash(known, fmt.Sprint(in.InFlight)), dash(rates, number(in.Load)), cpu, part(in.Throttled), part(in.MemoryOfLimit), part(in.Blocked),
-			dash(known, fmt.Sprint(in.OpenTransactions)), dash(known, span(toSpan(in.OldestTransaction))), note)
+			dash(known, fmt.Sprint(in.OpenTransactions)), dash(known, shortDuration(toDuration(in.OldestTransaction))), note)
 	}
 	if len(f.Instances) == 0 {
 		return append(t.lines(), "no instances")
@@ -318,7 +318,7 @@ func (f *Frame) digestLines(columns int) []string {
 		t.left[i] = true
 	}
 	for _, d := range f.Digests {
-		row := []string{number(d.Load), percent(d.Share), number(d.Calls), span(toSpan(d.Mean)), span(toSpan(d.P99)),
+		row := []string{number(d.Load), percent(d.Share), number(d.Calls), shortDuration(toDuration(d.Mean)), shortDuration(toDuration(d.P99)),
 			lowerBound(d.RowsPer, d.ErrorsUnknown), lowerBound(d.Errors, d.ErrorsUnknown)}
 		if d.TimeUnknown {
 			row = []string{"-", "-", number(d.Calls), unknown, unknown, unknown, unknown}
@@ -349,7 +349,7 @@ func (f *Frame) waitLines() []string {
 		}
 		mean := "-"
 		if in.FsyncMean != nil && !in.New {
-			mean = span(toSpan(*in.FsyncMean))
+			mean = shortDuration(toDuration(*in.FsyncMean))
 		}
 		t.add(append(row, mean)...)
 	}

@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	enter = "\x1b[?1049h\x1b[?25l" // switch to the alternate screen and hide the cursor
-	leave = "\x1b[?25h\x1b[?1049l"
-	home  = "\x1b[H"
-	wipe  = "\x1b[K"  // erase to the end of the line
-	rest  = "\x1b[0J" // erase to the end of the screen
+	enterAltScreen = "\x1b[?1049h\x1b[?25l" // switch to the alternate screen and hide the cursor
+	leaveAltScreen = "\x1b[?25h\x1b[?1049l"
+	cursorHome     = "\x1b[H"
+	eraseLine      = "\x1b[K"  // erase to the end of the line
+	eraseBelow     = "\x1b[0J" // erase to the end of the screen
 )
 
-// plain is the line width when the output is not a terminal.
-const plain = 1 << 20
+// unlimitedWidth is the line width when the output is not a terminal.
+const unlimitedWidth = 1 << 20
 
 // Live redraws a frame at a fixed interval.
 type Live struct {
@@ -56,18 +56,18 @@ func (l *Live) Run(ctx context.Context) (err error) {
 			return fmt.Errorf("set terminal: %w", err)
 		}
 		defer func() { _ = term.Restore(int(l.In.Fd()), old) }()
-		go read(ctx, l.In, keys)
+		go readKeys(ctx, l.In, keys)
 	}
 	if tty != nil {
-		fmt.Fprint(l.Out, enter)
-		defer fmt.Fprint(l.Out, leave)
+		fmt.Fprint(l.Out, enterAltScreen)
+		defer fmt.Fprint(l.Out, leaveAltScreen)
 	}
 	return l.loop(ctx, tty, keys)
 }
 
-// read forwards key presses. A terminal read cannot be interrupted, so after ctx is canceled, it runs
+// readKeys forwards key presses. A terminal read cannot be interrupted, so after ctx is canceled, it runs
 // until the next key press or until the process exits.
-func read(ctx context.Context, in io.Reader, keys chan<- byte) {
+func readKeys(ctx context.Context, in io.Reader, keys chan<- byte) {
 	one := make([]byte, 1)
 	for {
 		if n, err := in.Read(one); err != nil || n == 0 {
@@ -119,8 +119,8 @@ func (l *Live) press(key byte) bool {
 	return true
 }
 
-// size returns the terminal size, or 80x24 if it is unknown. A serial console reports 0x0.
-func size(columns, rows int, err error) (int, int) {
+// terminalSize returns the terminal size, or 80x24 if it is unknown. A serial console reports 0x0.
+func terminalSize(columns, rows int, err error) (int, int) {
 	if err != nil || columns <= 0 || rows <= 0 {
 		return 80, 24
 	}
@@ -129,15 +129,15 @@ func size(columns, rows int, err error) (int, int) {
 
 func (l *Live) draw(f *Frame, tty *os.File) error {
 	if tty == nil {
-		_, err := io.WriteString(l.Out, strings.Join(f.Lines(plain), "\n")+"\n\n")
+		_, err := io.WriteString(l.Out, strings.Join(f.Lines(unlimitedWidth), "\n")+"\n\n")
 		return err
 	}
-	columns, rows := size(term.GetSize(int(tty.Fd())))
+	columns, rows := terminalSize(term.GetSize(int(tty.Fd())))
 	lines := append(f.Lines(columns), "", Cut("sorted by "+l.Sort+"; s: change sort order, q: quit", columns))
 	if len(lines) > rows {
 		lines = lines[:max(rows, 0)]
 	}
 	// In raw mode, each line feed needs an explicit carriage return.
-	_, err := io.WriteString(l.Out, home+strings.Join(lines, wipe+"\r\n")+wipe+rest)
+	_, err := io.WriteString(l.Out, cursorHome+strings.Join(lines, eraseLine+"\r\n")+eraseLine+eraseBelow)
 	return err
 }

@@ -33,17 +33,17 @@ func (p Progress) String() string {
 		parts = append(parts, "memory "+amount(profile.Memory.String(), float64(p.InUse))+" of "+amount(profile.Memory.String(), float64(p.Memory)))
 	}
 	if p.P99 > 0 {
-		parts = append(parts, "p99 "+span(p.P99))
+		parts = append(parts, "p99 "+shortDuration(p.P99))
 	}
 	return strings.Join(parts, "  ")
 }
 
-// blocks is the width of the bar in columns, without its text.
-const blocks = 20
+// barWidth is the width of the bar in columns, without its text.
+const barWidth = 20
 
 func (p Progress) bar(columns int) string {
-	done := blocks * min(max(p.Percent, 0), 100) / 100
-	return Cut(strings.Repeat("█", done)+strings.Repeat("░", blocks-done)+" "+p.String(), columns)
+	done := barWidth * min(max(p.Percent, 0), 100) / 100
+	return Cut(strings.Repeat("█", done)+strings.Repeat("░", barWidth-done)+" "+p.String(), columns)
 }
 
 // Bar keeps a progress bar below the lines that are written to it. If the output is not a terminal, it
@@ -60,7 +60,7 @@ func NewBar(out io.Writer) *Bar {
 	b := &Bar{out: out, columns: func() int { return 0 }}
 	if f, ok := out.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
 		b.columns = func() int {
-			columns, _ := size(term.GetSize(int(f.Fd())))
+			columns, _ := terminalSize(term.GetSize(int(f.Fd())))
 			return columns
 		}
 	}
@@ -91,7 +91,7 @@ func (b *Bar) Close() { b.draw("") }
 
 func (b *Bar) draw(line string) {
 	if line != b.shown {
-		fmt.Fprint(b.out, "\r"+wipe+line)
+		fmt.Fprint(b.out, "\r"+eraseLine+line)
 		b.shown = line
 	}
 }

@@ -26,7 +26,7 @@ func TestABarStaysBelowWhatIsPrinted(t *testing.T) {
 	bar.Show(Progress{Percent: 100, Step: "complete"})
 	bar.Close()
 	// Each drawing on a line of its own.
-	golden(t, "progress.txt", strings.ReplaceAll(b.String(), "\r"+wipe, "\n|")+"\n")
+	golden(t, "progress.txt", strings.ReplaceAll(b.String(), "\r"+eraseLine, "\n|")+"\n")
 }
 
 func TestWithoutATerminalThereAreOnlyLines(t *testing.T) {

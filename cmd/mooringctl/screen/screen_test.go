@@ -70,7 +70,7 @@ func frame(sort string) Frame {
 
 func TestFramesAreDrawnAsTheyWere(t *testing.T) {
 	f := frame("load")
-	golden(t, "top.txt", strings.Join(f.Lines(plain), "\n")+"\n")
+	golden(t, "top.txt", strings.Join(f.Lines(unlimitedWidth), "\n")+"\n")
 	golden(t, "top-80.txt", strings.Join(f.Lines(80), "\n")+"\n")
 }
 
@@ -186,7 +186,7 @@ func TestWithoutATerminalFramesHoldNoEscapes(t *testing.T) {
 func TestATerminalWithoutASizeIsDrawnOn(t *testing.T) {
 	type got struct{ columns, rows int }
 	of := func(columns, rows int, err error) got {
-		columns, rows = size(columns, rows, err)
+		columns, rows = terminalSize(columns, rows, err)
 		return got{columns, rows}
 	}
 	require.Equal(t, got{200, 50}, of(200, 50, nil))
@@ -202,7 +202,7 @@ func TestWhatWasCountedIsNotLost(t *testing.T) {
 	old := look(at, map[string]uint64{"budget": 5, "unreadable": 7, "aborted": 9})
 	f := Build(old, look(at.Add(time.Second), map[string]uint64{"budget": 18005, "unreadable": 10, "aborted": 10}), 1, "load")
 	require.Equal(t, []uint64{3, 18000}, []uint64{f.Lost, f.Partial})
-	require.Contains(t, f.Lines(plain)[0], "3 not counted  18000 without text or record")
+	require.Contains(t, f.Lines(unlimitedWidth)[0], "3 not counted  18000 without text or record")
 	f = Build(old, look(at.Add(time.Second), nil), 1, "load")
 	require.Zero(t, f.Lost+f.Partial, "what could not be read is not zero")
 }

@@ -117,7 +117,7 @@ func (f *Frame) runningLines(columns int) []string {
 		left: map[int]bool{1: true, 2: true, 3: true, 4: true},
 	}
 	for _, r := range f.Running[:min(len(f.Running), maxRunningLines)] {
-		t.add(span(toSpan(r.Age)), dash(r.Blocked, "client"), r.name, r.Digest, cmp.Or(r.Text, r.Operation))
+		t.add(shortDuration(toDuration(r.Age)), dash(r.Blocked, "client"), r.name, r.Digest, cmp.Or(r.Text, r.Operation))
 	}
 	t.fitStatements(columns)
 	return append(t.lines(), "")

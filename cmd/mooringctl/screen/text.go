@@ -167,8 +167,8 @@ func number(f float64) string {
 
 func percent(share float64) string { return fmt.Sprintf("%.1f%%", share*100) }
 
-// span formats a duration compactly.
-func span(d time.Duration) string {
+// shortDuration formats a duration compactly.
+func shortDuration(d time.Duration) string {
 	switch {
 	case d <= 0:
 		return "0"

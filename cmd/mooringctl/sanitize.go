@@ -9,16 +9,16 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
 
-// harmless is a gRPC codec that removes terminal control characters from the strings in the agent's
+// sanitizingCodec is a gRPC codec that removes terminal control characters from the strings in the agent's
 // replies. Pod owners control some of these strings, such as process titles, and root reads them in a
 // terminal.
-type harmless struct{}
+type sanitizingCodec struct{}
 
 // Name implements encoding.Codec.
-func (harmless) Name() string { return "proto" }
+func (sanitizingCodec) Name() string { return "proto" }
 
 // Marshal implements encoding.Codec.
-func (harmless) Marshal(v any) ([]byte, error) {
+func (sanitizingCodec) Marshal(v any) ([]byte, error) {
 	m, ok := v.(proto.Message)
 	if !ok {
 		return nil, fmt.Errorf("%T is not a protobuf message", v)
@@ -27,33 +27,33 @@ func (harmless) Marshal(v any) ([]byte, error) {
 }
 
 // Unmarshal implements encoding.Codec.
-func (harmless) Unmarshal(b []byte, v any) error {
+func (sanitizingCodec) Unmarshal(b []byte, v any) error {
 	m, ok := v.(proto.Message)
 	if !ok {
 		return fmt.Errorf("%T is not a protobuf message", v)
 	}
 	err := proto.Unmarshal(b, m)
-	clean(protoreflect.ValueOfMessage(m.ProtoReflect()), nil)
+	sanitize(protoreflect.ValueOfMessage(m.ProtoReflect()), nil)
 	return err
 }
 
-// clean sanitizes all strings in v recursively. set replaces v in its parent.
-func clean(v protoreflect.Value, set func(protoreflect.Value)) {
+// sanitize sanitizes all strings in v recursively. set replaces v in its parent.
+func sanitize(v protoreflect.Value, set func(protoreflect.Value)) {
 	switch v := v.Interface().(type) {
 	case string:
 		set(protoreflect.ValueOfString(screen.CleanLines(v)))
 	case protoreflect.Message:
 		v.Range(func(f protoreflect.FieldDescriptor, one protoreflect.Value) bool {
-			clean(one, func(to protoreflect.Value) { v.Set(f, to) })
+			sanitize(one, func(to protoreflect.Value) { v.Set(f, to) })
 			return true
 		})
 	case protoreflect.List:
 		for i := range v.Len() {
-			clean(v.Get(i), func(to protoreflect.Value) { v.Set(i, to) })
+			sanitize(v.Get(i), func(to protoreflect.Value) { v.Set(i, to) })
 		}
 	case protoreflect.Map:
 		v.Range(func(k protoreflect.MapKey, one protoreflect.Value) bool {
-			clean(one, func(to protoreflect.Value) { v.Set(k, to) })
+			sanitize(one, func(to protoreflect.Value) { v.Set(k, to) })
 			return true
 		})
 	}

@@ -24,9 +24,9 @@ func (c *client) statusCommand() *cobra.Command {
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if watch {
-				return c.call(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error { return c.follow(ctx, a) })
+				return c.call(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error { return c.watchStatus(ctx, a) })
 			}
-			return c.once(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error {
+			return c.callWithTimeout(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error {
 				s, err := a.Status(ctx, &agentpb.StatusRequest{})
 				if err != nil {
 					return err
@@ -39,8 +39,8 @@ func (c *client) statusCommand() *cobra.Command {
 	return cmd
 }
 
-// follow prints each status that the agent sends until the stream ends.
-func (c *client) follow(ctx context.Context, a agentpb.AgentClient) error {
+// watchStatus prints each status that the agent sends until the stream ends.
+func (c *client) watchStatus(ctx context.Context, a agentpb.AgentClient) error {
 	stream, err := a.Watch(ctx, &agentpb.WatchRequest{})
 	if err != nil {
 		return err
@@ -75,7 +75,7 @@ func (c *client) printStatus(s *agentpb.StatusReply) error {
 	if j := s.GetJournal(); j != "" {
 		fmt.Fprintln(c.out, "journal:", j)
 	}
-	if line := control(s); line != "" {
+	if line := controllerLine(s); line != "" {
 		fmt.Fprintln(c.out, line)
 	}
 	for _, r := range s.GetCollectors() {
@@ -105,9 +105,9 @@ func (c *client) printStatus(s *agentpb.StatusReply) error {
 	return c.printFaults(s.GetFaults())
 }
 
-// control formats the active policy digest, the latest controller epoch and the component that writes
+// controllerLine formats the active policy digest, the latest controller epoch and the component that writes
 // pod limits. It returns "" if no controller has contacted the node.
-func control(s *agentpb.StatusReply) string {
+func controllerLine(s *agentpb.StatusReply) string {
 	var words []string
 	if d := s.GetPolicyDigest(); d != "" {
 		words = append(words, "policy "+d)
@@ -124,7 +124,7 @@ func control(s *agentpb.StatusReply) string {
 // withStatus reads the agent's status and prints it with table. For JSON output, keep selects the
 // fields.
 func (c *client) withStatus(ctx context.Context, keep func(*agentpb.StatusReply) *agentpb.StatusReply, table func(*agentpb.StatusReply) error) error {
-	return c.once(ctx, func(ctx context.Context, a agentpb.AgentClient) error {
+	return c.callWithTimeout(ctx, func(ctx context.Context, a agentpb.AgentClient) error {
 		s, err := a.Status(ctx, &agentpb.StatusRequest{})
 		if err != nil {
 			return err
@@ -179,14 +179,14 @@ func (c *client) printInstances(in []*agentpb.Instance) error {
 		}
 		mean := "-"
 		if n > 0 {
-			mean = short(sum / time.Duration(n))
+			mean = shortDuration(sum / time.Duration(n))
 		}
 		note := i.GetShared()
 		if note == "" {
 			note = i.GetError()
 		}
 		if note == "" && i.GetPolicy() == "" {
-			note = placeNote(i) // instances with a policy show this in the policy table
+			note = placementNote(i) // instances with a policy show this in the policy table
 		}
 		if z := i.GetResizing(); note == "" && z != nil && z.GetEnded() == nil {
 			note = fmt.Sprintf("resizing, %d%%: %s", z.GetPercent(), z.GetStep())
@@ -226,8 +226,8 @@ func tlsNote(x *agentpb.TLSText) string {
 	return "statement text in TLS connections is not captured: " + x.GetDetail()
 }
 
-// placeNote returns the problem with an instance's NUMA placement, or "".
-func placeNote(i *agentpb.Instance) string {
+// placementNote returns the problem with an instance's NUMA placement, or "".
+func placementNote(i *agentpb.Instance) string {
 	note := i.GetPlacementError()
 	if shares := i.GetCoresError(); note == "" && shares != "" {
 		note = "dedicated cores are currently shared: " + shares
@@ -244,7 +244,7 @@ func (c *client) printDeclared(in []*agentpb.Instance) error {
 	fmt.Fprintln(c.out)
 	t := c.table("INSTANCE", "POLICY", "CLUSTER", "ROLE", "WANTED", "NOTE")
 	for _, i := range in {
-		row(t, i.GetName(), i.GetPolicy(), i.GetCluster(), i.GetRole(), i.GetNuma(), placeNote(i))
+		row(t, i.GetName(), i.GetPolicy(), i.GetCluster(), i.GetRole(), i.GetNuma(), placementNote(i))
 	}
 	return t.Flush()
 }
@@ -264,10 +264,10 @@ func (c *client) printOperations(in []*agentpb.Instance) error {
 			}
 			unknown := unknownOutcomes(i, o)
 			if unknown == 0 || unknown < o.GetCount() {
-				row(t, i.GetName(), o.GetName(), outcome, o.GetCount()-unknown, short(mean))
+				row(t, i.GetName(), o.GetName(), outcome, o.GetCount()-unknown, shortDuration(mean))
 			}
 			if unknown > 0 {
-				row(t, i.GetName(), o.GetName(), "unknown", unknown, short(mean))
+				row(t, i.GetName(), o.GetName(), "unknown", unknown, shortDuration(mean))
 			}
 		}
 	}
@@ -308,7 +308,7 @@ func (c *client) doctorCommand() *cobra.Command {
 			"interferes with pinning.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return c.once(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error {
+			return c.callWithTimeout(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error {
 				r, err := a.Capabilities(ctx, &agentpb.CapabilitiesRequest{})
 				if err != nil {
 					return err

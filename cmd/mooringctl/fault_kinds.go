@@ -92,12 +92,12 @@ func (c *client) faultExplainCommand() *cobra.Command {
 			"does not contact the agent. Use `fault start --dry-run` to have the agent check the fault and list\n" +
 			"each change.",
 		Example: "  mooringctl fault explain net-partition orders-0 --duration 30s --set peers=10.1.0.0/16",
-		Args:    exactly("KIND", "INSTANCE"),
+		Args:    exactArgs("KIND", "INSTANCE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !cmd.Flags().Changed("duration") && !recoverable(args[0]) {
-				duration = oneShotWithin
+				duration = oneShotDeadline
 			}
-			p, err := pairs(set)
+			p, err := parseParams(set)
 			if err != nil {
 				return err
 			}

@@ -26,7 +26,7 @@ func WritePage(w io.Writer, r *agentpb.ExplainReply, columns int, zone *time.Loc
 	for _, f := range r.GetFindings() {
 		p.Findings = append(p.Findings, explain.Finding{Severity: severity(f.GetSeverity())})
 	}
-	line("", "", fmt.Sprintf("%s (%s)  %s to %s, history of %s", r.GetInstance(), r.GetEngine(), clock(r.GetFrom()), clock(r.GetTo()), span(r.GetHistory().AsDuration())))
+	line("", "", fmt.Sprintf("%s (%s)  %s to %s, history of %s", r.GetInstance(), r.GetEngine(), clock(r.GetFrom()), clock(r.GetTo()), shortDuration(r.GetHistory().AsDuration())))
 	line("", "", p.Verdict())
 	for _, f := range r.GetFindings() {
 		when := "since " + clock(f.GetSince())

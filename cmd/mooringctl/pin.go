@@ -11,43 +11,43 @@ import (
 	"github.com/mooring-dev/mooring/agent/agentpb"
 )
 
-// hearsWithin is how long to wait for the latency after a NUMA move. It covers one full 10s measurement
+// moveLatencyTimeout is how long to wait for the latency after a NUMA move. It covers one full 10s measurement
 // interval and the agent's next refresh.
-const hearsWithin = 30 * time.Second
+const moveLatencyTimeout = 30 * time.Second
 
 // pin applies a placement. If memory migrates, it also prints the effect on statement latency.
 func (c *client) pin(ctx context.Context, r *agentpb.ApplyRequest) error {
 	var reply *agentpb.ApplyReply
-	if err := c.once(ctx, func(ctx context.Context, a agentpb.AgentClient) (err error) {
+	if err := c.callWithTimeout(ctx, func(ctx context.Context, a agentpb.AgentClient) (err error) {
 		reply, err = a.Apply(ctx, r)
 		return err
 	}); err != nil {
 		return err
 	}
 	if c.format == "json" {
-		c.hearAfter(ctx, reply)
+		c.awaitMoveLatency(ctx, reply)
 		return c.json(reply)
 	}
 	if err := c.printReply(r, reply); err != nil {
 		return err
 	}
-	c.hearAfter(ctx, reply)
-	if felt := felt(reply.GetLastMove()); felt != "" {
-		fmt.Fprintln(c.out, felt)
+	c.awaitMoveLatency(ctx, reply)
+	if impact := latencyImpact(reply.GetLastMove()); impact != "" {
+		fmt.Fprintln(c.out, impact)
 	}
 	return nil
 }
 
-// hearAfter waits until the agent has measured the statement latency after a move, if there were
+// awaitMoveLatency waits until the agent has measured the statement latency after a move, if there were
 // statements before it. The move is already complete, so a timeout or interrupt is not an error.
-func (c *client) hearAfter(ctx context.Context, reply *agentpb.ApplyReply) {
-	ctx, cancel := context.WithTimeout(ctx, hearsWithin)
+func (c *client) awaitMoveLatency(ctx context.Context, reply *agentpb.ApplyReply) {
+	ctx, cancel := context.WithTimeout(ctx, moveLatencyTimeout)
 	defer cancel()
 	for reply.GetLastMove().GetBefore() != nil && reply.GetLastMove().GetAfter() == nil {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(lookEvery):
+		case <-time.After(pollInterval):
 		}
 		_ = c.call(ctx, func(ctx context.Context, a agentpb.AgentClient) error { // the loop retries on error
 			s, err := a.Status(ctx, &agentpb.StatusRequest{})
@@ -61,16 +61,16 @@ func (c *client) hearAfter(ctx context.Context, reply *agentpb.ApplyReply) {
 	}
 }
 
-// felt formats the statement latency before, during and after a move. It returns "" if none was
+// latencyImpact formats the statement latency before, during and after a move. It returns "" if none was
 // measured.
-func felt(m *agentpb.LastMove) string {
+func latencyImpact(m *agentpb.LastMove) string {
 	var parts []string
 	for _, p := range []struct {
 		when string
 		took *agentpb.StatementTimes
 	}{{"before the move", m.GetBefore()}, {"during it", m.GetDuring()}, {"after it", m.GetAfter()}} {
 		if p.took != nil {
-			parts = append(parts, fmt.Sprintf("p99 %s (median %s) %s", short(p.took.GetP99().AsDuration()), short(p.took.GetP50().AsDuration()), p.when))
+			parts = append(parts, fmt.Sprintf("p99 %s (median %s) %s", shortDuration(p.took.GetP99().AsDuration()), shortDuration(p.took.GetP50().AsDuration()), p.when))
 		}
 	}
 	if len(parts) == 0 {
@@ -82,8 +82,8 @@ func felt(m *agentpb.LastMove) string {
 // printMoves prints the latency impact of each instance's last NUMA move, if there is one.
 func (c *client) printMoves(in []*agentpb.Instance) {
 	for _, i := range in {
-		if felt := felt(i.GetLastMove()); felt != "" {
-			fmt.Fprintf(c.out, "\n%s moved to NUMA node %s at %s\n  %s\n", i.GetName(), i.GetLastMove().GetTo(), i.GetLastMove().GetBegan().AsTime().Format("2006-01-02 15:04 UTC"), felt)
+		if impact := latencyImpact(i.GetLastMove()); impact != "" {
+			fmt.Fprintf(c.out, "\n%s moved to NUMA node %s at %s\n  %s\n", i.GetName(), i.GetLastMove().GetTo(), i.GetLastMove().GetBegan().AsTime().Format("2006-01-02 15:04 UTC"), impact)
 		}
 	}
 }

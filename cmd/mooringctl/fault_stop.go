@@ -52,7 +52,7 @@ func (c *client) faultStopCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case len(agents) > 0:
-				all, err := listed(agents)
+				all, err := expandAgentFiles(agents)
 				if err != nil {
 					return err
 				}
@@ -71,8 +71,8 @@ func (c *client) faultStopCommand() *cobra.Command {
 	return cmd
 }
 
-// listed replaces each @FILE argument with the addresses in that file.
-func listed(agents []string) (all []string, err error) {
+// expandAgentFiles replaces each @FILE argument with the addresses in that file.
+func expandAgentFiles(agents []string) (all []string, err error) {
 	for _, a := range agents {
 		name, file := strings.CutPrefix(a, "@")
 		if !file {
@@ -93,7 +93,7 @@ func listed(agents []string) (all []string, err error) {
 
 // stopAll ends every fault of this node.
 func (c *client) stopAll(ctx context.Context) error {
-	return c.once(ctx, func(ctx context.Context, a agentpb.AgentClient) error {
+	return c.callWithTimeout(ctx, func(ctx context.Context, a agentpb.AgentClient) error {
 		s, err := a.Status(ctx, &agentpb.StatusRequest{})
 		if err != nil {
 			return err
