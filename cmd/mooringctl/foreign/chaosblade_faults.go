@@ -199,8 +199,7 @@ func isServer(name string) bool {
 	})
 }
 
-// bladeProcess makes sure that it is the database server that is meant, and says what happens
-// to it.
+// bladeProcess rejects any process other than a database server, and warns about the effect on it.
 func (d *draft) bladeProcess(m fields, happens string) {
 	name := cmp.Or(m.text("process"), m.text("process-cmd"))
 	if !isServer(path.Base(name)) {
