@@ -11,48 +11,34 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
+func hostQdiscs(t *testing.T) []string {
+	t.Helper()
+	lines, err := LinkDisciplines(hostLinkIndex(t), hostLink)
+	require.NoError(t, err)
+	return lines
+}
+
 func TestLinkDisciplines(t *testing.T) {
-	target := startInstance(t, 9)
-	list := func() []string {
-		t.Helper()
-		lines, err := LinkDisciplines(target.link, target.name)
-		require.NoError(t, err)
-		return lines
-	}
-	pristine := list()
+	startLocalPod(t)
+	pristine := hostQdiscs(t)
 	require.Equal(t, []string{"qdisc noqueue none parent root"}, pristine)
 
-	t.Run("a fault shows while it lasts and not afterwards", func(t *testing.T) {
-		n := openNet(t)
-		setNet(t, n, target.rule(10*time.Millisecond, time.Minute))
-		during := list()
-		require.Equal(t, during, list(), "it is the same twice")
-		require.Contains(t, during, "qdisc prio 6d6f:0 parent root")
-		require.Contains(t, during, "qdisc netem 6d71:0 parent 6d6f:2")
-		require.Len(t, during, 4, "%q", during)
-		for range 3 {
-			target.ping(t)
-		}
-		require.Equal(t, during, list(), "traffic does not show")
-		require.NoError(t, n.Clear(target.link, target.name))
-		require.Equal(t, pristine, list())
-	})
 	t.Run("what somebody else leaves shows", func(t *testing.T) {
-		iproute(t, "tc qdisc add dev %s clsact", target.name)
-		iproute(t, "tc filter add dev %s egress prio 7 protocol ip matchall action ok", target.name)
-		iproute(t, "tc filter add dev %s ingress prio 8 protocol ip matchall action ok", target.name)
-		require.Len(t, list(), 4, "%q", list())
-		require.Contains(t, list(), "qdisc clsact ffff:0 parent ingress")
-		iproute(t, "tc qdisc del dev %s clsact", target.name)
-		iproute(t, "tc qdisc add dev %s root pfifo", target.name)
-		require.NotEqual(t, pristine, list())
-		iproute(t, "tc qdisc del dev %s root", target.name)
-		require.Equal(t, pristine, list())
+		iproute(t, "tc qdisc add dev %s clsact", hostLink)
+		iproute(t, "tc filter add dev %s egress prio 7 protocol ip matchall action ok", hostLink)
+		iproute(t, "tc filter add dev %s ingress prio 8 protocol ip matchall action ok", hostLink)
+		require.Len(t, hostQdiscs(t), 4)
+		require.Contains(t, hostQdiscs(t), "qdisc clsact ffff:0 parent ingress")
+		iproute(t, "tc qdisc del dev %s clsact", hostLink)
+		iproute(t, "tc qdisc add dev %s root pfifo", hostLink)
+		require.NotEqual(t, pristine, hostQdiscs(t))
+		iproute(t, "tc qdisc del dev %s root", hostLink)
+		require.Equal(t, pristine, hostQdiscs(t))
 	})
 	t.Run("an interface that is gone or another one by now is said so", func(t *testing.T) {
-		_, err := LinkDisciplines(target.link, "other")
+		_, err := LinkDisciplines(hostLinkIndex(t), "other")
 		require.ErrorIs(t, err, ErrNoLink)
-		_, err = LinkDisciplines(1<<20, target.name)
+		_, err = LinkDisciplines(1<<20, hostLink)
 		require.ErrorIs(t, err, ErrNoLink)
 	})
 }

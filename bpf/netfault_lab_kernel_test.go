@@ -3,10 +3,10 @@
 package bpf
 
 import (
-	"fmt"
+	"errors"
 	"net"
-	"os"
-	"sync/atomic"
+	"net/netip"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,158 +14,129 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/mooring-dev/mooring/agent/change"
-	"github.com/mooring-dev/mooring/bpf/kerneltest/timing"
 )
 
-// instance is a network namespace that stands for a pod, with a UDP echo
-// server inside, and the host's end of its veth pair.
-type instance struct {
-	name string // of the host's interface
-	link int
-	conn *net.UDPConn // from the host to the echo server
-	// echoed counts the datagrams that reached the server.
-	echoed *atomic.Int64
+// The host's end of the veth pair of startLocalPod, and the addresses of both ends in three networks.
+const (
+	hostLink                  = "host0"
+	hostIP, podIP             = "10.77.0.1", "10.77.0.2"
+	secondHostIP, secondPodIP = "10.78.0.1", "10.78.0.2"
+	hostIPv6, podIPv6         = "fd77::1", "fd77::2"
+)
+
+// startLocalPod returns a pod whose only interface leads to the test's own namespace.
+func startLocalPod(t *testing.T) *testPod {
+	t.Helper()
+	pod := startTestPod(t, "pod")
+	ipBatch(t, "", "link add "+hostLink+" up type veth peer name eth0 netns pod", "addr add "+hostIP+"/24 dev "+hostLink,
+		"addr add "+secondHostIP+"/24 dev "+hostLink, "addr add "+hostIPv6+"/64 nodad dev "+hostLink)
+	t.Cleanup(func() { ipBatch(t, "", "link del "+hostLink) })
+	ipBatch(t, pod.name, "link set eth0 up", "addr add "+podIP+"/24 dev eth0",
+		"addr add "+secondPodIP+"/24 dev eth0", "addr add "+podIPv6+"/64 nodad dev eth0")
+	return pod
 }
 
-// startInstance makes instance number i, which may be 1 to 255.
-func startInstance(t *testing.T, i int) *instance {
+func hostLinkIndex(t *testing.T) int {
 	t.Helper()
-	in := &instance{name: fmt.Sprintf("host%d", i), echoed: new(atomic.Int64)}
-	pod := fmt.Sprintf("pod%d", i)
-	iproute(t, "ip netns add %s", pod)
-	t.Cleanup(func() { iproute(t, "ip netns del %s", pod) })
-	iproute(t, "ip link add %s type veth peer name eth0 netns %s", in.name, pod)
-	iproute(t, "ip addr add 10.77.%d.1/30 dev %s", i, in.name)
-	iproute(t, "ip -n %s addr add 10.77.%d.2/30 dev eth0", pod, i)
-	iproute(t, "ip link set %s up", in.name)
-	iproute(t, "ip -n %s link set eth0 up", pod)
-	nic, err := net.InterfaceByName(in.name)
+	l, err := net.InterfaceByName(hostLink)
 	require.NoError(t, err)
-	in.link = nic.Index
+	return l.Index
+}
 
-	server := listenIn(t, pod, net.IPv4(10, 77, byte(i), 2))
-	t.Cleanup(func() { require.NoError(t, server.Close()) })
-	go func() {
-		buf := make([]byte, 64)
-		for {
-			n, from, err := server.ReadFromUDP(buf)
-			if err != nil {
-				return
-			}
-			in.echoed.Add(1)
-			_, _ = server.WriteToUDP(buf[:n], from)
-		}
-	}()
-	in.conn, err = net.DialUDP("udp4", nil, server.LocalAddr().(*net.UDPAddr))
+func (p *testPod) tc(t *testing.T, command string) {
+	t.Helper()
+	runIn(t, p.name, "", strings.Fields("tc "+command)...)
+}
+
+// growReceiveBuffer keeps a socket from dropping a burst of datagrams when its reader is slow.
+func growReceiveBuffer(t *testing.T, c *net.UDPConn) {
+	t.Helper()
+	raw, err := c.SyscallConn()
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, in.conn.Close()) })
-	_, ok := in.ping(t)
-	require.True(t, ok, "the instance does not answer")
-	return in
-}
-
-func listenIn(t *testing.T, pod string, ip net.IP) *net.UDPConn {
-	t.Helper()
-	var conn *net.UDPConn
-	require.NoError(t, insideOf(pod, func() (err error) {
-		conn, err = net.ListenUDP("udp4", &net.UDPAddr{IP: ip})
-		return err
-	}))
-	return conn
-}
-
-// ping sends one datagram and waits up to two seconds for its echo.
-func (in *instance) ping(t *testing.T) (rtt time.Duration, ok bool) {
-	t.Helper()
-	var want, got [8]byte
-	begun := time.Now()
-	for i := range want {
-		want[i] = byte(begun.UnixNano() >> (8 * i))
-	}
-	_, err := in.conn.Write(want[:])
+	require.NoError(t, raw.Control(func(fd uintptr) { err = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, 16<<20) }))
 	require.NoError(t, err)
-	require.NoError(t, in.conn.SetReadDeadline(begun.Add(2*time.Second)))
-	for got != want {
-		if _, err := in.conn.Read(got[:]); err != nil {
-			return 0, false
-		}
-	}
-	return time.Since(begun), true
 }
 
-// pings returns the shortest and the median of n round trips. The shortest is
-// what a busy machine does not lengthen.
-func (in *instance) pings(t *testing.T, n int) (shortest, median time.Duration) {
+// ports selects only the path's datagrams, so that the kernel's own packets do not count as hits.
+func (u *udpPath) ports() []uint16 {
+	return []uint16{u.client.RemoteAddr().(*net.UDPAddr).AddrPort().Port()}
+}
+
+// burst resets the count of received datagrams, and sends n without waiting for replies.
+func (u *udpPath) burst(t *testing.T, n int) {
 	t.Helper()
-	var all []time.Duration
+	u.received.Store(0)
 	for range n {
-		rtt, ok := in.ping(t)
-		require.True(t, ok, "a datagram was lost")
-		at := 0
-		for at < len(all) && all[at] < rtt {
-			at++
-		}
-		all = append(all[:at], append([]time.Duration{rtt}, all[at:]...)...)
-	}
-	return all[0], all[len(all)/2]
-}
-
-// requirePrompt fails if packets to the instance are delayed.
-func (in *instance) requirePrompt(t *testing.T) {
-	t.Helper()
-	require.Less(t, timing.Fastest(netPrompt, func() time.Duration {
-		rtt, _ := in.pings(t, 1)
-		return rtt
-	}), netPrompt)
-}
-
-// flood sends n datagrams and waits for nothing.
-func (in *instance) flood(t *testing.T, n int) {
-	t.Helper()
-	for range n {
-		_, err := in.conn.Write([]byte("x"))
+		_, err := u.client.Write([]byte{0})
 		require.NoError(t, err)
 	}
 }
 
-// drain reads the echoes that nobody has waited for, until there are no more:
-// a full receive buffer would lose those of later pings.
-func (in *instance) drain(t *testing.T) {
+// readReplies waits for n replies.
+func (u *udpPath) readReplies(t *testing.T, n int) {
 	t.Helper()
-	for {
-		require.NoError(t, in.conn.SetReadDeadline(time.Now().Add(300*time.Millisecond)))
-		if _, err := in.conn.Read(make([]byte, 8)); err != nil {
-			require.ErrorIs(t, err, os.ErrDeadlineExceeded)
-			return
+	require.NoError(t, u.client.SetReadDeadline(time.Now().Add(replyLimit)))
+	for i := range n {
+		_, err := u.client.Read(make([]byte, 1))
+		require.NoError(t, err, "reply %d of %d", i+1, n)
+	}
+}
+
+// countReplies returns the number of unread replies. It sends a marker after them, so no fault may be active.
+func (u *udpPath) countReplies(t *testing.T) (count int) {
+	t.Helper()
+	const marker = "end"
+	_, err := u.client.Write([]byte(marker))
+	require.NoError(t, errors.Join(err, u.client.SetReadDeadline(time.Now().Add(replyLimit))))
+	for buf := make([]byte, len(marker)); ; count++ {
+		n, err := u.client.Read(buf)
+		require.NoError(t, err)
+		if string(buf[:n]) == marker {
+			return count
 		}
 	}
 }
 
-// qdiscs is what tc says of the host's end.
-func (in *instance) qdiscs(t *testing.T) string {
+func (u *udpPath) awaitReceived(t *testing.T, n int64) {
 	t.Helper()
-	return iproute(t, "tc qdisc show dev %s", in.name)
+	require.Eventually(t, func() bool { return u.received.Load() >= n }, replyLimit, time.Millisecond)
 }
 
-func (in *instance) rule(delay, lasts time.Duration) change.NetRule {
-	return change.NetRule{Link: in.link, Name: in.name, Delay: delay, Deadline: BootTime() + lasts}
+func awaitHits(t *testing.T, n *NamespaceFaults, r change.NetRule, hits uint64) {
+	t.Helper()
+	require.Eventually(t, func() bool { return hitsOf(t, n, r) >= hits }, replyLimit, time.Millisecond)
 }
 
-// setNet arms a rule until the end of the test, with a lease that even a very
-// slow machine does not outlast.
-func setNet(t *testing.T, n *NetFaults, r change.NetRule) {
+// startTCPEcho starts an echo server in a namespace.
+func startTCPEcho(t *testing.T, namespace, ip string) netip.AddrPort {
 	t.Helper()
-	require.NoError(t, n.Set(r))
-	require.NoError(t, n.Renew(time.Minute))
-	t.Cleanup(func() { require.NoError(t, n.Clear(r.Link, r.Name)) })
+	var l net.Listener
+	require.NoError(t, insideOf(namespace, func() (err error) {
+		l, err = net.Listen("tcp", net.JoinHostPort(ip, "0"))
+		return err
+	}))
+	t.Cleanup(func() { require.NoError(t, l.Close()) })
+	go serveEcho(l)
+	return netip.MustParseAddrPort(l.Addr().String())
 }
 
-func openNet(t *testing.T) *NetFaults {
-	t.Helper()
-	n, err := OpenNetFaults()
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, n.Close()) })
-	return n
+// echoTCP connects from a namespace to an echo server and exchanges one message.
+func echoTCP(namespace string, server netip.AddrPort, limit time.Duration) error {
+	return insideOf(namespace, func() error {
+		c, err := dialQuietly("tcp", server.String(), limit)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		return roundTrip(c, limit)
+	})
+}
+
+func prefixes(all ...string) (out []netip.Prefix) {
+	for _, p := range all {
+		out = append(out, netip.MustParsePrefix(p))
+	}
+	return out
 }
 
 // sleepUntil sleeps to a time of the boot clock.

@@ -77,6 +77,8 @@ func (p *testPod) path(t *testing.T, client, address string) *udpPath {
 		return err
 	}))
 	t.Cleanup(func() { require.NoError(t, errors.Join(server.Close(), u.client.Close())) })
+	growReceiveBuffer(t, server)
+	growReceiveBuffer(t, u.client)
 	go func() {
 		buf := make([]byte, 2048)
 		for {
@@ -187,7 +189,7 @@ func TestNamespaceFaultsCoverEveryInterface(t *testing.T) {
 	ipBatch(t, "pod", "addr add 10.60.1.2/24 dev net1", "addr add fd60::2/64 dev net2 nodad", "link set net1 up", "link set net2 up")
 	ipBatch(t, "neighbor", "addr add 10.60.1.3/24 dev net1", "link set net1 up")
 	paths := []*udpPath{veth, pod.path(t, "client", "10.60.1.2"), pod.path(t, "client", "fd60::2")}
-	other := neighbor.path(t, "client", "10.60.1.3")
+	other, otherState := neighbor.path(t, "client", "10.60.1.3"), neighbor.state(t)
 	n, before := newNamespaceFaults(t), pod.state(t)
 
 	testDrops(t, n, pod, paths...)
@@ -206,6 +208,8 @@ func TestNamespaceFaultsCoverEveryInterface(t *testing.T) {
 		ipBatch(t, "pod", "link add link net1 name net1.7 up type vlan id 7", "addr add 10.60.7.2/24 dev net1.7")
 		require.NoError(t, n.Refresh())
 		pod.path(t, "client", "10.60.7.2").requireDelays(t, faultDelay, faultDelay)
+		other.requireDelays(t, 0, 0)
+		require.Equal(t, otherState, neighbor.state(t))
 	})
 	t.Run("ipvlan without an ingress hook is rejected", func(t *testing.T) {
 		ipBatch(t, "pod", "link set net2 type ipvlan mode l3s")
@@ -223,19 +227,17 @@ func TestNamespaceFaultEffects(t *testing.T) {
 		require.GreaterOrEqual(t, time.Since(sent), 200*time.Millisecond)
 	})
 	t.Run("refused and reset connections", func(t *testing.T) {
-		var l net.Listener
-		require.NoError(t, insideOf(pod.name, func() (err error) { l, err = net.Listen("tcp", "10.60.0.2:0"); return err }))
-		echoOn(t, l)
-		var c net.Conn
-		connect := func() (err error) { c, err = net.DialTimeout("tcp", l.Addr().String(), replyLimit); return err }
-		require.NoError(t, insideOf("client", connect))
-		open := c
-		defer open.Close()
-		inject(t, n, pod.rule(change.NetRule{Sent: change.Refuse, SentPPM: allPackets}))
-		require.ErrorIs(t, insideOf("client", connect), unix.ECONNREFUSED)
-		require.NoError(t, echo(open))
-		inject(t, n, pod.rule(change.NetRule{Place: 1, Sent: change.Reset, SentPPM: allPackets}))
-		require.ErrorIs(t, echo(open), unix.ECONNRESET)
+		server := startTCPEcho(t, pod.name, "10.60.0.2")
+		open := dialFrom(t, "client", "tcp", server.String())
+		refuse := inject(t, n, pod.rule(change.NetRule{Sent: change.Refuse, SentPPM: allPackets}))
+		require.ErrorIs(t, echoTCP("client", server, replyLimit), unix.ECONNREFUSED)
+		require.NoError(t, roundTrip(open, replyLimit))
+		reset := inject(t, n, pod.rule(change.NetRule{Place: 1, Sent: change.Reset, SentPPM: allPackets}))
+		require.ErrorIs(t, roundTrip(open, replyLimit), unix.ECONNRESET)
+		require.Positive(t, hitsOf(t, n, refuse))
+		require.Positive(t, hitsOf(t, n, reset))
+		require.NoError(t, errors.Join(n.Remove(refuse), n.Remove(reset)))
+		require.NoError(t, echoTCP("client", server, replyLimit))
 	})
 	t.Run("a delayed packet meets each fault once", func(t *testing.T) {
 		peer := prefixes("10.60.0.1/32")

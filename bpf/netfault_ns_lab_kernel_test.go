@@ -37,8 +37,11 @@ func iproute(t *testing.T, command string, args ...any) string {
 	return strings.TrimSpace(string(out))
 }
 
-// insideOf runs do in a pod's network namespace.
+// insideOf runs do in a pod's network namespace, or in the test's own if the name is empty.
 func insideOf(pod string, do func() error) (err error) {
+	if pod == "" {
+		return do()
+	}
 	osthread.Discard(func() {
 		var ns netns.NsHandle
 		if ns, err = netns.GetFromName(pod); err != nil {
@@ -59,16 +62,10 @@ func runIn(t *testing.T, namespace, stdin string, args ...string) string {
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Stdin = strings.NewReader(stdin)
 	var out []byte
-	run := func() (err error) {
+	err := insideOf(namespace, func() (err error) {
 		out, err = cmd.CombinedOutput()
 		return err
-	}
-	var err error
-	if namespace == "" {
-		err = run()
-	} else {
-		err = insideOf(namespace, run)
-	}
+	})
 	require.NoError(t, err, "%v: %s", args, out)
 	return string(out)
 }
