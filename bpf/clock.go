@@ -6,17 +6,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Lease is how long an armed fault stays in effect without being renewed. The
-// agent renews once a second, so a lease survives two missed turns and an
-// agent that has died or hangs is found out within three seconds.
+// Lease is how long a fault stays active without renewal. The agent renews once a second, so a fault
+// survives two missed renewals and ends within three seconds if the agent dies or hangs.
 const Lease = 3 * time.Second
 
-// BootTime returns CLOCK_BOOTTIME, the clock of every deadline. It is the
-// clock that bpf_ktime_get_boot_ns reads in the kernel: it counts suspended
-// time and nobody can set it.
+// BootTime returns CLOCK_BOOTTIME, which all deadlines use. BPF programs read the same clock with
+// bpf_ktime_get_boot_ns. It includes suspended time and cannot be set.
 //
-// The clock exists since Linux 2.6.39. Should it ever be unreadable the result
-// is zero; a deadline reckoned from that is in the past and does nothing.
+// The clock has existed since Linux 2.6.39. If it cannot be read, BootTime returns zero, so a deadline
+// computed from it has already passed.
 func BootTime() time.Duration {
 	var ts unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &ts); err != nil {

@@ -2,11 +2,11 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 
 /*
- * clockfault: a wall clock that is wrong for one server.
+ * clockfault: skews the wall clock of one server.
  *
- * The programs are on the stub by which the server's program calls gettimeofday, in its
- * processes alone. The first notes where the time is to go, the second changes it there. Each
- * fault has programs and maps of its own.
+ * The programs probe the PLT stub for gettimeofday, only in the server's processes. The entry probe
+ * records the address of the result, and the return probe modifies it. Each fault has its own programs
+ * and maps.
  */
 
 #include <linux/bpf.h>
@@ -15,7 +15,7 @@
 
 #include "fault.h"
 
-/* query_read is how kernel_syscall.h has the memory of a process read. */
+/* query_read reads user memory. kernel_syscall.h requires it. */
 static __always_inline int query_read(void *dst, __u32 size, __u64 at)
 {
 	return bpf_probe_read_user(dst, size, (const void *)at) == 0;
@@ -27,7 +27,7 @@ char clockfault_license[] SEC("license") = "Dual BSD/GPL";
 
 #define MICROSECONDS 1000000
 
-/* The offset is seconds + microseconds, and the latter from 0 to 999999. */
+/* The offset is seconds plus microseconds. microseconds is between 0 and 999999. */
 struct clock_rule {
 	__u64 deadline;
 	__u64 lease;
@@ -43,7 +43,7 @@ struct {
 	__type(value, struct clock_rule);
 } clock_rules SEC(".maps");
 
-/* How often a wrong time was told. */
+/* The number of calls that returned a skewed time. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);
@@ -51,13 +51,13 @@ struct {
 	__type(value, __u64);
 } clock_hits SEC(".maps");
 
-/* A thread can be in two calls: PostgreSQL asks for the time in its handler of SIGALRM. */
+/* Identifies a call. Calls can nest in one thread, because PostgreSQL reads the time in its SIGALRM handler. */
 struct call {
 	__u64 thread;
-	__u64 stack; /* as the caller has it */
+	__u64 stack; /* the caller's stack pointer */
 };
 
-/* Where each call that is under way puts the time. One that finds no room is told the right one. */
+/* The result address of each call in progress. If the map is full, a call returns the correct time. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(max_entries, 8192);
@@ -65,7 +65,7 @@ struct {
 	__type(value, __u64);
 } clock_calls SEC(".maps");
 
-/* RETURN_ADDRESS is how much a call has put on the stack when its function begins. */
+/* RETURN_ADDRESS is the number of bytes that a call instruction pushes on the stack. */
 #if defined(__TARGET_ARCH_x86)
 #define RETURN_ADDRESS 8
 #else

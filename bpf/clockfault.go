@@ -24,43 +24,42 @@ import (
 //go:generate go tool bpf2go -target amd64,arm64 -type clock_rule clockfault clockfault.bpf.c -- -O2 -g -Wall -Wextra -Werror -Wpadded -Iheaders -idirafter /usr/include/x86_64-linux-gnu -idirafter /usr/include/aarch64-linux-gnu
 
 const (
-	// programPatience is how long a server's program is waited for.
+	// programPatience is the timeout for reading a server's executable.
 	programPatience = 2 * time.Second
-	// mostSkewed is how many processes a server may have when its clock jumps, and half of how many
-	// it may have later. The kernel looks at each of them for each that gets a probe or loses one, and
-	// no process of the machine can fork meanwhile (register_for_each_vma in kernel/events/uprobes.c).
+	// mostSkewed is the maximum number of server processes when a clock fault starts. Twice as many are
+	// allowed during the fault. Each time a process gains or loses a probe, the kernel scans all of them
+	// and blocks every fork on the node (register_for_each_vma in kernel/events/uprobes.c).
 	mostSkewed = 250
 )
 
-// untilTimeOfDay are the functions by which a program has the kernel wake it at a moment of the
-// wall clock. It reckons that moment from a time that would be wrong, and the kernel's is right: a
-// wait of a second would be longer by the offset, or none at all.
+// untilTimeOfDay lists the functions that wait until an absolute wall-clock time. The server would
+// compute that time from the skewed clock while the kernel uses the real one. The wait would then be
+// longer by the offset, or end immediately.
 var untilTimeOfDay = []string{
 	"pthread_cond_timedwait", "pthread_mutex_timedlock", "pthread_rwlock_timedrdlock", "pthread_rwlock_timedwrlock",
 	"pthread_timedjoin_np", "sem_timedwait", "cnd_timedwait", "mtx_timedlock", "mq_timedreceive", "mq_timedsend",
 }
 
-// ClockFaults has servers read a wall clock that is wrong.
+// ClockFaults skews the wall clock that a server reads.
 //
-// The C library's gettimeofday is code of the kernel (vdso(7)), which takes no probe. So probes are
-// on the stub through which the server's own program calls it, and the time is changed where it
-// was written to. What the program's libraries read stays right, as do time(2), whose result is in a
-// register, and clock_gettime(2).
+// gettimeofday runs in the vDSO (vdso(7)), which cannot be probed. The uprobes are therefore on the
+// executable's PLT stub for gettimeofday, and they modify the result in memory. They do not affect calls
+// from shared libraries, clock_gettime(2), or time(2), which returns its result in a register.
 //
-// The probes are set in the server's first process and its children, and are inherited by those
-// that it starts later: a neighbour with the same program meets no trap. They end with this
-// process. What stays of them then is their description in tracefs, which traps nobody but keeps
-// the program's file system in the kernel's memory; Remove takes that away in any process.
+// The probes are attached to the server's main process and its children, and new children inherit them.
+// Other servers that run the same executable are not probed. The probes end with this process, but their
+// definitions stay in tracefs. A leftover definition affects no process, but keeps the executable's file
+// system in kernel memory. Any process can delete it with Remove.
 type ClockFaults struct {
 	proc  procfs
 	files peek.Files
-	tried atomic.Bool // the trial has come through
+	tried atomic.Bool // the self-test has passed
 
-	mu    sync.Mutex // held while maps are read and written, not while probes come and go
+	mu    sync.Mutex // held during map access, but not while probes attach or detach
 	skews map[string]*skew
 }
 
-// skew is one rule in the kernel.
+// skew contains the kernel objects of one clock fault.
 type skew struct {
 	objects clockfaultObjects
 	probes  *inheritedProbes
@@ -72,11 +71,11 @@ func NewClockFaults(procRoot string) *ClockFaults {
 	return &ClockFaults{proc: procfs{root: procRoot}, skews: map[string]*skew{}}
 }
 
-// skewName names a rule, also to tracefs.
+// skewName returns the name of a rule, which is also used in tracefs.
 func skewName(r change.ClockRule) string { return fmt.Sprintf("clock_%d_%d", r.PID, r.Started) }
 
-// Check says why the server of a rule cannot have a wrong clock. It changes and loads nothing. It
-// blocks for two seconds where the server's program cannot be read.
+// Check returns an error if the server's clock cannot be skewed. It changes and loads nothing. It blocks
+// for up to two seconds if reading the server's executable hangs.
 func (f *ClockFaults) Check(r change.ClockRule) error {
 	at, err := f.stub(r)
 	if err != nil {
@@ -98,9 +97,9 @@ func (f *ClockFaults) Try() error {
 	return nil
 }
 
-// Crowded says why a rule that is in force has to end, nil while its server has few enough processes.
+// Crowded returns an error if the server now has so many processes that the fault must end.
 func (f *ClockFaults) Crowded(r change.ClockRule) error {
-	children, _ := f.proc.children(r.PID) // none, where it has ended
+	children, _ := f.proc.children(r.PID) // empty if the server has exited
 	return few(children, 2*mostSkewed)
 }
 
@@ -111,7 +110,7 @@ func few(children []int, most int) error {
 	return nil
 }
 
-// stub opens the program of a server and finds where it asks for the time.
+// stub opens a server's executable and locates its PLT stub for gettimeofday.
 func (f *ClockFaults) stub(r change.ClockRule) (*probePlace, error) {
 	if err := errors.Join(f.runs(r), f.proc.returnsSafely(r.PID)); err != nil {
 		return nil, err
@@ -134,7 +133,8 @@ func (f *ClockFaults) stub(r change.ClockRule) (*probePlace, error) {
 	})
 }
 
-// timeStub returns where in a program the stub of gettimeofday is, unless that must stay right.
+// timeStub returns the file offset of the PLT stub for gettimeofday, or an error if skewing this
+// executable's clock is unsafe.
 func timeStub(program io.ReaderAt) (uint64, error) {
 	image, err := readImage(program)
 	if err != nil {
@@ -146,7 +146,8 @@ func timeStub(program io.ReaderAt) (uint64, error) {
 				"with a skewed clock, its threads would sleep past the end of the fault, or not at all", name)
 		}
 	}
-	// Its timers go by gettimeofday, and it notices by time(2) that the clock has jumped back (ae.c).
+	// Redis before 6.2 runs its timers on gettimeofday, but detects backward jumps with time(2), which
+	// is not skewed (ae.c).
 	if image.exports("aeMain") && !image.exports("getMonotonicUs") {
 		return 0, errors.New("a Redis before 6.2 would pause its periodic tasks after the fault, for as long as the offset")
 	}
@@ -157,7 +158,7 @@ func timeStub(program io.ReaderAt) (uint64, error) {
 	return offset, nil
 }
 
-// runs makes sure that the rule's process is not another one of that number.
+// runs checks that the rule's process is still running and its PID has not been reused.
 func (f *ClockFaults) runs(r change.ClockRule) error {
 	started, err := proc.Started(f.proc.root, r.PID)
 	if err == nil && started != r.Started {
@@ -169,15 +170,15 @@ func (f *ClockFaults) runs(r change.ClockRule) error {
 	return nil
 }
 
-// Set has the clock of all processes of a server jump at one moment, until the rule's deadline or
-// until Renew has not been called for Lease. It blocks while the probes are set. Calls of Set and
-// Remove for one server must not overlap.
+// Set skews the clock of all processes of a server at the same moment. The fault lasts until r.Deadline,
+// provided that Renew is called at least every Lease. Set blocks while the probes attach. Calls to Set
+// and Remove for one server must not overlap.
 func (f *ClockFaults) Set(r change.ClockRule) error {
 	at, err := f.stub(r)
 	if err != nil {
 		return err
 	}
-	defer at.file.Close() // read only, and the kernel has its own hold of it
+	defer at.file.Close() // read-only; the kernel keeps its own reference
 	return f.set(skewName(r), r, at)
 }
 
@@ -206,7 +207,7 @@ func (f *ClockFaults) set(name string, r change.ClockRule, at *probePlace) error
 	return nil
 }
 
-// newSkew loads the programs and describes their probes, which are in no process yet.
+// newSkew loads the programs and defines their probes without attaching them to a process.
 func newSkew(spec *ebpf.CollectionSpec, name string, r change.ClockRule, at *probePlace) (*skew, error) {
 	if err := rlimit.RemoveMemlock(); err != nil {
 		return nil, fmt.Errorf("raise memlock limit: %w", err)
@@ -222,9 +223,9 @@ func newSkew(spec *ebpf.CollectionSpec, name string, r change.ClockRule, at *pro
 	return s, nil
 }
 
-// spread sets probes in a server's first process, and then in the children that did not inherit
-// them. These are listed again, since a list that is read while they come and go can lack some, and
-// since the number of one that has ended may be a stranger's by now.
+// spread attaches the probes to a server's main process and then to its existing children. It lists the
+// children repeatedly, because a list can be incomplete while processes start and exit, and because an
+// unrelated process can reuse a PID.
 func (f *ClockFaults) spread(p *inheritedProbes, r change.ClockRule) error {
 	if err := errors.Join(p.set(r.PID), f.runs(r)); err != nil {
 		return err
@@ -263,7 +264,7 @@ func (s *skew) renew(lease time.Duration) error {
 
 func (s *skew) close() error { return errors.Join(s.probes.close(), s.objects.Close()) }
 
-// Renew has all rules hold for so much longer, up to their deadlines.
+// Renew extends every fault by lease from now, but not beyond its deadline.
 func (f *ClockFaults) Renew(lease time.Duration) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -274,7 +275,7 @@ func (f *ClockFaults) Renew(lease time.Duration) error {
 	return errors.Join(errs...)
 }
 
-// Hits returns how often the server was told a wrong time, 0 where there is no such rule.
+// Hits returns how often the server has read a skewed time, or 0 if the rule is not set.
 func (f *ClockFaults) Hits(r change.ClockRule) (uint64, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -287,7 +288,7 @@ func (f *ClockFaults) Hits(r change.ClockRule) (uint64, error) {
 	return n, nil
 }
 
-// Shut has the clock be right at once, and does not block. Remove is still to come.
+// Shut restores the correct time immediately, without blocking. The caller must still call Remove.
 func (f *ClockFaults) Shut(r change.ClockRule) error { return f.shut(skewName(r)) }
 
 func (f *ClockFaults) shut(name string) error {
@@ -301,8 +302,8 @@ func (f *ClockFaults) shut(name string) error {
 	return s.renew(0)
 }
 
-// Remove takes away all of a rule, also what another process has left of it. It blocks while the
-// probes are taken out; the clock is right before that.
+// Remove deletes a fault, including anything that another process left of it. It restores the correct
+// time first, and then blocks while the probes detach.
 func (f *ClockFaults) Remove(r change.ClockRule) error { return f.remove(skewName(r)) }
 
 func (f *ClockFaults) remove(name string) error {
@@ -317,7 +318,7 @@ func (f *ClockFaults) remove(name string) error {
 	return errors.Join(err, s.close())
 }
 
-// Remains lists the probes that the kernel knows of for the server of a rule.
+// Remains lists the probes that are still defined in tracefs for the rule's server.
 func (f *ClockFaults) Remains(r change.ClockRule) ([]string, error) {
 	all, err := describedProbes()
 	mine := probeNames(skewName(r))
@@ -339,7 +340,7 @@ func (f *ClockFaults) Close() error {
 	return errors.Join(errs...)
 }
 
-// children lists the processes that the first thread of one has started.
+// children lists the child processes of a process's main thread.
 func (p procfs) children(pid int) ([]int, error) {
 	text, err := os.ReadFile(p.path(pid, "task", strconv.Itoa(pid), "children"))
 	if err != nil {
@@ -356,9 +357,9 @@ func (p procfs) children(pid int) ([]int, error) {
 	return all, nil
 }
 
-// parent returns who has started a process, 0 for one that has ended.
+// parent returns the parent's PID, or 0 if the process has exited.
 func (p procfs) parent(pid int) int {
-	value, _ := p.status(pid, "PPid") // none, where it has ended
+	value, _ := p.status(pid, "PPid") // empty if the process has exited
 	parent, _ := strconv.Atoi(value)
 	return parent
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/proc"
 )
 
-// trialPrefix is how probes on trial are called, before the number of their process.
+// trialPrefix and the PID form the name of a self-test's probes.
 const trialPrefix = "trial_"
 
 // ProbeClock checks whether the kernel accepts the programs and uprobes for clock skew. It loads no
@@ -47,7 +47,7 @@ func ProbeClock(ctx context.Context) Feature {
 
 func trialName() string { return trialPrefix + strconv.Itoa(os.Getpid()) }
 
-// trialPlace is where tellTime begins in the program of this process.
+// trialPlace locates tellTime in this process's executable.
 func trialPlace() (*probePlace, error) {
 	if err := errors.Join(procfs{root: "/proc"}.returnsSafely(os.Getpid()), forgetTrials()); err != nil {
 		return nil, err
@@ -60,9 +60,9 @@ func trialPlace() (*probePlace, error) {
 	return &probePlace{self, offset}, err
 }
 
-// tellTime is there to be probed, as gettimeofday is. The register of C's first argument has Go's
-// first one on arm64, and its fourth on amd64. It does not split the stack, so that the runtime
-// never looks at a return address that is the probe's.
+// tellTime replaces gettimeofday in the self-test. The register of the first C argument contains the
+// first Go argument on arm64 and the fourth on amd64. The function is nosplit, so that the Go runtime
+// never sees the return address that the uretprobe inserts.
 //
 //go:noinline
 //go:nosplit
@@ -71,7 +71,7 @@ func tellTime(first *unix.Timeval, _, _ uintptr, _ *unix.Timeval) int32 {
 	return 0
 }
 
-// tryClock has a function of this process tell a wrong time, and the right one again.
+// tryClock checks that the result of tellTime can be skewed and restored.
 func tryClock() error {
 	f, pid, name := NewClockFaults("/proc"), os.Getpid(), trialName()
 	started, err := proc.Started(f.proc.root, pid)
@@ -97,7 +97,7 @@ func tryClock() error {
 	return errors.Join(err, f.remove(name))
 }
 
-// forgetTrials takes away what processes have left that were killed in the middle of a trial.
+// forgetTrials deletes the probe definitions of processes that were killed during a self-test.
 func forgetTrials() error {
 	all, err := describedProbes()
 	for _, name := range all {

@@ -10,20 +10,18 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// ErrNoLink is returned for an interface that does not exist, or whose index
-// another one has by now.
+// ErrNoLink is returned if an interface does not exist or its index has been reused.
 var ErrNoLink = errors.New("no such interface")
 
-// LinkDisciplines lists the queueing disciplines and filters of one interface
-// in the calling thread's network namespace, a line each and sorted. Counters
-// and the ids of programs are left out, so that two lists are equal when nobody
-// put anything there or took it away in between. It alters nothing.
+// LinkDisciplines lists the qdiscs and filters of an interface in the calling thread's network
+// namespace, as sorted lines. It omits counters and program IDs, so two lists are equal unless the
+// configuration has changed. It changes nothing.
 func LinkDisciplines(link int, name string) ([]string, error) {
 	return disciplines(link, name, nil)
 }
 
-// disciplines is LinkDisciplines without what our faults at some places have there, and what
-// these share.
+// disciplines is like LinkDisciplines, but omits the qdiscs and filters that the faults in the given
+// slots use.
 func disciplines(link int, name string, but []int) ([]string, error) {
 	tc, err := openTrafficControl()
 	if err != nil {
@@ -60,21 +58,20 @@ func disciplines(link int, name string, but []int) ([]string, error) {
 	return slices.Compact(out), nil
 }
 
-// filterParents are the places of a qdisc at which filters hang.
+// filterParents returns the parent handles under which a qdisc can have filters.
 func filterParents(q netlink.Qdisc) []uint32 {
 	switch {
 	case q.Type() == "clsact":
 		return []uint32{netlink.HANDLE_MIN_INGRESS, netlink.HANDLE_MIN_EGRESS}
 	case q.Attrs().Handle == 0:
-		// One that the kernel put there itself, such as noqueue: it has no
-		// handle to hang anything on.
+		// A default qdisc, such as noqueue, has no handle and therefore no filters.
 		return nil
 	}
 	return []uint32{q.Attrs().Handle}
 }
 
-// describeQdisc has a line for a qdisc and for each filter on it, but for what belongs to our
-// faults at some places. In the place of our tree there would be none without them.
+// describeQdisc returns one line for a qdisc and one for each filter. It omits those of the faults in
+// the given slots, and then reports Mooring's root qdisc as noqueue.
 func describeQdisc(q netlink.Qdisc, filters []netlink.Filter, but []int) (out []string) {
 	at := q.Attrs()
 	line := fmt.Sprintf("qdisc %s %s parent %s", q.Type(), netlink.HandleStr(at.Handle), netlink.HandleStr(at.Parent))
@@ -111,8 +108,7 @@ func describeFilter(f netlink.Filter) string {
 	return line
 }
 
-// Rules lists the rules that name a cgroup as they stand in the kernel, in no
-// order. It alters nothing.
+// Rules reads a cgroup's rules from the kernel, in no particular order.
 func (f *IOFaults) Rules(cgroup uint64) ([]change.IORule, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

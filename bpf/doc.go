@@ -27,7 +27,7 @@
 //
 // The kernel identifies a text by a hash of its first 16 KiB that skips literals, comments and MongoDB values. For
 // SQL it runs the automaton of query_shape.go. Kernels before 5.3 cannot loop and hash all bytes. The agent hashes
-// each reported text again and drops one that changed while it was read. Up to 128 texts can be incomplete at once;
+// each reported text again and drops one that changed while it was read. Up to 128 texts can be incomplete at a time;
 // beyond that, a statement is identified by its first receive.
 //
 // The time split compares the counters of the server's thread at each receive and send (headers/query_time.h).
@@ -169,7 +169,7 @@
 //
 // # Concurrency and failure
 //
-// The fault types are safe for concurrent use. Of Statements, only Read is.
+// The fault types are safe for concurrent use. For Statements, only the Read method is.
 //
 // Nothing is pinned, so programs, maps, faults and counters end with the process. HandOver and TakeOver pass
 // prepared statements to the next process. If the kernel rejects a program, its Open function returns the
@@ -192,7 +192,8 @@
 // members that you read, in headers/, with preserve_access_index. Assert the size of each shared struct in both C
 // and Go. Program names start with on_, and program and map names have at most 15 characters.
 //
-// To add an engine, write a header like headers/query_redis.h with one function for requests and one for replies,
-// and add a case in query_flow.h, query_received.h and query_legacy.bpf.c. To add an operation, extend
-// enum query_operation and operationNames.
+// To add an engine that uses a supported protocol, see CONTRIBUTING.md; this package needs no change. To
+// add a protocol, write a header like headers/query_redis.h with one function for requests and one for
+// replies, and add a case in query_flow.h, query_received.h and query_legacy.bpf.c. To add an operation,
+// extend enum query_operation and operationNames.
 package bpf

@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// The most that is read of a library. OpenSSL's libssl has thirty sections, and a thousand
+// Limits on the ELF tables that are read. For comparison, OpenSSL's libssl has 30 sections and 1,000
 // symbols with 20 KiB of names.
 const (
 	mostHeaders = 1 << 10
@@ -22,15 +22,15 @@ const (
 
 // image is a program or a shared library, as the dynamic linker sees it.
 //
-// Such a file is a container's own. debug/elf reads sections of any size, and copies a name for
-// each symbol that points to it: by its own word it is not for files that may be hostile.
+// The file comes from a container and is untrusted. Package debug/elf is documented as unsuitable for
+// such files: it reads sections of any size, and copies a name for each symbol that refers to it.
 type image struct {
 	file     io.ReaderAt
 	head     elf.Header64
 	sections []elf.Section64
 	segments []elf.Prog64
 	symbols  []elf.Sym64
-	names    []byte // of the symbols
+	names    []byte // the string table of the symbols
 }
 
 func readImage(file io.ReaderAt) (*image, error) {
@@ -66,8 +66,8 @@ func readImage(file io.ReaderAt) (*image, error) {
 	return &image{file, h, sections, segments, symbols, names}, nil
 }
 
-// functions returns where in the file of a shared library the code of those functions begins
-// that it exports by names with a prefix.
+// functions returns the file offsets of a shared library's exported functions whose names start with
+// prefix.
 func functions(file io.ReaderAt, prefix string) (map[string]uint64, error) {
 	m, err := readImage(file)
 	if err != nil {
@@ -89,7 +89,7 @@ func functions(file io.ReaderAt, prefix string) (map[string]uint64, error) {
 	return found, nil
 }
 
-// nameAt returns the name that begins at a place, "" for one of 64 characters or more.
+// nameAt returns the name at an offset in a string table, or "" if it has 64 or more characters.
 func nameAt(names []byte, at uint32) string {
 	if int64(at) >= int64(len(names)) {
 		return ""
@@ -101,7 +101,7 @@ func nameAt(names []byte, at uint32) string {
 	return string(name)
 }
 
-// table reads n entries that begin at an offset, unless these are more than the most.
+// table reads n entries at a file offset. It fails if n exceeds the limit.
 func table[T any](file io.ReaderAt, at, n, most uint64) ([]T, error) {
 	if n > most || at > math.MaxInt64 {
 		return nil, fmt.Errorf("implausible table of %d entries at %#x", n, at)

@@ -9,28 +9,29 @@ import (
 	"slices"
 )
 
-// The most that is read of a program. PostgreSQL has 11,000 relocations, and 8 KiB of stubs.
+// Limits on what is read from an executable. For comparison, PostgreSQL has 11,000 relocations and 8 KiB
+// of PLT stubs.
 const (
 	mostRelocations = 1 << 18
 	mostStubs       = 1 << 20
 )
 
-// imported returns the number of a symbol that is taken from a library, 0 where there is none.
+// imported returns the index of an imported symbol, or 0 if there is none with that name.
 func (m *image) imported(name string) int {
 	return max(0, slices.IndexFunc(m.symbols, func(s elf.Sym64) bool {
 		return elf.SectionIndex(s.Shndx) == elf.SHN_UNDEF && nameAt(m.names, s.Name) == name
 	}))
 }
 
-// exports says whether a symbol is the program's own, and there for libraries.
+// exports reports whether the file defines a dynamic symbol with that name.
 func (m *image) exports(name string) bool {
 	return slices.ContainsFunc(m.symbols, func(s elf.Sym64) bool {
 		return elf.SectionIndex(s.Shndx) != elf.SHN_UNDEF && nameAt(m.names, s.Name) == name
 	})
 }
 
-// stub returns where in the file the entry of the procedure linkage table is through which a
-// program calls a function of a library. To a probe that is where the function begins.
+// stub returns the file offset of the procedure linkage table (PLT) entry for a library function. A
+// uprobe there behaves like one at the start of the function.
 func (m *image) stub(function string) (uint64, error) {
 	symbol := m.imported(function)
 	if symbol == 0 {
@@ -69,7 +70,7 @@ func (m *image) stub(function string) (uint64, error) {
 	return 0, fmt.Errorf("the program calls %s without a PLT stub (-fno-plt)", function)
 }
 
-// slots returns the places that the dynamic linker fills with the address of a symbol.
+// slots returns the addresses at which the dynamic linker stores a symbol's address.
 func (m *image) slots(symbol int) ([]uint64, error) {
 	var slots []uint64
 	left := uint64(mostRelocations)
@@ -83,7 +84,7 @@ func (m *image) slots(symbol int) ([]uint64, error) {
 		}
 		left -= uint64(len(relocations))
 		for _, r := range relocations {
-			// One is the rule, and a program may have taken the address besides.
+			// There is usually one slot, and more if the program takes the function's address.
 			if int(elf.R_SYM64(r.Info)) == symbol && len(slots) < 8 {
 				slots = append(slots, r.Off)
 			}
@@ -92,8 +93,8 @@ func (m *image) slots(symbol int) ([]uint64, error) {
 	return slots, nil
 }
 
-// jumpOnAMD64 returns the slot through which the stub at an address jumps, 0 where there is none:
-// "jmp *slot(%rip)", with "endbr64" and "bnd" before it or without.
+// jumpOnAMD64 returns the slot through which a PLT stub jumps, or 0 if code is not a stub. It decodes
+// "jmp *slot(%rip)", optionally preceded by "endbr64" and "bnd".
 func jumpOnAMD64(code []byte, address uint64) uint64 {
 	rest := bytes.TrimPrefix(bytes.TrimPrefix(code, []byte{0xf3, 0x0f, 0x1e, 0xfa}), []byte{0xf2})
 	rest, jumps := bytes.CutPrefix(rest, []byte{0xff, 0x25})
@@ -104,8 +105,8 @@ func jumpOnAMD64(code []byte, address uint64) uint64 {
 	return next + uint64(int32(binary.LittleEndian.Uint32(rest)))
 }
 
-// jumpOnARM64 is the same for "adrp x16, page; ldr x17, [x16, #offset]", with "bti c" before it or
-// without.
+// jumpOnARM64 is like jumpOnAMD64. It decodes "adrp x16, page; ldr x17, [x16, #offset]", optionally
+// preceded by "bti c".
 func jumpOnARM64(code []byte, address uint64) uint64 {
 	if rest, marked := bytes.CutPrefix(code, []byte{0x5f, 0x24, 0x03, 0xd5}); marked {
 		code, address = rest, address+4
@@ -117,7 +118,8 @@ func jumpOnARM64(code []byte, address uint64) uint64 {
 	if adrp&0x9f00001f != 0x90000010 || ldr&0xffc003ff != 0xf9400211 {
 		return 0
 	}
-	// 21 bits with a sign: 19 from bit 5 on, and the lowest two from bit 29 on.
+	// The immediate is a signed 21-bit value: its high 19 bits start at bit 5, and its low 2 bits at bit
+	// 29.
 	pages := int64(int32(adrp<<8)>>13)<<2 | int64(adrp>>29&3)
 	return address&^0xfff + uint64(pages<<12) + uint64(ldr>>10&0xfff)*8
 }

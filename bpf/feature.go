@@ -7,18 +7,18 @@ import (
 	"strings"
 )
 
-// Feature is what a probe found out about one ability of the running kernel.
+// Feature is the result of probing one capability of the running kernel.
 type Feature struct {
-	// Name is how reports and plans call the ability.
+	// Name identifies the capability in reports and plans.
 	Name string
-	// OK is true if the ability was seen at work.
+	// OK is true if the probe succeeded.
 	OK bool
-	// Detail is what was seen, or why the ability is missing, in one line.
+	// Detail is one line with the probe's result, or the reason why the capability is missing.
 	Detail string
 }
 
-// ProbeIOFaults finds out whether file faults work here, by making a write of
-// this process to a private file fail. It leaves nothing behind.
+// ProbeIOFaults checks whether file faults work, by failing a write of this process to a private file.
+// It leaves nothing behind.
 func ProbeIOFaults(ctx context.Context) Feature {
 	return probe(ctx, "io-error", func(context.Context) (string, error) {
 		f, err := OpenIOFaults()
@@ -29,8 +29,7 @@ func ProbeIOFaults(ctx context.Context) Feature {
 	})
 }
 
-// ProbeStarts finds out whether the start of programs can be made to fail below a
-// cgroup.
+// ProbeStarts checks whether exec calls in a cgroup can be made to fail.
 func ProbeStarts(ctx context.Context) Feature {
 	return probe(ctx, "start-denied", func(context.Context) (string, error) {
 		f, err := OpenIOFaults()
@@ -45,16 +44,15 @@ func ProbeStarts(ctx context.Context) Feature {
 	})
 }
 
-// ProbeNetLoss finds out whether packets can be lost or changed on their way here, by losing
-// datagrams between two throw-away network namespaces and sending others after the
-// deadline. It leaves nothing behind and takes a fraction of a second, unless the kernel
-// has to load its modules first.
+// ProbeNetLoss checks whether packets can be dropped or modified. It drops datagrams between two
+// temporary network namespaces and sends more after the deadline. It leaves nothing behind, and takes
+// less than a second unless the kernel must load modules.
 func ProbeNetLoss(ctx context.Context) Feature {
 	return probe(ctx, "net-loss", probeLoss)
 }
 
-// ProbeNetDelay finds out in the same way whether packets can be held back as well. That takes
-// netem, which not every node has.
+// ProbeNetDelay is like ProbeNetLoss, but checks whether packets can be delayed. That requires netem,
+// which some nodes lack.
 func ProbeNetDelay(ctx context.Context) Feature {
 	return probe(ctx, "net-delay", probeDelay)
 }
@@ -65,7 +63,7 @@ func probe(ctx context.Context, name string, fire func(context.Context) (string,
 	}
 	detail, err := fire(ctx)
 	if err != nil {
-		// Joined errors are one to a line; a detail is a cell of a table.
+		// Joined errors span several lines, but Detail must fit in a table cell.
 		return Feature{Name: name, Detail: strings.ReplaceAll(err.Error(), "\n", "; ")}
 	}
 	return Feature{Name: name, OK: true, Detail: detail}

@@ -2,12 +2,11 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 
 /*
- * io_latency: how long the block requests and the fsyncs of some servers take.
+ * io_latency: measures the latency of the watched servers' block requests and fsyncs.
  *
- * A block request belongs to the cgroup that its data is charged to, which the
- * bio carries: what is written back later by a kernel thread is still the
- * database's, except on cgroup v1. An fsync belongs to the thread that waits in it. Linux 5.10 and
- * later with BTF; io_sync.bpf.c has fsync without trampolines.
+ * A block request counts for the cgroup in its bio. Writeback by a kernel thread therefore counts for
+ * the database, except on cgroup v1. An fsync counts for the calling thread. The programs require Linux
+ * 5.10 with BTF. io_sync.bpf.c times fsync without fentry.
  */
 
 #include <linux/bpf.h>
@@ -25,7 +24,7 @@
 /* BPF_PROG names every argument up to the last one that is read. */
 #pragma clang diagnostic ignored "-Wunused-parameter"
 
-/* Requests at the device, by their address. */
+/* In-flight block requests, keyed by address. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(max_entries, 16384);
@@ -34,12 +33,12 @@ struct {
 } io_issued SEC(".maps");
 
 /*
- * The tracepoint block_rq_issue has the queue before the request until 5.10
- * (include/trace/events/block.h). The agent counts in the kernel's BTF.
+ * Up to Linux 5.10, the first argument of block_rq_issue is the queue and the second is the request
+ * (include/trace/events/block.h). The agent detects this from the kernel's BTF.
  */
 const volatile __u8 queue_first = 0;
 
-/* How many cgroups are searched for a watched one, from that of a request upward. */
+/* The maximum number of levels to search from a request's cgroup up to a watched one. */
 #define MAX_CGROUPS 8
 
 /* find_watched sets the key's cgroup to css or its nearest watched ancestor, and returns whether there is one. */
@@ -66,7 +65,7 @@ int on_rq_issue(__u64 *ctx)
 	count(IO_SEEN);
 	if (queue_first) {
 		rq = (void *)ctx[1];
-		/* Two loads must stay two: ctx may not be read at a computed offset. */
+		/* Keep the compiler from merging the two loads: the verifier rejects a computed offset into ctx. */
 		asm volatile("" : "+r"(rq));
 	} else {
 		rq = (void *)ctx[0];
@@ -79,7 +78,7 @@ int on_rq_issue(__u64 *ctx)
 		return 0;
 	begun.at = bpf_ktime_get_ns();
 	address = (__u64)rq;
-	/* One that is issued again is timed from then on. */
+	/* If a request is reissued, its timer restarts. */
 	if (bpf_map_update_elem(&io_issued, &address, &begun, BPF_ANY))
 		count(IO_ISSUED_FULL);
 	return 0;
@@ -92,7 +91,7 @@ int BPF_PROG(on_rq_complete, struct request *rq, int error, __u32 bytes)
 	struct begun *begun = bpf_map_lookup_elem(&io_issued, &address);
 	struct io_key key;
 
-	/* A device may finish a request in parts; the last one ends it. */
+	/* A device can complete a request in parts. Only the last part ends the measurement. */
 	if (!begun || bytes < rq->__data_len)
 		return 0;
 	key = begun->key;
@@ -104,7 +103,7 @@ int BPF_PROG(on_rq_complete, struct request *rq, int error, __u32 bytes)
 SEC("fentry/vfs_fsync_range")
 int on_sync(void *ctx)
 {
-	/* One that is in it a second time, from within, counts once. */
+	/* A nested call counts once. */
 	sync_begins(BPF_NOEXIST);
 	return 0;
 }
@@ -117,9 +116,9 @@ int on_synced(void *ctx)
 }
 
 /*
- * fdatasync passes vfs_fsync_range as well, but compilers put a copy of that into it, which
- * no probe sees. Where there is none the inner one counts. The agent names the function of
- * other architectures.
+ * fdatasync also calls vfs_fsync_range, but compilers can inline that call, which hides it from the
+ * probe. If it is not inlined, the inner probe ends the measurement. The agent changes the function name
+ * for other architectures.
  */
 SEC("fentry/__x64_sys_fdatasync")
 int on_datasync(void *ctx)
@@ -143,7 +142,7 @@ int BPF_PROG(on_io_fork, struct task_struct *parent, struct task_struct *child)
 	return 0;
 }
 
-/* A number is given to another process once it is free: forget it before. */
+/* Delete the entry before the PID can be reused. */
 SEC("tp_btf/sched_process_exit")
 int BPF_PROG(on_io_exit, struct task_struct *task)
 {

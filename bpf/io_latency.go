@@ -17,57 +17,55 @@ import (
 
 //go:generate go tool bpf2go -target bpfel -type io_key -type io_histogram ioLatency io_latency.bpf.c -- -O2 -g -Wall -Wextra -Werror -Wpadded -Iheaders -idirafter /usr/include/x86_64-linux-gnu -idirafter /usr/include/aarch64-linux-gnu
 
-// readAttempts bounds how often a histogram is read again because something was
-// counted while it was copied.
+// readAttempts bounds the retries when the kernel updates a histogram while it is being copied.
 const readAttempts = 32
 
-// Kinds of IOLatency, enum io_kind.
+// The operations that IOLatency times. The values must match enum io_kind.
 const (
 	ioRead uint32 = iota
 	ioWrite
 	ioFsync
 )
 
-// IOLatency times the block requests and the fsyncs of watched servers, in the kernel.
-// Each of the two halves works, or not, by itself.
+// IOLatency measures the latency of the watched servers' block requests and fsyncs in the kernel. Either
+// measurement can be available without the other.
 //
-// A block request is timed from its issue to the device to its end. It counts for the cgroup that its
-// data is charged to, or for the nearest watched ancestor. On cgroup v1 that is a blkio cgroup. Where the
-// io controller is not enabled for a cgroup the kernel charges the next one above, so there is nothing
-// to count. A file system's journal is charged to the root, and so is background writeback on cgroup v1.
+// A block request is timed from issue to completion. It counts for the cgroup that its data is charged
+// to, or for the nearest watched ancestor. On cgroup v1, that is a blkio cgroup. A cgroup without the io
+// controller has no measurements, because the kernel charges its parent. The file system's journal is
+// charged to the root, as is background writeback on cgroup v1.
 //
-// An fsync is anything that passes vfs_fsync_range: fsync, fdatasync, msync,
-// writes to files that are open for synchronous writing, and io_uring's. Where that
-// function cannot be traced it is one of the first three system calls.
+// An fsync is any call of vfs_fsync_range: fsync, fdatasync, msync, a synchronous write, or a sync
+// through io_uring. If that function cannot be traced, only the first three are timed.
 //
 // It is not safe for concurrent use.
 type IOLatency struct {
-	// coll is nil where the kernel takes neither half of the object that has both.
+	// coll contains the block and fentry programs. It is nil if the kernel rejects both sets.
 	coll  *ebpf.Collection
 	links []link.Link
-	// syncs is what times fsync: coll, or the tracepoints of system calls, whose links
-	// are calls.
+	// syncs contains the programs that time fsync. It is either coll or the system call tracepoint
+	// programs, whose links are in calls.
 	syncs        *ebpf.Collection
 	calls        []link.Link
 	block, fsync error
 	watched      map[uint64]IOWatch
 }
 
-// IOWatch says what is timed of a server.
+// IOWatch selects the measurements for one server.
 type IOWatch struct {
 	Block, Fsync bool
-	// PIDs are all processes of a server that IOServer names, as numbered in the agent's
-	// /proc. Children forked later are followed by the kernel.
+	// PIDs lists all processes of a server that is identified by IOServer, in the agent's PID namespace.
+	// The kernel programs track children that are forked later.
 	PIDs []int
 }
 
-// IOServer names a server by its first process, for Set and Read, where it has no cgroup of
-// version 2 of its own. Of such a one fsync alone can be timed.
-func IOServer(pid int) uint64 { return 1<<63 | uint64(pid) } // no cgroup's id is so large
+// IOServer returns the ID to use in Set and Read for a server without its own v2 cgroup, given its main
+// PID. Only fsync can be timed for such a server.
+func IOServer(pid int) uint64 { return 1<<63 | uint64(pid) } // larger than any cgroup ID
 
-// OpenIOLatency attaches what this kernel lets it attach, and sees each half fire;
-// dir is a directory on a disk, to which a small file is written for that. It
-// fails when neither half works.
+// OpenIOLatency attaches the programs that the kernel supports and runs their self-tests. These write a
+// small file in dir, which must be on a disk. It fails if neither block requests nor fsyncs can be
+// timed.
 func OpenIOLatency(dir string) (*IOLatency, error) {
 	if err := rlimit.RemoveMemlock(); err != nil {
 		return nil, fmt.Errorf("raise limit of locked memory: %w", err)
@@ -96,10 +94,10 @@ func OpenIOLatency(dir string) (*IOLatency, error) {
 	return t, nil
 }
 
-// Block and Fsync return nil where that half works, else why it does not.
+// Block returns why block requests cannot be timed, or nil.
 func (t *IOLatency) Block() error { return t.block }
 
-// Fsync is Block's sister.
+// Fsync returns why fsyncs cannot be timed, or nil.
 func (t *IOLatency) Fsync() error { return t.fsync }
 
 // FsyncMode returns how fsync is timed.
@@ -110,12 +108,13 @@ func (t *IOLatency) FsyncMode() Mode {
 	return ModeTracepoint
 }
 
-// halves are the programs of each half.
+// halves returns the names of the block programs and of the fsync programs.
 func halves() (block, fsync []string) {
 	return []string{"on_rq_issue", "on_rq_complete"}, []string{"on_sync", "on_synced", "on_datasync", "on_datasynced", "on_io_fork", "on_io_exit"}
 }
 
-// load loads both halves, or the one that the kernel takes, and returns what became of each.
+// load loads the block and fsync programs, or the set that the kernel accepts. It returns an error for
+// each set.
 func (t *IOLatency) load() (block, fsync error) {
 	spec, err := loadIoLatency()
 	if err != nil {
@@ -155,7 +154,7 @@ func (t *IOLatency) load() (block, fsync error) {
 	return block, without(blockPrograms...)
 }
 
-// attach attaches programs to what their sections name.
+// attach attaches programs to the hooks in their ELF section names.
 func (t *IOLatency) attach(names ...string) error {
 	for _, name := range names {
 		l, err := link.AttachTracing(link.TracingOptions{Program: t.coll.Programs[name]})
@@ -167,8 +166,8 @@ func (t *IOLatency) attach(names ...string) error {
 	return nil
 }
 
-// queueFirst says whether the tracepoint of issued requests has the queue before
-// the request, and refuses a kernel whose bios do not say whose they are.
+// queueFirst returns 1 if the first argument of the block_rq_issue tracepoint is the queue, and 0 if it
+// is the request. It fails if the kernel does not record a cgroup in each bio.
 func queueFirst() (uint8, error) {
 	kernel, err := sharedKernelTypes().Kernel()
 	if err != nil {
@@ -197,7 +196,7 @@ func queueFirst() (uint8, error) {
 	if !ok {
 		return 0, errors.New("tracepoint block_rq_issue has no prototype in the kernel's BTF")
 	}
-	switch len(proto.Params) { // the first is the kernel's own
+	switch len(proto.Params) { // the first parameter is internal to the kernel
 	case 2:
 		return 0, nil
 	case 3:
@@ -206,8 +205,8 @@ func queueFirst() (uint8, error) {
 	return 0, fmt.Errorf("tracepoint block_rq_issue has %d arguments, 1 or 2 are known", len(proto.Params)-1)
 }
 
-// Set says which servers are timed, by the ids of their cgroups or by IOServer. The others
-// are forgotten with what was counted for them.
+// Set replaces the watched servers, which are keyed by cgroup ID or by IOServer. It deletes the
+// histograms of all other servers.
 func (t *IOLatency) Set(watch map[uint64]IOWatch) error {
 	var errs []error
 	for id, w := range t.watched {
@@ -238,7 +237,7 @@ func (t *IOLatency) Set(watch map[uint64]IOWatch) error {
 	return errors.Join(append(errs, t.attachSyncCalls(), t.followProcesses())...)
 }
 
-// kinds says by kind whether it is timed.
+// kinds reports for each operation whether it is timed.
 func (w IOWatch) kinds() [3]bool { return [3]bool{ioRead: w.Block, ioWrite: w.Block, ioFsync: w.Fsync} }
 
 func (t *IOLatency) histograms(kind uint32) *ebpf.Map {
@@ -248,9 +247,8 @@ func (t *IOLatency) histograms(kind uint32) *ebpf.Map {
 	return t.coll.Maps["io_histograms"]
 }
 
-// Read returns what was counted for a server since Set first named it: "read",
-// "write" and "fsync", each also where nothing was counted yet, and none of a half
-// that does not work.
+// Read returns a server's "read", "write" and "fsync" histograms since Set added it. It includes empty
+// histograms, but omits operations that cannot be timed.
 func (t *IOLatency) Read(id uint64) ([]Operation, error) {
 	var out []Operation
 	for kind, on := range t.watched[id].kinds() {
@@ -275,7 +273,7 @@ func (t *IOLatency) read(key ioLatencyIoKey) (Operation, error) {
 			return Operation{}, err
 		}
 		if total(h.Classic[:]) != total(h.Native[:]) {
-			continue // something was counted while it was copied
+			continue // the kernel updated the histogram during the copy
 		}
 		op := Operation{
 			Count: total(h.Classic[:]), SumNanoseconds: h.Sum,
@@ -291,8 +289,8 @@ func (t *IOLatency) read(key ioLatencyIoKey) (Operation, error) {
 	return Operation{}, errors.New("the histogram changes faster than it can be copied")
 }
 
-// Lost returns how many requests and fsyncs were not timed, by reason. Of a process that
-// could not be followed all fsyncs are missing, and it counts as one.
+// Lost returns how many requests and fsyncs were not timed, by reason. A process that could not be
+// tracked counts once, although all its fsyncs are missing.
 func (t *IOLatency) Lost() (map[string]uint64, error) {
 	lost := map[string]uint64{}
 	for _, coll := range t.collections() {
@@ -318,7 +316,7 @@ func counted(coll *ebpf.Collection, number uint32) (uint64, error) {
 	return total(perCPU), nil
 }
 
-// Close detaches everything; what was counted is gone.
+// Close detaches all programs and discards the histograms.
 func (t *IOLatency) Close() error {
 	var errs []error
 	for _, l := range append(t.links, t.calls...) {
@@ -330,7 +328,8 @@ func (t *IOLatency) Close() error {
 	return errors.Join(errs...)
 }
 
-// RunTime returns the time spent in each program, "io/" before its name: see Health.RunTime.
+// RunTime returns the time spent in each program, keyed by "io/" and the program's name. See
+// Health.RunTime.
 func (t *IOLatency) RunTime() (map[string]time.Duration, error) {
 	all := map[string]time.Duration{}
 	for _, coll := range t.collections() {
@@ -341,7 +340,7 @@ func (t *IOLatency) RunTime() (map[string]time.Duration, error) {
 	return all, nil
 }
 
-// collections are what is loaded.
+// collections returns the loaded collections.
 func (t *IOLatency) collections() []*ebpf.Collection {
 	all := []*ebpf.Collection{t.coll}
 	if t.syncs != t.coll {
@@ -350,7 +349,7 @@ func (t *IOLatency) collections() []*ebpf.Collection {
 	return slices.DeleteFunc(all, func(c *ebpf.Collection) bool { return c == nil })
 }
 
-// verifyFsync watches this process and syncs a file in memory.
+// verifyFsync checks that the programs record an fsync of this process on an in-memory file.
 func (t *IOLatency) verifyFsync() error {
 	fd, err := unix.MemfdCreate("mooring", unix.MFD_CLOEXEC)
 	if err != nil {
@@ -372,13 +371,13 @@ func (t *IOLatency) verifyFsync() error {
 	return nil
 }
 
-// verifyBlock writes a file to a disk and wants to have seen some request since.
+// verifyBlock writes a file in dir and checks that the programs see a block request.
 func (t *IOLatency) verifyBlock(dir string) error {
 	before, err := counted(t.coll, 0)
 	if err != nil {
 		return fmt.Errorf("verify: %w", err)
 	}
-	// With a name for a moment: not every file system has files without one.
+	// Create and unlink the file, because some file systems do not support O_TMPFILE.
 	f, err := os.CreateTemp(dir, ".check-*")
 	if err != nil {
 		return fmt.Errorf("verify: create a file in %q: %w", dir, err)

@@ -2,13 +2,12 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 
 /*
- * io_sync: how long the fsyncs of some servers take, by the tracepoints of system calls.
+ * io_sync: measures the latency of the watched servers' fsyncs with system call tracepoints.
  *
- * For kernels that refuse trampolines or have no BTF. While it is attached each system call
- * of the node takes a little longer. Not seen are writes to files that are open for
- * synchronous writing, and what io_uring syncs.
+ * This is the fallback for kernels without fentry or BTF. While it is attached, every system call on the
+ * node is slightly slower. It misses synchronous writes and syncs through io_uring.
  *
- * Written for what Linux 4.19 can load: there is no global variable in it.
+ * It uses no global variables, so that Linux 4.19 can load it.
  */
 
 #include <linux/bpf.h>
@@ -22,14 +21,14 @@
 
 #define MS_SYNC 4 /* include/uapi/asm-generic/mman-common.h */
 
-/* call is the event sys_enter: what all events begin with, the call's number and what it was asked. */
+/* The layout of a sys_enter event: the common header, the system call number and the arguments. */
 struct call {
 	__u64 common;
 	__u64 number;
 	__u64 arguments[6];
 };
 
-/* Where the event sched_process_fork has the child's number: see on_fork of query_legacy.bpf.c. */
+/* The offset of the child's PID in a sched_process_fork event. See on_fork in query_legacy.bpf.c. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);
@@ -70,7 +69,7 @@ int on_io_fork(void *ctx)
 	return 0;
 }
 
-/* A number is given to another process once it is free: forget it before. */
+/* Delete the entry before the PID can be reused. */
 SEC("tracepoint/sched/sched_process_exit")
 int on_io_exit(void *ctx __attribute__((unused)))
 {

@@ -11,8 +11,7 @@ import (
 
 //go:generate go tool bpf2go -target bpfel -no-global-types ioSync io_sync.bpf.c -- -O2 -g -Wall -Wextra -Werror -Wpadded -Iheaders -idirafter /usr/include/x86_64-linux-gnu -idirafter /usr/include/aarch64-linux-gnu
 
-// syncHooks are the tracepoints by which fsync is timed without trampolines, and the
-// programs for them.
+// syncHooks maps the tracepoints that time fsync without fentry to their programs.
 func syncHooks() map[string]string {
 	return map[string]string{
 		"syscalls/sys_enter_fsync": "on_sync_call", "syscalls/sys_exit_fsync": "on_sync_return",
@@ -22,13 +21,13 @@ func syncHooks() map[string]string {
 	}
 }
 
-// openSyncCalls has fsync timed by system calls, where refused is why it cannot be timed
-// otherwise. It sees the tracepoints fire and detaches them again: each system call of the
-// node pays for them, so that Set attaches them once there is a server.
+// openSyncCalls falls back to timing fsync with system call tracepoints. refused is the error from
+// fentry. The tracepoints slow down every system call on the node, so they are detached after the
+// self-test until Set adds a server.
 func (t *IOLatency) openSyncCalls(refused error) error {
 	err := t.loadSyncCalls()
 	if err == nil {
-		t.fsync = nil // so that Set sees to it
+		t.fsync = nil // otherwise Set would ignore fsync
 		err = errors.Join(t.verifyFsync(), t.detachSyncCalls())
 	}
 	if err != nil {
@@ -58,8 +57,8 @@ func (t *IOLatency) loadSyncCalls() error {
 	return nil
 }
 
-// attachSyncCalls attaches the tracepoints of system calls if they are used and not attached
-// yet, and detaches them while no server's fsyncs are to be timed.
+// attachSyncCalls keeps the system call tracepoints attached only while they are needed to time a
+// server's fsyncs.
 func (t *IOLatency) attachSyncCalls() error {
 	wanted := false
 	for _, w := range t.watched {
@@ -91,7 +90,7 @@ func (t *IOLatency) detachSyncCalls() error {
 	return errors.Join(errs...)
 }
 
-// followProcesses tells the kernel which processes are of a server that no cgroup tells.
+// followProcesses updates the kernel's map of PIDs for servers that have no cgroup of their own.
 func (t *IOLatency) followProcesses() error {
 	if t.fsync != nil {
 		return nil
@@ -117,7 +116,7 @@ func (t *IOLatency) followProcesses() error {
 			if err := m.Put(uint32(pid), server); err != nil {
 				return fmt.Errorf("follow process %d: %w", pid, err)
 			}
-			// It may have ended before, and its exit taken nothing away.
+			// If the process exited before the entry was added, the exit hook did not delete it.
 			if (procfs{root: "/proc"}).alive(pid) {
 				continue
 			}

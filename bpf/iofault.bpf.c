@@ -2,19 +2,17 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 
 /*
- * iofault: file operations of one cgroup and its descendants on one device fail with an errno, or
- * its reads bring something else than what is there.
+ * iofault: fails the file operations of a cgroup and its descendants on one device, or corrupts their
+ * reads.
  *
- * The kernel asks security_file_permission before each read and write of an
- * open file, above the page cache, and functions like it before it opens, makes,
- * renames, cuts and deletes files. An error returned there reaches the caller and
- * the file system never learns of it. For each function two programs do the same
- * work on the two ways to get between: a modify-return trampoline, or the BPF LSM.
- * The Go side loads those of the way that proves to fire, and of these only what a
- * rule needs.
+ * The kernel calls security_file_permission before each read and write, above the page cache. It calls
+ * similar functions before it opens, creates, renames, truncates or deletes a file. An error from these
+ * functions reaches the caller, but not the file system. Each function has two equivalent programs, one
+ * for fmod_ret and one for the BPF LSM. The Go code selects the mechanism that passes its self-test, and
+ * loads only the programs that a rule needs.
  *
- * What is read is altered where the kernel is done with it, in the memory of who
- * reads: neither the page cache nor the disk has it.
+ * A read is corrupted in the reader's memory after it completes. The page cache and the disk are not
+ * changed.
  */
 
 #include <linux/bpf.h>
@@ -29,51 +27,48 @@
 /* BPF_PROG gives every program a ctx, which none of ours reads. */
 #pragma clang diagnostic ignored "-Wunused-parameter"
 
-/* The kernel takes a hook's return value for an errno only above this. */
+/* The lowest return value that the kernel treats as an errno. */
 #define MIN_ERRNO (-4095)
 
-/* Operations beside MAY_READ and MAY_WRITE; the kernel's own bits end below these. */
+/* Operations in addition to MAY_READ and MAY_WRITE. The kernel's own flags use lower bits. */
 #define DO_OPEN 0x10000
 #define DO_OPEN_TO_WRITE 0x20000
 #define DO_CREATE 0x40000
 #define DO_DELETE 0x80000
 #define DO_TRUNCATE 0x100000
-#define DO_ALLOCATE 0x200000 /* a descriptor, of whatever */
-#define DO_START 0x400000    /* a program */
-#define DO_ALTER 0x800000    /* what was read */
+#define DO_ALLOCATE 0x200000 /* allocate any file descriptor */
+#define DO_START 0x400000    /* execute a program */
+#define DO_ALTER 0x800000    /* corrupt the result of a read */
 
-/* No operation: DO_ALTER is for numbered files alone. */
+/* A flag that limits DO_ALTER to files whose name and directory name start with a digit. */
 #define ONLY_NUMBERED 0x1000000
 
-/* How far up a file's folders are looked at, and the cgroups above a process. */
+/* The maximum number of parent directories and parent cgroups to search. */
 #define MAX_DEPTH 16
 #define MAX_CGROUPS 12
 
 /* How many rules one cgroup can have: twice change.Places. */
 #define MAX_PLACES 8
 
-/* io_key names the target: one cgroup on one device, or on none for the last two. */
+/* io_key identifies a rule by cgroup, device and slot. The device is 0 for DO_ALLOCATE and DO_START. */
 struct io_key {
 	__u64 cgroup;
 	__u32 dev;   /* as in super_block.s_dev */
-	__u32 place; /* of several rules the one of the lowest place is asked first */
+	__u32 place; /* the slot; lower slots are evaluated first */
 };
 _Static_assert(sizeof(struct io_key) == 16, "io_key crosses to Go");
 
 struct io_rule {
 	__u64 deadline; /* CLOCK_BOOTTIME, ns */
 	__u64 hits;     /* operations failed or altered */
-	__s64 err;      /* MIN_ERRNO..-1, or 0 where nothing fails */
-	__u64 inode;    /* the file, or a folder above it; 0 is all */
+	__s64 err;      /* MIN_ERRNO..-1, or 0 for a corruption rule */
+	__u64 inode;    /* the file or an ancestor directory; 0 matches all files */
 	__u32 ppm;      /* share of operations that fail */
 	__u32 mask;     /* the operations */
 };
 _Static_assert(sizeof(struct io_rule) == 40, "io_rule crosses to Go");
 
-/*
- * Rules are inserted and deleted, never changed in place: that makes the
- * insertion the one moment at which a fault begins.
- */
+/* Rules are inserted and deleted, but never updated, so a fault starts atomically with the insertion. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(max_entries, 256);
@@ -84,7 +79,7 @@ struct {
 /* io_target summarizes the rules of one cgroup, so that other cgroups cost one lookup each. */
 struct io_target {
 	__u32 operations;
-	__u32 places; /* a bit for each place in use */
+	__u32 places; /* one bit for each slot in use */
 };
 _Static_assert(sizeof(struct io_target) == 8, "io_target crosses to Go");
 
@@ -96,9 +91,8 @@ struct {
 } io_targets SEC(".maps");
 
 /*
- * CLOCK_BOOTTIME at which the agent counts as gone. It stands apart from the
- * rules because it says something about the one agent that holds them all:
- * renewing it is a single write, and no rule can be forgotten.
+ * When the agent's lease expires, in CLOCK_BOOTTIME. All rules share this value, so a renewal is a
+ * single write and cannot miss a rule.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
@@ -115,7 +109,7 @@ struct {
 	__type(value, __u64);
 } io_self SEC(".maps");
 
-/* below tells whether a name is, or is in, the file or folder of that number. */
+/* below returns whether a dentry or one of its ancestors has the given inode number. */
 static __always_inline int below(struct dentry *at, __u64 inode)
 {
 	int i;
@@ -135,8 +129,8 @@ static __always_inline int below(struct dentry *at, __u64 inode)
 }
 
 /*
- * rule_at returns the rule of that key if it is in force, for an operation, and chose this
- * one, or 0. at is NULL where the operation is on no file yet.
+ * rule_at returns the rule with that key if it is active and selects this operation, or 0. The dentry is
+ * NULL for operations that have no file.
  */
 static __always_inline struct io_rule *rule_at(struct io_key *key, __u32 operation, struct dentry *at)
 {
@@ -194,7 +188,7 @@ static __always_inline struct kernfs_node *current_cgroup(void)
 
 /*
  * nearest_target finds the current cgroup, or its nearest ancestor, that has rules for an operation. It
- * stores the cgroup's ID in key and returns the places of its rules, or 0.
+ * stores the cgroup's ID in key and returns the bit mask of its slots, or 0.
  */
 static __always_inline __u32 nearest_target(struct io_key *key, __u32 operation)
 {
@@ -246,9 +240,8 @@ static __always_inline long fault_on(__u32 dev, __u32 operation, struct dentry *
 		return 0;
 
 	/*
-	 * The verifier of newer kernels wants proof that the value is an errno.
-	 * The barrier keeps the compiler from folding the two comparisons into
-	 * one on a copy, which would prove nothing about the value returned.
+	 * Newer verifiers require proof that the value is an errno. Without the barrier, the compiler
+	 * merges the two comparisons into one on a copy, which does not bound the returned value.
 	 */
 	err = rule->err;
 	if (err < MIN_ERRNO)
@@ -261,7 +254,7 @@ static __always_inline long fault_on(__u32 dev, __u32 operation, struct dentry *
 	return err;
 }
 
-/* Sockets, pipes and folders are files, too, and pass. */
+/* Faults apply only to regular files, not to sockets, pipes or directories. */
 static __always_inline int regular(struct file *file)
 {
 	return (file->f_inode->i_mode & S_IFMT) == S_IFREG;
@@ -285,7 +278,7 @@ static __always_inline long fault_open(struct file *file)
 	return fault_on(file->f_inode->i_sb->s_dev, operation, file->f_path.dentry);
 }
 
-/* fault_name is for what changes a folder; dentry is the name in it. */
+/* fault_name handles operations that create, delete or rename a directory entry. */
 static __always_inline long fault_name(struct inode *folder, struct dentry *dentry, __u32 operation)
 {
 	return fault_on(folder->i_sb->s_dev, operation, dentry);
@@ -296,10 +289,7 @@ static __always_inline long fault_truncate(struct dentry *dentry)
 	return fault_on(dentry->d_inode->i_sb->s_dev, DO_TRUNCATE, dentry);
 }
 
-/*
- * HOOK makes the two programs for one function of the kernel. Where a program before
- * ours has refused already, its answer stands.
- */
+/* HOOK defines the fmod_ret and LSM programs for one kernel function. Both keep the error of an earlier program. */
 #define HOOK(name, function, outcome, ...)                          \
 	SEC("fmod_ret/security_" #function)                         \
 	long BPF_PROG(on_sec_##name, __VA_ARGS__, int ret)          \
@@ -321,7 +311,7 @@ HOOK(rmdir, inode_rmdir, fault_name(folder, dentry, DO_DELETE), struct inode *fo
 HOOK(truncate, path_truncate, fault_truncate(path->dentry), struct path *path)
 HOOK(cut, file_truncate, fault_truncate(file->f_path.dentry), struct file *file)
 
-/* Here the functions and the hooks have different names. */
+/* These kernel functions and their LSM hooks have different names. */
 SEC("fmod_ret/security_bprm_check")
 long BPF_PROG(on_sec_start, struct linux_binprm *program, int ret)
 {
@@ -346,7 +336,7 @@ long BPF_PROG(on_lsm_allocate, struct file *file, int ret)
 	return ret ? ret : fault_on(0, DO_ALLOCATE, 0);
 }
 
-/* And here the function has one argument more, the flags. */
+/* This kernel function has a flags argument that its LSM hook lacks. */
 SEC("fmod_ret/security_inode_rename")
 long BPF_PROG(on_sec_rename, struct inode *folder, struct dentry *dentry, struct inode *to, struct dentry *name, unsigned int flags, int ret)
 {
@@ -359,7 +349,7 @@ long BPF_PROG(on_lsm_rename, struct inode *folder, struct dentry *dentry, struct
 	return ret ? ret : fault_name(folder, dentry, DO_DELETE);
 }
 
-/* numbered tells whether a name begins with a digit. */
+/* numbered returns whether a name starts with a digit. */
 static __always_inline int numbered(struct dentry *at)
 {
 	char first = 0;
@@ -368,7 +358,7 @@ static __always_inline int numbered(struct dentry *at)
 	return first >= '0' && first <= '9';
 }
 
-/* alter inverts one byte, wherever it is, of those that a read has just brought. */
+/* alter inverts one random byte in the buffer of a completed read. */
 static __always_inline void alter(struct file *file, __u64 at, __u64 size)
 {
 	struct io_rule *rule;
@@ -379,7 +369,7 @@ static __always_inline void alter(struct file *file, __u64 at, __u64 size)
 	rule = rule_for(file->f_inode->i_sb->s_dev, DO_ALTER, file->f_path.dentry);
 	if (!rule)
 		return;
-	/* Sorts that PostgreSQL spills are in files like pgsql_tmp42.0.fileset/0.0. */
+	/* Check the directory too: PostgreSQL spills sorts to files such as pgsql_tmp42.0.fileset/0.0. */
 	if (rule->mask & ONLY_NUMBERED &&
 	    !(numbered(file->f_path.dentry) && numbered(file->f_path.dentry->d_parent)))
 		return;
@@ -391,7 +381,7 @@ static __always_inline void alter(struct file *file, __u64 at, __u64 size)
 		__sync_fetch_and_add(&rule->hits, 1);
 }
 
-/* fs/read_write.c: read and pread end up in the first, readv and preadv in the second. */
+/* read and pread call vfs_read; readv and preadv call vfs_readv (fs/read_write.c). */
 SEC("fexit/vfs_read")
 int BPF_PROG(on_exit_plain, struct file *file, void *buffer, __u64 count, void *position, long ret)
 {
@@ -411,8 +401,8 @@ int BPF_PROG(on_exit_vector, struct file *file, void *vector, __u64 length, void
 }
 
 /*
- * Run once by BPF_PROG_TEST_RUN, attached to nothing. A process in a cgroup
- * namespace cannot learn its own cgroup id from /proc; the kernel can tell.
+ * on_self_test records the caller's cgroup ID, which /proc does not reveal inside a cgroup namespace. It
+ * is never attached; the agent runs it with BPF_PROG_TEST_RUN.
  */
 SEC("raw_tp")
 int on_self_test(void *ctx)

@@ -20,37 +20,33 @@ import (
 // ErrBusy is returned when another rule is active on the target.
 var ErrBusy = errors.New("another rule is active on the target")
 
-// IOFaults makes file operations of one cgroup on one device fail. The fault sits
-// where the kernel asks its security modules (security/security.c), above the page
-// cache: the caller gets the errno and nothing below learns of it, so the file
-// system and its journal stay whole.
+// IOFaults makes the file operations of one cgroup on one device fail. It uses the kernel's security
+// hooks (security/security.c), above the page cache. The caller gets the errno, but the file system sees
+// no error, so its data and journal stay intact.
 //
-// Reads and writes are read, write and their vectored, positioned, splice, sendfile,
-// copy_file_range, AIO and io_uring forms, and fallocate, of regular files, called by
-// a thread in the rule's cgroup or below it; on cgroup v1, that is a memory cgroup. With AIO it
-// is io_submit that returns the errno, not the event. Not covered are: loads and
-// stores of files mapped into memory; fsync, which has no such hook and goes on to
-// succeed; write-back of what the page cache took before the fault began.
+// Read and write rules cover read and write, their vectored and positioned forms, splice, sendfile,
+// copy_file_range, AIO, io_uring and fallocate on regular files. They apply to threads in the rule's
+// cgroup and its descendants; on cgroup v1, that is a memory cgroup. With AIO, io_submit returns the
+// errno, not the completion event. The rules do not cover memory-mapped access, fsync (which has no
+// security hook), or writeback of data that was cached before the fault.
 //
-// Opens, new names, deletes, renames and truncates are covered as such; new links to
-// a file and changes of its owner, mode and times are not. A rule for descriptors
-// fails whatever needs a new one: open, socket, accept, pipe and their like. If nested
-// cgroups have rules for the same operation, only those of the innermost apply.
+// Other rules cover opening, creating, deleting, renaming and truncating files, but not new links or
+// changes of owner, mode and times. A descriptor rule fails every call that allocates a file, such as
+// open, socket, accept and pipe. If nested cgroups have rules for the same operation, only those of the
+// innermost apply.
 //
-// A rule that alters reads inverts one byte of what read, pread, readv or preadv has
-// brought, in the memory of the process that reads; of a vector in its first piece.
-// Neither the page cache nor the disk has it. AIO, io_uring, sendfile and files mapped
-// into memory bring what is there.
+// A corruption rule inverts one byte that read, pread, readv or preadv has returned, in the reader's
+// memory. For a vectored read, the byte is in the first buffer. The page cache and the disk are not
+// changed. AIO, io_uring, sendfile and memory-mapped reads are not affected.
 //
-// A cgroup can have several rules on a device, each at a place of its own. Of those that are for an
-// operation, and choose it, the one of the lowest place has it.
+// A cgroup can have several rules on a device, each in its own slot (IORule.Place). If several rules
+// match an operation, the lowest slot wins.
 //
-// A rule for one folder covers what is up to 16 folders below it. A file with several
-// names is in the folder of the name by which it was opened.
+// A rule for a directory covers up to 16 levels below it. A file with several hard links is matched by
+// the path that was used to open it.
 //
-// A rule ends at its deadline, or when its lease runs out, or with the
-// process: nothing is pinned. While no rule is set nothing is attached to the
-// kernel, so that a node without faults pays nothing for them.
+// A rule ends at its deadline, when its lease expires, or when this process exits, because nothing is
+// pinned. No program is attached while there are no rules, so a node without faults has no overhead.
 //
 // The methods are safe for concurrent use.
 type IOFaults struct {
@@ -59,7 +55,7 @@ type IOFaults struct {
 	// noUserWrites makes the programs count the reads that they would corrupt, and change nothing.
 	noUserWrites bool
 
-	// linksMu is taken before mu, and is held for as long as the kernel takes to attach or detach.
+	// linksMu is acquired before mu, and is held while the kernel attaches or detaches programs.
 	linksMu sync.Mutex
 	links   map[string]link.Link // by program; none while no rule is set
 
@@ -67,17 +63,15 @@ type IOFaults struct {
 	rules map[string]ioHeld
 }
 
-// ioHeld is a rule in force.
+// ioHeld is an active rule with its map key.
 type ioHeld struct {
 	key  iofaultIoKey
 	rule change.IORule
 }
 
-// OpenIOFaults loads the programs and finds a hook that works: it attaches
-// each in turn and watches it fail a write of this process to a file on a
-// private, unmounted file system. Loading alone proves nothing: where "bpf" is
-// not in the kernel's lsm= list, a BPF LSM program attaches and never runs.
-// If no hook works the error says what became of each.
+// OpenIOFaults loads the programs and selects a hook that works. It tests each hook by failing a write
+// of this process on a private, unmounted file system. Attaching is not enough: a BPF LSM program never
+// runs unless "bpf" is in the kernel's lsm= list. If no hook works, the error has the reason for each.
 //
 // It needs CAP_SYS_ADMIN and a kernel with BTF, and takes some milliseconds.
 func OpenIOFaults() (*IOFaults, error) {
@@ -101,14 +95,13 @@ func OpenIOFaults() (*IOFaults, error) {
 // Hook returns which hook is in use, "fmod_ret" or "lsm".
 func (f *IOFaults) Hook() string { return f.hook.name }
 
-// Set arms a rule under uid and reads it back. The fault begins with one map
-// write, and lasts until r.Deadline provided that Renew is called at least
-// every Lease. Setting the same rule again renews the leases and changes
-// nothing else.
+// Set activates a rule under uid and verifies it. The fault starts with one map write and lasts until
+// r.Deadline, provided that Renew is called at least every Lease. Setting the same rule again only
+// renews the leases.
 //
-// r.Major and r.Minor are those of /proc/PID/mountinfo; for btrfs st_dev of
-// stat(2) is another number and no file would match. If another uid holds that place of the
-// cgroup and device, or uid holds a different rule, the error wraps ErrBusy.
+// r.Major and r.Minor must come from /proc/PID/mountinfo, because stat(2) reports another device number
+// on btrfs. The error wraps ErrBusy if uid has a different rule, or if another uid uses the same cgroup,
+// device and slot.
 func (f *IOFaults) Set(uid string, r change.IORule) error {
 	if err := checkIORule(r); err != nil {
 		return err
@@ -151,9 +144,8 @@ func (f *IOFaults) Set(uid string, r change.IORule) error {
 	return nil
 }
 
-// Get returns the rule that uid holds, as it stands in the kernel, and the
-// number of operations it has failed or altered. ok is false if uid holds none. A rule
-// past its deadline is still returned until it is cleared.
+// Get reads the rule of uid from the kernel, with the number of operations that it has failed or
+// corrupted. ok is false if uid has no rule. An expired rule is returned until it is cleared.
 func (f *IOFaults) Get(uid string) (r change.IORule, hits uint64, ok bool, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -168,7 +160,7 @@ func (f *IOFaults) Get(uid string) (r change.IORule, hits uint64, ok bool, err e
 	return r, hits, true, nil
 }
 
-// Clear is Shut and then, where uid held a rule, Detach.
+// Clear calls Shut, and then Detach if uid had a rule.
 func (f *IOFaults) Clear(uid string) error {
 	held, err := f.Shut(uid)
 	if !held || err != nil {
@@ -177,8 +169,8 @@ func (f *IOFaults) Clear(uid string) error {
 	return f.Detach()
 }
 
-// Shut removes the rule that uid holds, if any, and checks that it is gone. When it
-// returns no operation fails through the rule any more. The programs stay until Detach.
+// Shut removes the rule of uid, if any, and verifies the removal. After Shut returns, the rule affects
+// no operation. The programs stay attached until Detach is called.
 func (f *IOFaults) Shut(uid string) (held bool, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -189,9 +181,8 @@ func (f *IOFaults) Shut(uid string) (held bool, err error) {
 	return true, f.remove(uid, h.key)
 }
 
-// Renew makes every armed rule last for lease from now, at most until its own
-// deadline. A rule whose lease has run out, but not its deadline, takes effect
-// again.
+// Renew extends every rule by lease from now, but not beyond its deadline. A rule whose lease has
+// expired becomes active again.
 func (f *IOFaults) Renew(lease time.Duration) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -236,12 +227,12 @@ func (f *IOFaults) get(h ioHeld) (change.IORule, uint64, error) {
 		return change.IORule{}, 0, fmt.Errorf("read file fault: %w", err)
 	}
 	r := decodeIORule(h.key, val)
-	// The kernel knows the file by its number alone.
+	// The kernel stores only the inode number.
 	r.Path, r.PID = h.rule.Path, h.rule.PID
 	return r, val.Hits, nil
 }
 
-// drop is Clear for one who holds both locks, or has f to itself.
+// drop is like Clear, but the caller must hold both locks or have exclusive access to f.
 func (f *IOFaults) drop(uid string, key iofaultIoKey) error {
 	if err := f.remove(uid, key); err != nil {
 		return err
@@ -258,17 +249,15 @@ func (f *IOFaults) remove(uid string, key iofaultIoKey) error {
 	if err := rules.Lookup(key, &val); !errors.Is(err, ebpf.ErrKeyNotExist) {
 		return fmt.Errorf("read back cleared file fault %q: the rule still exists (%v)", uid, err)
 	}
-	// A program that found the rule just before may still be running with
-	// it, and the kernel hands the memory to the next rule at once. Programs
-	// run inside RCU read sections; this barrier waits for all of them. It
-	// is refused only on a kernel with nohz_full CPUs, where the wait is
-	// left out: a hook runs for less than a microsecond.
+	// A running program can still be using the rule, and the kernel reuses its memory immediately for
+	// the next one. Programs run in RCU read sections, so this barrier waits for them. It fails only on
+	// kernels with nohz_full CPUs. That is acceptable, because a hook runs for less than a microsecond.
 	_, _, _ = unix.Syscall(unix.SYS_MEMBARRIER, membarrierGlobal, 0, 0)
 	delete(f.rules, uid)
 	return f.updateTarget(key.Cgroup)
 }
 
-// updateTarget tells the programs which operations and places the rules of a cgroup use.
+// updateTarget records in the kernel which operations and slots a cgroup's rules use.
 func (f *IOFaults) updateTarget(cgroup uint64) error {
 	var target iofaultIoTarget
 	for _, h := range f.rules {
@@ -297,8 +286,7 @@ func (f *IOFaults) renew(lease time.Duration) error {
 	return nil
 }
 
-// checkIORule refuses what the kernel program would not do or would do to
-// somebody else.
+// checkIORule rejects a rule that the programs cannot apply, or that would affect more than its target.
 func checkIORule(r change.IORule) error {
 	switch {
 	case r.CgroupID == 0:
@@ -361,7 +349,7 @@ const (
 	onlyNumbered
 )
 
-// operationsOf returns the operations of a rule as the programs have them.
+// operationsOf returns a rule's operations as the bit mask that the programs use.
 func operationsOf(r change.IORule) (mask uint32) {
 	for bit, is := range operationBits(&r) {
 		if *is {
@@ -407,8 +395,7 @@ func decodeIORule(k iofaultIoKey, v iofaultIoRule) change.IORule {
 	return r
 }
 
-// kernelDev encodes a device number as the kernel keeps it, which is not how
-// stat(2) returns it.
+// kernelDev encodes a device number in the kernel's internal format, which differs from that of stat(2).
 func kernelDev(major, minor uint32) uint32 { return major<<minorBits | minor }
 
 // putUint64 writes one entry of an array map and reads it back.

@@ -10,9 +10,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// Detach takes unused programs off the kernel's hooks. It blocks while the kernel
-// rewrites each hook and waits for those who are in the old one (kernel/bpf/trampoline.c). Only Set
-// and Close, and a Clear that has a rule to remove, wait for it.
+// Detach detaches unused programs. It blocks while the kernel patches each hook and waits for threads to
+// leave the old code (kernel/bpf/trampoline.c). Among the other methods, it delays only Set, Close, and
+// a Clear that removes a rule.
 func (f *IOFaults) Detach() error {
 	f.linksMu.Lock()
 	defer f.linksMu.Unlock()
@@ -39,9 +39,8 @@ func (f *IOFaults) unused() []string {
 	return programs
 }
 
-// attach loads and attaches the programs that a rule needs and that are not there
-// yet. A program is loaded anew each time: before Linux 5.13 one that was detached
-// cannot be attached again.
+// attach loads and attaches the programs that a rule needs, unless they are already attached. It reloads
+// a program each time, because a detached program cannot be attached again before Linux 5.13.
 func (f *IOFaults) attach(r change.IORule) error {
 	for _, o := range ioOperations {
 		hook := o.by(f.hook)
@@ -57,7 +56,7 @@ func (f *IOFaults) attach(r change.IORule) error {
 			return err
 		}
 		l, err := hook.attach(prog)
-		// The link holds the program.
+		// The link keeps the program loaded.
 		_ = prog.Close()
 		if err != nil {
 			return fmt.Errorf("attach %s: %w", program, explainAttach(err))

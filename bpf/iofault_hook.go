@@ -14,26 +14,24 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// ioHook is one way to get between a process and its file operations.
+// ioHook is a mechanism for intercepting file operations.
 type ioHook struct {
 	name   string
-	prefix string // of the programs for this way
+	prefix string // starts the names of this hook's programs
 	attach func(*ebpf.Program) (link.Link, error)
 }
 
-// ioOperation is one function of the kernel that is asked before an operation.
+// ioOperation describes the program that intercepts one kernel function.
 type ioOperation struct {
 	program string // without its prefix
 	needed  func(change.IORule) bool
-	// after says that the program runs at the end of the function, whichever hook is
-	// in use.
+	// after is true for an fexit program, which does not depend on the selected hook.
 	after bool
-	// since is the release from which the function exists, where it is no older than
-	// the oldest kernel here; before it another one does its work.
+	// since is the Linux version that added the function, or empty if all supported kernels have it. On
+	// older kernels, another function covers the operation.
 	since string
 }
 
-// ioOperations are all of them.
 var ioOperations = []ioOperation{
 	{"access", func(r change.IORule) bool { return r.Read || r.Write }, false, ""},
 	{"open", func(r change.IORule) bool { return r.Open || r.OpenToWrite }, false, ""},
@@ -66,8 +64,8 @@ func (o ioOperation) by(h ioHook) ioHook {
 	}
 }
 
-// ioHooks returns the hooks in order of preference. The trampoline comes first
-// because it does not depend on the boot parameter lsm=.
+// ioHooks returns the hooks in order of preference. fmod_ret comes first because it does not depend on
+// the lsm= boot parameter.
 func ioHooks() []ioHook {
 	return []ioHook{
 		{
@@ -85,7 +83,7 @@ func ioHooks() []ioHook {
 	}
 }
 
-// openIOHook makes the maps and tries the hook out.
+// openIOHook creates the maps and runs the self-test with one hook.
 func openIOHook(h ioHook) (*IOFaults, error) {
 	f := &IOFaults{hook: h, links: make(map[string]link.Link), rules: make(map[string]ioHeld)}
 	if err := loadIofaultObjects(&f.maps, nil); err != nil {
@@ -97,8 +95,8 @@ func openIOHook(h ioHook) (*IOFaults, error) {
 	return f, nil
 }
 
-// load loads one program on the maps of f. The others are left out: one that
-// the kernel refuses must not keep the rest from being used.
+// load loads one program with the maps of f. Programs load separately, so that the others remain usable
+// if the kernel rejects one.
 func (f *IOFaults) load(program string) (*ebpf.Program, error) {
 	spec, err := loadIofault()
 	if err != nil {
@@ -130,14 +128,13 @@ func (f *IOFaults) load(program string) (*ebpf.Program, error) {
 
 const (
 	selfTestUID = "self-test"
-	// selfTestErrno is what no file system returns by itself.
+	// selfTestErrno is an error that no file system returns.
 	selfTestErrno = unix.ENOTRECOVERABLE
 )
 
-// selfTest watches the hook fail a write of this thread, and let it pass again
-// when the deadline is over.
+// selfTest checks that the hook fails a write of this thread before a rule's deadline, but not after it.
 func (f *IOFaults) selfTest() error {
-	// The thread whose cgroup is asked for must be the one that writes.
+	// The cgroup lookup and the write must run on the same thread.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 
@@ -162,8 +159,8 @@ func (f *IOFaults) selfTest() error {
 	return f.tryRule(rule, file, nil)
 }
 
-// ownCgroup returns the cgroup id of the calling thread as the kernel has it:
-// in a cgroup namespace /proc does not tell.
+// ownCgroup gets the calling thread's cgroup ID from a BPF program, because /proc does not reveal it
+// inside a cgroup namespace.
 func (f *IOFaults) ownCgroup() (id uint64, err error) {
 	prog, err := f.load("on_self_test")
 	if err != nil {
@@ -176,8 +173,8 @@ func (f *IOFaults) ownCgroup() (id uint64, err error) {
 	return id, f.maps.IoSelf.Lookup(uint32(0), &id)
 }
 
-// tryRule arms rule, writes, and compares the outcome. The root cgroup is
-// allowed here: nobody else has a file on the device.
+// tryRule activates a rule, writes to file, and checks the result. The root cgroup is allowed here,
+// because no other process uses the device.
 func (f *IOFaults) tryRule(rule change.IORule, file *os.File, want error) error {
 	if err := checkIORule(rule); err != nil {
 		return err
@@ -201,9 +198,8 @@ func (f *IOFaults) tryRule(rule change.IORule, file *os.File, want error) error 
 	return errors.Join(err, f.drop(selfTestUID, key))
 }
 
-// privateFile returns a regular file on a file system of its own, which is
-// mounted nowhere and gone when the file is closed, and its device as stat(2)
-// gives it. Being alone there makes it safe to break.
+// privateFile returns a regular file on a new, unmounted tmpfs, and its device number in stat(2) format.
+// A fault on that device affects nothing else. Closing the file frees the file system.
 func privateFile() (*os.File, uint64, error) {
 	fs, err := unix.Fsopen("tmpfs", unix.FSOPEN_CLOEXEC)
 	if err != nil {

@@ -8,21 +8,19 @@ import (
 	"github.com/cilium/ebpf/btf"
 )
 
-// kernelTypesKept is how long the kernel's decoded types are kept after their last
-// use: past the start of an agent, which loads everything once, they are of no use
-// and take some MiB.
+// kernelTypesKept is how long the kernel's BTF stays cached after its last use. It takes several MiB and
+// is rarely needed after the agent has started.
 const kernelTypesKept = 30 * time.Second
 
-// kernelTypes are the kernel's types as /sys/kernel/btf has them. To decode them
-// takes longer than to load any program here.
+// kernelTypes caches the BTF from /sys/kernel/btf. Decoding it takes longer than loading any of the
+// programs.
 var kernelTypes struct {
 	mu     sync.Mutex
 	cache  *btf.Cache
 	forget *time.Timer
 }
 
-// sharedKernelTypes returns the kernel's types, decoded at their first use and not
-// again for a while. It can be called from any goroutine.
+// sharedKernelTypes returns the BTF cache and restarts its expiry timer. It is safe for concurrent use.
 func sharedKernelTypes() *btf.Cache {
 	t := &kernelTypes
 	t.mu.Lock()
@@ -43,8 +41,8 @@ func sharedKernelTypes() *btf.Cache {
 	return cache
 }
 
-// ForgetKernelTypes gives up the kernel's types now, for whoever knows that nothing
-// will be loaded soon. It can be called from any goroutine.
+// ForgetKernelTypes frees the cached BTF. Call it when no program will be loaded soon. It is safe for
+// concurrent use.
 func ForgetKernelTypes() {
 	t := &kernelTypes
 	t.mu.Lock()
@@ -55,7 +53,7 @@ func ForgetKernelTypes() {
 	}
 }
 
-// newCollection loads a collection with the kernel's types shared.
+// newCollection loads a collection with the shared BTF cache.
 func newCollection(spec *ebpf.CollectionSpec) (*ebpf.Collection, error) {
 	return ebpf.NewCollectionWithOptions(spec, ebpf.CollectionOptions{Cache: sharedKernelTypes()})
 }

@@ -11,9 +11,8 @@
  * receives, and on_cls_ingress what it sends. Inside the instance's namespace (net_inside), they are attached to the
  * opposite hooks, and a mirred action moves the packets to delay to an ifb device with netem.
  *
- * Only IP packets are touched. What finds the way to an address, ARP and the
- * neighbour discovery of IPv6, passes: without it the kernel would say at once that
- * the host cannot be reached, which is another fault than silence.
+ * Only IP packets are affected. ARP and IPv6 neighbor discovery always pass. Without them, peers would
+ * get an immediate "host unreachable" error instead of a timeout.
  */
 
 #include <linux/bpf.h>
@@ -31,13 +30,10 @@
 #include "net_dns.h"
 #include "net_request.h"
 
-/* Indices of net_gate. Each holds CLOCK_BOOTTIME in ns; zero is closed. */
+/* Indices of net_gate. Each entry is a CLOCK_BOOTTIME value in ns; zero deactivates the fault. */
 enum { GATE_DEADLINE, GATE_LEASE, GATE_ENTRIES };
 
-/*
- * The two entries are written one at a time, the deadline last: that one
- * eight-byte write opens the gate.
- */
+/* The agent writes the lease first and the deadline last, so one eight-byte write activates the fault. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, GATE_ENTRIES);
@@ -45,7 +41,7 @@ struct {
 	__type(value, __u64);
 } net_gate SEC(".maps");
 
-/* Packets that the fault took hold of. */
+/* The number of packets that the fault has affected. */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);
 	__uint(max_entries, 1);
@@ -53,14 +49,14 @@ struct {
 	__type(value, __u64);
 } net_hits SEC(".maps");
 
-/* An address at the other end; one of IPv4 is ::ffff:a.b.c.d. */
+/* A peer's address. IPv4 addresses are mapped to ::ffff:a.b.c.d. */
 struct net_address {
-	__u32 prefix; /* bits that count, from 0 to 128 */
+	__u32 prefix; /* the prefix length, from 0 to 128 */
 	__u8 bytes[16];
 };
 _Static_assert(sizeof(struct net_address) == 20, "net_address crosses to Go");
 
-/* What is said of a peer in net_peers. */
+/* The values of net_peers: a peer is selected or excluded. */
 enum { PEER_CHOSEN = 1, PEER_SPARED };
 
 struct {
@@ -78,10 +74,7 @@ struct net_endpoint {
 };
 _Static_assert(sizeof(struct net_endpoint) == 20, "net_endpoint crosses to Go");
 
-/*
- * Where the API server is: left alone whatever is said of the address, and nothing else
- * there is.
- */
+/* The API server's TCP endpoints. They are always excluded, but other ports at their addresses are not. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(max_entries, 256);
@@ -90,7 +83,7 @@ struct {
 	__type(value, __u32);
 } net_spared SEC(".maps");
 
-/* The chosen ports, as numbers of the host. */
+/* The selected ports, in host byte order. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(max_entries, 64);
@@ -98,20 +91,20 @@ struct {
 	__type(value, __u32);
 } net_ports SEC(".maps");
 
-/* What becomes of packets that the instance sends. */
+/* The actions for the instance's outgoing packets. */
 enum { SENT_PASS, SENT_DROP, SENT_REFUSE, SENT_RESET };
 
-/* Set before the programs are loaded; the verifier leaves out what is not asked. */
+/* The agent sets these before loading, so the verifier removes the code for unused features. */
 const volatile __u32 net_by_peer;  /* only peers that are chosen in net_peers */
 const volatile __u32 net_by_port;  /* only connections with a port of net_ports */
-const volatile __u32 net_received; /* packets to the instance take the netem band */
-const volatile __u32 net_corrupt;  /* where a bit of some is changed */
-const volatile __u32 net_lost;     /* the share of them that is lost here, in ppm */
+const volatile __u32 net_received; /* queue incoming packets in netem */
+const volatile __u32 net_corrupt;  /* nonzero if netem corrupts packets */
+const volatile __u32 net_lost;     /* ratio of incoming packets to drop, in ppm */
 const volatile __u32 net_sent;     /* one of SENT_* */
-const volatile __u32 net_sent_ppm; /* the share of them */
-const volatile __u32 net_dns;      /* response code for answers of DNS; 0 is none */
+const volatile __u32 net_sent_ppm; /* ratio of outgoing packets that net_sent applies to */
+const volatile __u32 net_dns;      /* response code to set in DNS responses, or 0 */
 const volatile __u32 net_requests; /* only requests with the chosen statement */
-const volatile __u32 net_spoilt;   /* the share of them whose text is spoilt, in ppm */
+const volatile __u32 net_spoilt;   /* ratio of matching requests to corrupt, in ppm */
 const volatile __u32 net_inside;   /* attached inside the instance's namespace */
 const volatile __u32 net_queue;    /* the index of the fault's ifb device */
 
@@ -130,8 +123,8 @@ struct packet {
 	struct net_address source, destination;
 	__u32 protocol;
 	__u32 link;    /* length of the link header */
-	__u32 payload; /* offset of the transport's header from that of IP */
-	__u16 from, to; /* ports, 0 where there are none */
+	__u32 payload; /* offset of the transport header from the IP header */
+	__u16 from, to; /* ports, or 0 if the packet has none */
 };
 
 #include "net_owner.h"
@@ -151,7 +144,7 @@ static __always_inline void count_hit(void)
 	__u32 zero = 0;
 	__u64 *hits = bpf_map_lookup_elem(&net_hits, &zero);
 
-	/* Both programs run with softirqs off: nobody else is on this CPU. */
+	/* The programs run with softirqs disabled, so the per-CPU counter needs no atomic update. */
 	if (hits)
 		*hits += 1;
 }
@@ -230,7 +223,7 @@ static __always_inline int read_packet(struct __sk_buff *skb, struct packet *p)
 		if (ip.nexthdr == IPPROTO_ICMPV6) {
 			__u8 type;
 
-			/* Router solicitation to redirect: neighbour discovery. */
+			/* Types 133 (router solicitation) to 137 (redirect) are neighbor discovery. */
 			if (bpf_skb_load_bytes_relative(skb, sizeof(ip), &type, 1, BPF_HDR_START_NET) ||
 			    (type >= 133 && type <= 137))
 				return 0;
@@ -247,7 +240,7 @@ static __always_inline int read_packet(struct __sk_buff *skb, struct packet *p)
 	return 1;
 }
 
-/* affected returns whether the fault is for this packet of or to a port of a peer. */
+/* affected returns whether the fault selects a packet, given the peer's address and port. */
 static __always_inline int affected(const struct packet *p, const struct net_address *peer, __u16 port)
 {
 	struct net_endpoint endpoint = {.port = port};
@@ -265,8 +258,8 @@ static __always_inline int affected(const struct packet *p, const struct net_add
 }
 
 /*
- * replace_half overwrites two bytes of a TCP or UDP message and keeps its checksum
- * right. flags are those of bpf_l4_csum_replace beside the size.
+ * replace_half overwrites two bytes of a TCP or UDP message and updates its checksum. flags are passed
+ * to bpf_l4_csum_replace along with the size.
  */
 static __always_inline int replace_half(struct __sk_buff *skb, __u32 at, __u32 checksum, __be16 was, __be16 is, __u64 flags)
 {
@@ -282,13 +275,13 @@ static __always_inline int replace_half(struct __sk_buff *skb, __u32 at, __u32 c
 #define DNS_CODE 0x000f
 
 /*
- * fail_answer turns an answer of DNS over UDP into one that has nothing but a
- * response code. The records stay behind it, where nobody looks.
+ * fail_answer sets an error code in a DNS response over UDP and zeroes its record counts. The records
+ * stay in the packet, but resolvers ignore them.
  */
 static __always_inline int fail_answer(struct __sk_buff *skb, const struct packet *p)
 {
 	__u32 udp = p->link + p->payload, dns = udp + UDP_HEADER;
-	__be16 head[6]; /* id, flags, and the numbers of the four kinds of records */
+	__be16 head[6]; /* ID, flags, and the record counts of the four sections */
 	int i;
 
 	if (p->protocol != IPPROTO_UDP || p->from != DNS_PORT ||
@@ -305,11 +298,11 @@ static __always_inline int fail_answer(struct __sk_buff *skb, const struct packe
 	return 1;
 }
 
-#define TCP_LENGTH 12 /* offset of the byte that begins with it, in words */
+#define TCP_LENGTH 12 /* offset of the byte whose high four bits are the header length in words */
 
 /*
- * chosen_request tells whether a packet has the chosen statement, and sets *text to the
- * offset of that, or of what it was prepared as.
+ * chosen_request returns whether a packet contains the selected statement. It sets *text to the offset
+ * of the statement's text, or of the prepared statement's name or ID.
  */
 static __always_inline int chosen_request(struct __sk_buff *skb, const struct packet *p, __u32 *text)
 {
@@ -334,9 +327,8 @@ static __always_inline int chosen_request(struct __sk_buff *skb, const struct pa
 }
 
 /*
- * spoil overwrites two characters at the beginning of a statement, so that the server
- * cannot read it, or of what it was prepared as, so that the server does not know it. Two bytes have one place in the checksum if the first is at an even
- * offset.
+ * spoil overwrites two bytes at the start of a statement's text, name or ID, so that the server rejects
+ * it. It uses an even offset, so that both bytes are in one 16-bit word of the checksum.
  */
 static __always_inline int spoil(struct __sk_buff *skb, const struct packet *p, __u32 text)
 {
@@ -348,15 +340,15 @@ static __always_inline int spoil(struct __sk_buff *skb, const struct packet *p, 
 }
 
 #define DNS_HEADER 12
-#define DNS_ANSWERS 16 /* that are looked at */
+#define DNS_ANSWERS 16 /* the maximum number of records to examine */
 #define DNS_A 1
 #define DNS_AAAA 28
 
-/* mislead gives all names in an answer of DNS over UDP the same address. */
+/* mislead replaces the A or AAAA addresses in a DNS response over UDP with net_dns_address. */
 static __always_inline int mislead(struct __sk_buff *skb, const struct packet *p)
 {
 	__u32 udp = p->link + p->payload, at = udp + UDP_HEADER, i;
-	__be16 head[6], record[5]; /* type, class, two of time to live, length */
+	__be16 head[6], record[5]; /* record: type, class, TTL (two words), length */
 	int changed = 0;
 
 	if (p->protocol != IPPROTO_UDP || p->from != DNS_PORT || bpf_skb_load_bytes(skb, at, head, sizeof(head)) ||
@@ -434,15 +426,15 @@ int on_cls_egress(struct __sk_buff *skb)
 	return net_inside ? MATCH : TC_ACT_OK; /* to the filter's action or class */
 }
 
-#define TCP_FLAGS 12 /* offset of the two bytes that end with them */
+#define TCP_FLAGS 12 /* offset of the 16-bit word that contains the flags */
 #define TCP_SYN 0x02
 #define TCP_RST 0x04
 #define TCP_ACK 0x10
 
 /*
- * reject turns a segment of the instance into a reset. In place of the SYN-ACK its
- * client has a refused connection, later a connection that was reset by its peer:
- * the sequence number is the one it waits for.
+ * reject turns an outgoing segment into a TCP reset. The client accepts it, because it has the expected
+ * sequence number. Replacing a SYN-ACK causes "connection refused", and replacing a later segment causes
+ * "connection reset by peer".
  */
 static __always_inline int reject(struct __sk_buff *skb, const struct packet *p)
 {
@@ -454,7 +446,7 @@ static __always_inline int reject(struct __sk_buff *skb, const struct packet *p)
 	    (flags & bpf_htons(TCP_RST)))
 		return 0;
 	opens = (flags & bpf_htons(TCP_SYN)) != 0;
-	/* A SYN without ACK opens a connection of the instance's own. */
+	/* A SYN without ACK starts an outgoing connection, which is not affected. */
 	if (opens != (net_sent == SENT_REFUSE) || !(flags & bpf_htons(TCP_ACK)) || !chance(net_sent_ppm))
 		return 0;
 	return !replace_half(skb, tcp + TCP_FLAGS, tcp + TCP_CHECKSUM, flags,

@@ -16,52 +16,48 @@ import (
 
 //go:generate go tool bpf2go -target bpfel -type net_address -type net_flow -type net_prepared netfault netfault.bpf.c -- -O2 -g -Wall -Wextra -Werror -Wpadded -Iheaders -idirafter /usr/include/x86_64-linux-gnu -idirafter /usr/include/aarch64-linux-gnu
 
-// NetFaults disturbs the packets that an instance receives and sends, at the host's
-// end of its veth or netkit pair. The agent injects faults with NamespaceFaults, and uses
-// this type for rules without a namespace, which earlier releases left in the journal.
+// NetFaults injects network faults at the host's end of an instance's veth or netkit pair.
 //
-// The interface gets a qdisc tree: a prio root with a plain band and a netem
-// band, and a BPF classifier, the gate, that sends packets to the netem band
-// until the deadline, or until the lease of three seconds runs out. The tree
-// outlives the process. The fault does not: from then on the gate lets
-// everything through the plain band, and Clear of any later process takes the
-// tree away.
+// The interface gets a qdisc tree: a prio root with a default band and a netem band. A BPF classifier,
+// the gate, sends packets to the netem band until the deadline or the three-second lease expires. After
+// that, all packets use the default band. The tree outlives the process, and any later process can
+// remove it with Clear.
 //
-// Up to change.Places faults can be on one interface. Each has a band, a gate and counters of
-// its own, and is gone with these; only the prio root and its plain band are shared. Gates
-// are asked one after another, see change.NetRule.Turn: first those that lose packets, which
-// they do themselves, and the first that holds a packet in its band has it alone.
+// An interface can have up to change.Places faults. Each has its own band, gate and counters; they share
+// only the root and the default band. Gates run in the order of change.NetRule.Turn. Those that drop
+// packets run first, and a packet that one gate queues reaches no later gate.
 //
-// What the instance sends passes no qdisc on the host. A second classifier drops it,
-// or turns it into a refusal, at the ingress hook of the interface, which is a qdisc
-// of the kind clsact. One that is there already is used and stays. Programs of a
-// network plugin that are attached by tcx come before it (Linux 6.6), and what they
-// redirect does not reach it.
+// The instance's outgoing packets pass no qdisc on the host. A second classifier, on the ingress hook of
+// a clsact qdisc, drops them or turns them into TCP resets. An existing clsact qdisc is reused and kept.
+// A network plugin's tcx programs (Linux 6.6) run earlier, so the packets that they redirect bypass the
+// fault.
 //
-// Putting a root qdisc on a running interface, and taking it off, makes the
-// kernel pause the interface's queue: packets sent in these few milliseconds
-// are lost (net/sched/sch_generic.c, dev_deactivate). Jitter reorders packets.
-// netem counts a segmentation offload packet as one. A network plugin that hands packets to the far end directly
-// (the BPF helper bpf_redirect_peer) goes round the qdisc, see CheckReceived.
+// Adding or deleting a root qdisc pauses the interface's queue, and packets sent in those few
+// milliseconds are lost (dev_deactivate in net/sched/sch_generic.c). Jitter reorders packets. netem
+// counts a segmentation offload packet as one packet. A network plugin that uses bpf_redirect_peer
+// bypasses the qdisc; see CheckReceived.
 //
-// The methods are safe for concurrent use. They act on the network namespace
-// in which OpenNetFaults was called.
+// The methods are safe for concurrent use. They act on the network namespace in which OpenNetFaults was
+// called.
+//
+// Deprecated: Use NamespaceFaults, which does not depend on the network plugin. The agent uses NetFaults
+// only to remove the faults that earlier releases left behind.
 type NetFaults struct {
 	mu    sync.Mutex
 	tc    *trafficControl
 	gates map[netPlace]*netGate
 }
 
-// netGate are the classifiers of one fault, and the rule they carry out.
+// netGate is a fault's rule and its loaded classifiers. The classifiers affect packets only while the
+// gate is open, which is until the deadline or the lease expires.
 type netGate struct {
 	rule change.NetRule
 	objs netfaultObjects
-	// shut is when Shut closed it, zero where that was not called.
+	// shut is when Shut deactivated the fault, or zero.
 	shut time.Time
 }
 
-// The values of what becomes of sent packets and of what is said of a peer, as in
-// netfault.bpf.c.
+// The egress actions and the peer states below must match netfault.bpf.c.
 var sentCodes = map[change.Sent]uint32{"": 0, change.Drop: 1, change.Refuse: 2, change.Reset: 3}
 
 const (
@@ -75,9 +71,10 @@ const (
 	gateLease
 )
 
-// OpenNetFaults opens a netlink socket in the calling thread's network
-// namespace. It loads nothing and changes nothing; whether this kernel can
-// carry out network faults is for ProbeNetLoss and ProbeNetDelay to say.
+// OpenNetFaults opens a netlink socket in the calling thread's network namespace. It loads and changes
+// nothing. ProbeNetLoss and ProbeNetDelay report whether the kernel supports network faults.
+//
+// Deprecated: Use NewNamespaceFaults.
 func OpenNetFaults() (*NetFaults, error) {
 	if err := rlimit.RemoveMemlock(); err != nil {
 		return nil, fmt.Errorf("raise memlock limit: %w", err)
@@ -89,9 +86,9 @@ func OpenNetFaults() (*NetFaults, error) {
 	return &NetFaults{tc: tc, gates: make(map[netPlace]*netGate)}, nil
 }
 
-// Check tells whether the interface can carry a fault: it has this index and
-// this name, it is the host's end of a pair, it is up, and its root qdisc is
-// noqueue, which is to say nobody's, or our own tree. It alters nothing.
+// Check returns an error if a fault cannot be injected on the interface. The interface must have this
+// index and name, be the host's end of a pair, and be up. Its root qdisc must be noqueue or Mooring's
+// own. Check changes nothing.
 func (n *NetFaults) Check(link int, name string) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -99,13 +96,12 @@ func (n *NetFaults) Check(link int, name string) error {
 	return err
 }
 
-// Set builds the tree on the interface with the gate closed, reads it back,
-// and opens the gate with one map write. Packets are disturbed from there to
-// r.Deadline, provided that Renew is called at least every Lease. Setting the
-// same rule again renews the leases and checks that the tree still stands.
+// Set builds and verifies the qdisc tree, and then activates the fault with one map write. The fault
+// lasts until r.Deadline, provided that Renew is called at least every Lease. Setting the same rule
+// again verifies the tree and renews the leases.
 //
-// A tree left behind by an earlier process is replaced. A place that holds
-// another rule of this process is refused with an error that wraps ErrBusy.
+// Set replaces a tree that an earlier process left behind. If this process has another rule in the slot
+// r.Place, the error wraps ErrBusy.
 func (n *NetFaults) Set(r change.NetRule) error {
 	netem, err := netemOptions(r, netlink.TickInUsec())
 	if err != nil {
@@ -143,9 +139,8 @@ func (n *NetFaults) Set(r change.NetRule) error {
 	return nil
 }
 
-// Get returns the packets that the fault took hold of, how many of those netem
-// has dropped, and whether the gate is open now. It is an error if this
-// process has set no fault at that place of the link.
+// Get returns how many packets the fault has affected, how many of those netem has dropped, and whether
+// the fault is active. It fails if this process has no fault in that slot of the interface.
 func (n *NetFaults) Get(link, place int) (hits uint64, drops uint64, armed bool, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -176,20 +171,17 @@ func (n *NetFaults) Get(link, place int) (hits uint64, drops uint64, armed bool,
 	return hits, drops, now < deadline && now < lease, nil
 }
 
-// Renew makes every fault of this process last for lease from now, at most
-// until its own deadline. One whose lease has run out, but not its deadline,
-// takes effect again.
+// Renew extends every fault of this process by lease from now, but not beyond its deadline. A fault
+// whose lease has expired becomes active again.
 func (n *NetFaults) Renew(lease time.Duration) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.renew(lease)
 }
 
-// Clear closes all gates of an interface, waits up to two seconds for delayed packets to
-// leave, takes the tree away and checks that the interface is back to noqueue. It is
-// idempotent and works in a process that did not set the faults. An interface
-// that is gone counts as cleared. A root qdisc that is not ours is left alone
-// and is an error.
+// Clear ends all faults on an interface, waits up to two seconds for delayed packets, deletes the qdisc
+// tree and verifies that the root is noqueue again. It is idempotent, works in any process, and succeeds
+// if the interface is gone. If other software owns the root qdisc, Clear keeps it and returns an error.
 func (n *NetFaults) Clear(link int, name string) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -201,8 +193,8 @@ func (n *NetFaults) Clear(link int, name string) error {
 	return n.tc.clear(link, name, time.Now())
 }
 
-// Close closes all gates, so that the faults end now rather than with their
-// leases, and releases the descriptors. The trees stay, inert, for Clear.
+// Close ends all faults immediately and closes the file descriptors. The inactive qdisc trees stay until
+// Clear is called.
 func (n *NetFaults) Close() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -215,8 +207,7 @@ func (n *NetFaults) Close() error {
 	return err
 }
 
-// build puts the tree on the interface with its gate closed and remembers it.
-// On error nothing is left behind.
+// build installs and records a fault without activating it. On error, it leaves nothing behind.
 func (n *NetFaults) build(r change.NetRule, netem netemBand) (*netGate, error) {
 	g, err := loadGate(r, 0)
 	if err != nil {
@@ -231,7 +222,8 @@ func (n *NetFaults) build(r change.NetRule, netem netemBand) (*netGate, error) {
 	return g, nil
 }
 
-// loadGate loads the classifiers for one rule, with the gate closed. queue is the index of its ifb device, if any.
+// loadGate loads the classifiers for one rule without activating them. queue is the index of the rule's
+// ifb device, if any.
 func loadGate(r change.NetRule, queue int) (*netGate, error) {
 	g := &netGate{rule: r}
 	spec, err := loadNetfault()
@@ -265,7 +257,8 @@ func loadGate(r change.NetRule, queue int) (*netGate, error) {
 	return g, nil
 }
 
-// lostPPM is the share of packets that the classifier itself loses. What a queue holds is lost there.
+// lostPPM returns the ratio of packets that the classifier drops. If the rule has a queue, netem drops
+// them instead.
 func lostPPM(r change.NetRule) uint32 {
 	if r.Holds() {
 		return 0
@@ -273,7 +266,7 @@ func lostPPM(r change.NetRule) uint32 {
 	return r.LossPPM
 }
 
-// fill tells the classifiers which peers and ports are meant.
+// fill writes the selected and the excluded peers and ports to the classifiers' maps.
 func (g *netGate) fill() error {
 	for _, p := range g.rule.Peers {
 		if err := g.objs.NetPeers.Put(addressKey(p), peerChosen); err != nil {
@@ -298,7 +291,7 @@ func (g *netGate) fill() error {
 	return nil
 }
 
-// addressKey writes a network as net_peers has it.
+// addressKey converts a prefix to a key of the net_peers map.
 func addressKey(p netip.Prefix) netfaultNetAddress {
 	bits := p.Bits()
 	if p.Addr().Is4() {
@@ -322,7 +315,7 @@ func (n *NetFaults) renew(lease time.Duration) error {
 	return err
 }
 
-// forget releases our descriptors of a gate; the qdisc tree keeps its own.
+// forget closes this process's descriptors for a fault. The attached filters keep the programs loaded.
 func (n *NetFaults) forget(at netPlace) {
 	if g := n.gates[at]; g != nil {
 		// Closing a descriptor of a map or program cannot fail.
@@ -352,7 +345,7 @@ func (g *netGate) arm(deadline time.Duration) error {
 	return g.until(deadline)
 }
 
-// until opens the gate up to a deadline, or shuts it where that has passed.
+// until sets the fault's deadline. A deadline in the past deactivates the fault.
 func (g *netGate) until(deadline time.Duration) error {
 	if err := putUint64(g.objs.NetGate, gateDeadline, uint64(deadline)); err != nil {
 		return fmt.Errorf("write deadline of network fault on %s: %w", g.rule.Where(), err)

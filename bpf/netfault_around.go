@@ -7,18 +7,17 @@ import (
 )
 
 const (
-	// manySent is how many packets an instance has to have sent before it says anything that it
-	// has received few.
+	// manySent is how many packets an instance must have sent before a low receive count is significant.
 	manySent = 10_000
-	// sentForOne is how many it may have sent for each that it received. In TCP the other end
-	// answers every few packets at the least.
+	// sentForOne is the highest plausible number of packets sent per packet received. A TCP peer
+	// acknowledges at least every few packets.
 	sentForOne = 100
 )
 
-// CheckReceived tells whether what an instance receives comes by this interface. A network
-// plugin can hand it over directly (the BPF helper bpf_redirect_peer, as Cilium does with eBPF
-// host routing): then the interface has counted what the instance sent, and next to nothing
-// that it received. Of one that has sent little this cannot be told, and nothing is refused.
+// CheckReceived returns an error if the instance's incoming packets bypass the interface. This happens
+// when a network plugin delivers them with bpf_redirect_peer, as Cilium does with eBPF host routing. The
+// interface then counts the instance's outgoing packets but almost no incoming ones. An instance that
+// has sent too few packets to decide passes the check.
 func (n *NetFaults) CheckReceived(link int, name string) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -29,7 +28,8 @@ func (n *NetFaults) CheckReceived(link int, name string) error {
 	return around(name, l.Attrs().Statistics)
 }
 
-// around takes the host's view: what it received is what the instance sent.
+// around compares the counters of the host's interface, whose received packets are those that the
+// instance sent.
 func around(name string, s *netlink.LinkStatistics) error {
 	if s == nil || s.RxPackets < manySent || s.TxPackets > s.RxPackets/sentForOne {
 		return nil

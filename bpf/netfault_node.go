@@ -10,12 +10,12 @@ import (
 	"github.com/vishvananda/netlink"
 )
 
-// NodeAddresses returns the addresses at which this node sends, sorted: those of the
-// interfaces in the calling thread's network namespace. Left out are the loopback
-// and dummy interfaces, for on these kube-proxy has the addresses of all services.
+// NodeAddresses returns the sorted addresses of the interfaces in the calling thread's network
+// namespace. It omits loopback and dummy interfaces, where kube-proxy puts the addresses of all
+// Services.
 func NodeAddresses() ([]netip.Addr, error) {
 	all, err := nodeAddresses()
-	// An interface that comes or goes meanwhile spoils the dump.
+	// Adding or deleting an interface interrupts the netlink dump.
 	for try := 1; try < dumpTries && errors.Is(err, netlink.ErrDumpInterrupted); try++ {
 		all, err = nodeAddresses()
 	}

@@ -261,7 +261,7 @@ func (n *NamespaceFaults) Describe(r change.NetRule) ([]string, error) {
 	return ns.describe(func(s slot) bool { return s != slotOf(&r) || active(s) }, false)
 }
 
-// Close ends all faults now rather than with their leases. Their classifiers stay, inert, for Remove.
+// Close ends all faults immediately. Their inactive classifiers stay until Remove is called.
 func (n *NamespaceFaults) Close() error {
 	return n.each(func(f *namespaceFault) error {
 		delete(n.active, keyOf(&f.rule))

@@ -101,7 +101,8 @@ func (a *attachment) tooNew(l netlink.Link, now time.Time) bool {
 	return now.Sub(a.appeared[index]) < pluginGrace
 }
 
-// install creates the queue and the filters of a rule, with the gate closed. After an error, the caller calls remove.
+// install creates the queue and the filters of a rule without activating it. After an error, the caller
+// must call remove.
 func (ns *namespace) install(r change.NetRule) (a *attachment, err error) {
 	if err := rlimit.RemoveMemlock(); err != nil {
 		return nil, fmt.Errorf("raise memlock limit: %w", err)
@@ -242,7 +243,7 @@ func (ns *namespace) qdiscFilters(q netlink.Qdisc) (all []netlink.Filter, err er
 	return all, nil
 }
 
-// remove deletes whatever exists of a rule. No packet has entered its queue since the time shut.
+// remove deletes any filters and queue of a rule. shut is when the fault was deactivated.
 func (ns *namespace) remove(r *change.NetRule, shut time.Time) error {
 	s := slotOf(r)
 	queue, err := ns.findQueue(s)

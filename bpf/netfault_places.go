@@ -10,24 +10,23 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// allPlaces stands for each place of an interface.
+// allPlaces matches every fault slot of an interface.
 const allPlaces = -1
 
-// netPlace is where one fault is.
+// netPlace identifies a fault by its interface and slot.
 type netPlace struct{ link, place int }
 
-// isAt says whether the place of that number is meant.
+// isAt reports whether a slot number matches place, which can be allPlaces.
 func isAt(number uint32, place int) bool {
 	return int64(number) == int64(place) || place == allPlaces && number < change.Places
 }
 
-// bandOf is the class of the prio root for the netem band of a place, and netemOf the handle of
-// that.
+// bandOf returns the prio class of a slot, and netemOf returns the handle of its netem qdisc.
 func bandOf(place int) uint32  { return netemParent + uint32(place) }
 func netemOf(place int) uint32 { return netemHandle + uint32(place)<<16 }
 
-// Shut closes the gate of one fault, if this process has set it, and leaves all else to Remove.
-// Of many faults that end together none then waits for the packets of another.
+// Shut deactivates a fault of this process and leaves the cleanup to Remove. Shutting several faults
+// first lets their queues drain concurrently.
 func (n *NetFaults) Shut(r change.NetRule) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -42,8 +41,8 @@ func (n *NetFaults) Shut(r change.NetRule) error {
 	return nil
 }
 
-// Drain waits until the delayed packets of a fault that was shut have left, for as long as Remove
-// would. Other faults can be set and removed meanwhile.
+// Drain waits for the delayed packets of a deactivated fault, as Remove would, but does not block other
+// calls.
 func (n *NetFaults) Drain(r change.NetRule) {
 	for {
 		n.mu.Lock()
@@ -57,12 +56,12 @@ func (n *NetFaults) Drain(r change.NetRule) {
 		if !wait {
 			return
 		}
-		// Each look lists the qdiscs of the whole node, and many may wait.
+		// Back off: each poll lists all qdiscs of the node, and many faults can be draining.
 		time.Sleep(min(max(since/4, drainTick), 20*drainTick))
 	}
 }
 
-// Remove ends one fault as Clear does all of an interface. Those at its other places go on.
+// Remove is like Clear for one fault. This process's other faults on the interface continue.
 func (n *NetFaults) Remove(r change.NetRule) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -77,14 +76,14 @@ func (n *NetFaults) Remove(r change.NetRule) error {
 	return n.takeOff(at, shut)
 }
 
-// Disciplines is LinkDisciplines without what the faults of this process have there now.
+// Disciplines is like LinkDisciplines, but omits the qdiscs and filters of this process's faults.
 func (n *NetFaults) Disciplines(link int, name string) ([]string, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return disciplines(link, name, n.places(link))
 }
 
-// places are those of an interface at which this process has a fault.
+// places returns the slots of an interface in which this process has a fault.
 func (n *NetFaults) places(link int) []int {
 	var out []int
 	for at := range n.gates {
@@ -96,8 +95,8 @@ func (n *NetFaults) places(link int) []int {
 	return out
 }
 
-// shut closes the gate of a place, if there is one, and forgets it. It returns since when no
-// packet has been delayed there.
+// shut deactivates and forgets the fault in a slot, if any. It returns when the fault stopped queuing
+// packets.
 func (n *NetFaults) shut(at netPlace) (since time.Time, err error) {
 	since = time.Now()
 	if g := n.gates[at]; g != nil {
@@ -112,8 +111,8 @@ func (n *NetFaults) shut(at netPlace) (since time.Time, err error) {
 	return since, nil
 }
 
-// takeOff removes what a place that was forgotten, and is shut since then, still has on its
-// interface, and the whole tree where no other one is in use.
+// takeOff deletes the qdisc and filters of a slot, or the whole tree if no other slot is in use. shut is
+// when the fault was deactivated.
 func (n *NetFaults) takeOff(at netPlace, shut time.Time) error {
 	if len(n.places(at.link)) == 0 {
 		return n.tc.remove(at.link, shut)
@@ -121,7 +120,7 @@ func (n *NetFaults) takeOff(at netPlace, shut time.Time) error {
 	return n.tc.removePlace(at.link, at.place, shut)
 }
 
-// addTree makes sure that our tree is there and has a band for the place.
+// addTree ensures that Mooring's qdisc tree exists and has a band for the slot.
 func (c *trafficControl) addTree(link, place int) error {
 	root, err := c.root(link)
 	if err != nil {
@@ -129,8 +128,7 @@ func (c *trafficControl) addTree(link, place int) error {
 	}
 	want := prioRoot(link, place)
 	if !isOurs(root) {
-		// An exclusive create is refused by the kernel if somebody has put a
-		// root qdisc there since the check.
+		// The exclusive create fails if another program has added a root qdisc since the check.
 		if err := c.handle.QdiscAdd(want); err != nil {
 			return fmt.Errorf("add prio qdisc (kernel module sch_prio): %w", err)
 		}
@@ -140,7 +138,7 @@ func (c *trafficControl) addTree(link, place int) error {
 		return nil
 	}
 	if has := root.(*netlink.Prio).Bands; has < want.Bands {
-		// The bands that there are stay as they are, with their packets.
+		// The existing bands keep their queued packets.
 		if err := c.handle.QdiscChange(want); err != nil {
 			return fmt.Errorf("add a band to the prio qdisc: %w", err)
 		}
@@ -148,7 +146,7 @@ func (c *trafficControl) addTree(link, place int) error {
 	return nil
 }
 
-// removePlace takes off what one fault has in a tree that others use, and reads that back.
+// removePlace deletes one fault from a tree that other faults still use, and verifies the result.
 func (c *trafficControl) removePlace(link, place int, shut time.Time) error {
 	if err := c.removeSent(link, place); err != nil {
 		return err
@@ -174,20 +172,20 @@ func (c *trafficControl) removePlace(link, place int, shut time.Time) error {
 	return err
 }
 
-// filters returns those that hang at one place of a qdisc.
+// filters returns the filters that are attached to one parent handle.
 func (c *trafficControl) filters(link int, parent uint32) ([]netlink.Filter, error) {
 	all, err := c.handle.FilterList(&netlink.GenericLink{LinkAttrs: netlink.LinkAttrs{Index: link}}, parent)
 	if err != nil {
 		return nil, fmt.Errorf("list filters of interface %d: %w", link, err)
 	}
 	for _, f := range all {
-		f.Attrs().Parent = parent // as it was asked for
+		f.Attrs().Parent = parent // normalize to the requested handle
 	}
 	return all, nil
 }
 
-// removeGates takes the classifiers of a place off the root: its packets take the plain band
-// from there on.
+// removeGates deletes a slot's classifiers from the root qdisc, so that its packets use the default
+// band.
 func (c *trafficControl) removeGates(link, place int) error {
 	filters, err := c.filters(link, rootHandle)
 	if err != nil {
@@ -204,7 +202,7 @@ func (c *trafficControl) removeGates(link, place int) error {
 	return nil
 }
 
-// holds says whether packets are under delay at a place.
+// holds reports whether a slot's queue contains delayed packets.
 func (c *trafficControl) holds(link, place int) bool {
 	all, err := c.qdiscs(link)
 	return err == nil && slices.ContainsFunc(all, func(q netlink.Qdisc) bool {

@@ -16,8 +16,8 @@ import (
 
 const (
 	probeDelayed = 50 * time.Millisecond
-	// probeOpen is how long the probe's gate would be open. It leaves a slow machine
-	// time to send a datagram through it, of which probeShut is left once that is done.
+	// probeOpen is the initial duration of the test fault, long enough for a slow machine to send a
+	// datagram. After that datagram, the remaining time is shortened to probeShut.
 	probeOpen = 2 * time.Second
 	probeShut = 10 * time.Millisecond
 	// probeAnswer is how long a datagram may take on a very busy machine.
@@ -25,7 +25,7 @@ const (
 	probeTries  = 5
 )
 
-// probeDelay has a datagram come late while the gate is open, and in time after that.
+// probeDelay checks that a datagram is delayed during a test fault, but not afterwards.
 func probeDelay(ctx context.Context) (string, error) {
 	var during time.Duration
 	after := time.Duration(1<<63 - 1)
@@ -51,7 +51,7 @@ func probeDelay(ctx context.Context) (string, error) {
 	return fmt.Sprintf("%v requested, %v measured, %v after the deadline", probeDelayed, during.Round(time.Millisecond), after.Round(time.Millisecond)), err
 }
 
-// probeLoss has a datagram each way lost while the gate is open, and the next ones arrive.
+// probeLoss checks that a datagram in each direction is dropped during a test fault, but not afterwards.
 func probeLoss(ctx context.Context) (string, error) {
 	const lost, kept = 1, 2
 	rule := change.NetRule{LossPPM: 1_000_000, Sent: change.Drop, SentPPM: 1_000_000}
@@ -62,7 +62,7 @@ func probeLoss(ctx context.Context) (string, error) {
 			return err
 		}
 		for _, end := range []*net.UDPConn{p.to, p.from} {
-			// They keep their order, so nobody has to wait for one that does not come.
+			// Datagrams arrive in order, so receiving the second proves that the first was dropped.
 			got, err := receive(end)
 			if err != nil {
 				return err
@@ -76,8 +76,8 @@ func probeLoss(ctx context.Context) (string, error) {
 	return "a test packet was dropped in each direction, and the next one arrived after the deadline", err
 }
 
-// throughGate injects a real fault in a throw-away network. during sends a datagram while the gate is open, and after
-// sends one once the deadline has passed.
+// throughGate injects a fault in a temporary network. It calls during while the fault is active, and
+// after once the deadline has passed.
 func throughGate(ctx context.Context, rule change.NetRule, during, after func(*netPair) error) error {
 	return inNetPair(func(p *netPair) error {
 		ns, err := openNamespace(fmt.Sprintf("/proc/self/fd/%d", p.far))
@@ -95,7 +95,8 @@ func (p *netPair) probe(ctx context.Context, ns *namespace, rule change.NetRule,
 	if _, err := p.send(ctx); err != nil {
 		return fmt.Errorf("send without a fault: %w", err)
 	}
-	// The deadline is set afterwards: loading kernel modules may take longer than the gate is open.
+	// Set the deadline only after this step, because loading kernel modules can take longer than the
+	// fault lasts.
 	gate, err := ns.install(rule)
 	if err != nil {
 		return err
@@ -122,15 +123,15 @@ func (p *netPair) probe(ctx context.Context, ns *namespace, rule change.NetRule,
 	return nil
 }
 
-// netPair is a pair of network namespaces joined by a veth pair, for trying
-// things out. The calling thread is in the one that stands for the host.
+// netPair is a test network of two namespaces joined by a veth pair. The calling thread is in the
+// namespace that represents the host.
 type netPair struct {
 	far      netns.NsHandle
 	from, to *net.UDPConn
 }
 
-// inNetPair runs fn with a netPair, on a thread of its own. The namespaces go
-// with that thread and with their last sockets.
+// inNetPair runs fn with a netPair on a dedicated thread. The kernel deletes the namespaces when the
+// thread has exited and their sockets are closed.
 func inNetPair(fn func(*netPair) error) (err error) {
 	osthread.Discard(func() {
 		var p *netPair
@@ -162,7 +163,7 @@ func newNetPair() (_ *netPair, err error) {
 	defer near.Close()
 
 	p := &netPair{far: far}
-	// RFC 5737, TEST-NET-1: addresses that nobody has.
+	// These addresses are reserved for documentation (RFC 5737, TEST-NET-1).
 	nearIP, farIP := net.IPv4(192, 0, 2, 1), net.IPv4(192, 0, 2, 2)
 	const nearName, farName = "probe-near", "probe-far"
 	attrs := netlink.NewLinkAttrs()
@@ -194,8 +195,7 @@ func newNetPair() (_ *netPair, err error) {
 	return p, nil
 }
 
-// bringUp gives an interface of the thread's namespace an address and switches
-// it on.
+// bringUp assigns an address to an interface in the thread's namespace and sets it up.
 func bringUp(name string, ip net.IP) error {
 	l, err := netlink.LinkByName(name)
 	if err != nil {
@@ -241,7 +241,7 @@ func (p *netPair) write(content byte) error {
 	return err
 }
 
-// receive waits for a datagram and returns what write has put into it.
+// receive waits for a datagram and returns its one-byte payload.
 func receive(c *net.UDPConn) (content byte, err error) {
 	if err := c.SetReadDeadline(time.Now().Add(probeAnswer)); err != nil {
 		return 0, err

@@ -10,12 +10,11 @@ import (
 	"github.com/mooring-dev/mooring/agent/request"
 )
 
-// executeCodes are the protocols in which what was prepared is executed without its text,
-// as in net_request.h.
+// executeCodes identifies the protocols that execute prepared statements without sending their text. The
+// values must match net_request.h.
 var executeCodes = map[request.Protocol]uint32{request.PostgreSQL: 1, request.MySQL: 2}
 
-// chooseRequests gives the classifier the automaton of the rule's statement, if it has
-// one.
+// chooseRequests configures the classifier with the automaton that matches the rule's statement, if any.
 func chooseRequests(spec *ebpf.CollectionSpec, r change.NetRule) error {
 	if r.Statement == "" {
 		return nil
@@ -42,9 +41,9 @@ func chooseRequests(spec *ebpf.CollectionSpec, r change.NetRule) error {
 	return nil
 }
 
-// SetExecutions says which executions have the statement that the fault at a place of a link is
-// for, besides the requests with its text. It replaces what was said before; those for
-// which there is no room go on undisturbed. Without such a fault it does nothing.
+// SetExecutions replaces the prepared statements that a fault matches, in addition to requests that
+// contain the statement's text. Those that do not fit in the map are not affected. It does nothing if
+// the slot has no fault.
 func (n *NetFaults) SetExecutions(link, place int, all []Execution) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()

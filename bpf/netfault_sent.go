@@ -10,17 +10,17 @@ import (
 )
 
 const (
-	// sentName is the name of the classifier for sent packets, and ownSentName its
-	// name where the qdisc it hangs on is ours and goes with it.
+	// sentName names the egress classifier. ownSentName is used instead if Mooring created the clsact
+	// qdisc and must delete it with the classifier.
 	sentName    = "mooring-sent"
 	ownSentName = "mooring-sent-alone"
-	// sentPriority puts it before those of others.
+	// sentPriority makes the classifier run before other filters.
 	sentPriority = 1
-	// sentHandle is that of the first place, and unlike any that somebody else would choose.
+	// sentHandle is the filter handle of slot 0. Other software is unlikely to use this value.
 	sentHandle = 0x6d6f
 )
 
-// addSent puts the classifier for sent packets before those of others.
+// addSent attaches the egress classifier ahead of other filters.
 func (c *trafficControl) addSent(link, place int, program *ebpf.Program) error {
 	hook, err := c.qdisc(link, netlink.HANDLE_CLSACT)
 	if err != nil {
@@ -38,7 +38,7 @@ func (c *trafficControl) addSent(link, place int, program *ebpf.Program) error {
 	} else if ours, _, err := c.sent(link, hook, allPlaces); err != nil {
 		return err
 	} else if len(ours) > 0 {
-		name = ours[0].Name // whose the qdisc is has not changed
+		name = ours[0].Name // the name records who owns the qdisc
 	}
 	if err := c.handle.FilterAdd(sentFilter(link, place, program.FD(), name)); err != nil {
 		err = fmt.Errorf("add bpf classifier for egress packets (another filter may have the first priority; see tc filter show ingress): %w", err)
@@ -50,8 +50,8 @@ func (c *trafficControl) addSent(link, place int, program *ebpf.Program) error {
 	return nil
 }
 
-// removeSent takes the classifiers for sent packets off that are there of a place, and their
-// qdisc if that is ours and nothing else hangs on it.
+// removeSent deletes a slot's egress classifiers. It also deletes their qdisc if Mooring created it and
+// it has no other filters.
 func (c *trafficControl) removeSent(link, place int) error {
 	hook, err := c.qdisc(link, netlink.HANDLE_CLSACT)
 	if err != nil || hook == nil {
@@ -62,7 +62,8 @@ func (c *trafficControl) removeSent(link, place int) error {
 		return err
 	}
 	if ours[0].Name == ownSentName && others == 0 {
-		// The classifiers go with it: without them nobody would know the qdisc as ours.
+		// Delete the qdisc and its classifiers in one step, because only their name marks the qdisc as
+		// Mooring's.
 		if err := c.handle.QdiscDel(clsact(link)); err != nil {
 			return fmt.Errorf("delete clsact qdisc: %w", err)
 		}
@@ -76,8 +77,7 @@ func (c *trafficControl) removeSent(link, place int) error {
 	return nil
 }
 
-// sent returns our classifiers for sent packets of a place, and how many others hang on their
-// qdisc.
+// sent returns a slot's egress classifiers and the number of other filters on their qdisc.
 func (c *trafficControl) sent(link int, hook netlink.Qdisc, place int) (ours []*netlink.BpfFilter, others int, err error) {
 	for _, parent := range filterParents(hook) {
 		filters, err := c.filters(link, parent)
@@ -99,7 +99,7 @@ func isSent(f *netlink.BpfFilter, place int) bool {
 	return (f.Name == sentName || f.Name == ownSentName) && isAt(f.Handle-sentHandle, place)
 }
 
-// clsact is the qdisc with the hook for sent packets.
+// clsact returns the qdisc that provides an interface's ingress and egress hooks.
 func clsact(link int) *netlink.Clsact {
 	return &netlink.Clsact{QdiscAttrs: netlink.QdiscAttrs{
 		LinkIndex: link, Handle: netlink.MakeHandle(0xffff, 0), Parent: netlink.HANDLE_CLSACT,

@@ -16,54 +16,52 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// The handles of our tree, "mo" in ASCII and the two after it, and the classes
-// of the prio root for its first two bands. The root's handle is how a tree is known
-// as ours, so it must never change between releases. With one fault the tree is the one of
-// the releases that knew no more, which can take it away as well.
+// The handles of Mooring's qdisc tree, starting at "mo" in ASCII, and the classes of the root's first
+// two bands. The root handle identifies the tree as Mooring's, so it must never change. Releases that
+// support only one fault per interface can still remove a tree with one fault.
 const (
 	rootHandle  uint32 = 0x6d6f << 16
 	plainHandle uint32 = 0x6d70 << 16
 	netemHandle uint32 = 0x6d71 << 16
 	plainParent        = rootHandle | 1
 	netemParent        = rootHandle | 2
-	bands              = 2 // with one fault; each place after the first adds one
+	bands              = 2 // for one fault; each further slot adds a band
 )
 
 const (
 	gateName   = "mooring"
-	gateHandle = 1 // of the first place
+	gateHandle = 1 // the filter handle of slot 0
 
-	// plainLimit replaces the default, the interface's txqueuelen, which may
-	// be so short that the plain band would drop.
+	// plainLimit is the queue length of the default band. The kernel would use the interface's
+	// txqueuelen, which can be short enough to drop packets.
 	plainLimit = 10_000
-	// netemLimit is the number of packets that may be under delay at a time:
-	// 100 ms of a million packets a second.
+	// netemLimit is the maximum number of delayed packets: 100 ms at a million packets per second.
 	netemLimit = 100_000
-	// A slow line holds back what it cannot carry: no more than slowest of it.
+	// slowest is how much traffic a bandwidth limit queues, as transmission time.
 	slowest     = 100 * time.Millisecond
 	packetBytes = 1500
 	fewPackets  = 50
 
 	dumpTries = 10
 
-	// drainLimit bounds how long a removal waits for delayed packets, and drainTick is how
-	// often it looks.
+	// drainLimit bounds how long a removal waits for delayed packets, and drainTick is the polling
+	// interval.
 	drainLimit = 2 * time.Second
 	drainTick  = 5 * time.Millisecond
 )
 
-// netemBand is the disturbance in the kernel's units.
+// netemBand contains the options of a netem qdisc in the kernel's units.
 type netemBand struct {
 	latency uint32 // packet scheduler ticks
 	jitter  uint32 // packet scheduler ticks
-	// Shares of 2^32-1.
+	// Probabilities, scaled to 2^32-1.
 	loss, duplicate, reorder, corrupt uint32
-	rate                              uint64 // bytes a second
-	limit                             uint32 // packets held back at a time
+	rate                              uint64 // bytes per second
+	limit                             uint32 // maximum number of queued packets
 }
 
-// netemOptions checks the rule and converts it, with the ticks of the packet
-// scheduler's clock in a microsecond.
+// netemOptions validates a rule and converts it to netem options. perMicrosecond is the tick rate of the
+// packet scheduler's clock.
 func netemOptions(r change.NetRule, perMicrosecond float64) (netemBand, error) {
 	switch {
 	case r.Place < 0 || r.Place >= change.Places:
@@ -103,14 +101,14 @@ func netemOptions(r change.NetRule, perMicrosecond float64) (netemBand, error) {
 		loss: share(r.LossPPM), duplicate: share(r.DuplicatePPM), reorder: share(r.ReorderPPM), corrupt: share(r.CorruptPPM),
 	}
 	if b.rate > 0 {
-		// Packets that are late stand in the same queue.
+		// Delayed packets occupy the same queue.
 		held := b.rate * uint64((slowest+r.Delay+r.Jitter)/time.Millisecond) / 1000 / packetBytes
 		b.limit = uint32(min(max(held, fewPackets), netemLimit))
 	}
 	return b, nil
 }
 
-// trafficControl does the netlink part in one network namespace.
+// trafficControl manages the qdiscs and filters of one network namespace through netlink.
 type trafficControl struct {
 	handle *netlink.Handle
 	// sockets is for requests that the netlink library cannot express.
@@ -140,7 +138,7 @@ func (c *trafficControl) close() {
 	}
 }
 
-// check is NetFaults.Check; ours is true if our tree is there.
+// check implements NetFaults.Check. ours is true if Mooring's qdisc tree is installed.
 func (c *trafficControl) check(link int, name string) (ours bool, err error) {
 	l, err := c.handle.LinkByIndex(link)
 	if err != nil {
@@ -204,8 +202,8 @@ func (c *trafficControl) qdiscs(link int) ([]netlink.Qdisc, error) {
 		on = &netlink.GenericLink{LinkAttrs: netlink.LinkAttrs{Index: link}}
 	}
 	all, err := c.handle.QdiscList(on)
-	// The kernel dumps the qdiscs of all interfaces; one that comes or goes
-	// meanwhile spoils the dump.
+	// The kernel dumps the qdiscs of all interfaces, so adding or deleting any interface interrupts the
+	// dump.
 	for try := 1; try < dumpTries && errors.Is(err, netlink.ErrDumpInterrupted); try++ {
 		all, err = c.handle.QdiscList(on)
 	}
@@ -215,7 +213,7 @@ func (c *trafficControl) qdiscs(link int) ([]netlink.Qdisc, error) {
 	return all, nil
 }
 
-// netem returns our netem qdisc of one place.
+// netem returns the netem qdisc of a slot.
 func (c *trafficControl) netem(link, place int) (*netlink.Netem, error) {
 	q, err := c.qdisc(link, bandOf(place))
 	if err != nil {
@@ -228,16 +226,16 @@ func (c *trafficControl) netem(link, place int) (*netlink.Netem, error) {
 	return netem, nil
 }
 
-// isOurs goes by the handle and shape of the root alone, so that a tree whose
-// builder died half way is known too.
+// isOurs reports whether Mooring created a root qdisc. It checks only the root's handle and options, so
+// it also recognizes a partly built tree.
 func isOurs(root netlink.Qdisc) bool {
 	prio, ok := root.(*netlink.Prio)
 	return ok && prio.Handle == rootHandle && prio.Bands >= bands && prio.Bands < bands+change.Places &&
 		prio.PriorityMap == [netlink.PRIORITY_MAP_LEN]uint8{}
 }
 
-// build puts what a fault needs on the interface. Until the last step all packets
-// go on as before, and after it too, as long as the gate is closed.
+// build adds a fault's qdiscs and filters to the interface. They have no effect until the fault is
+// activated.
 func (c *trafficControl) build(link int, band netemBand, g *netGate) error {
 	place := g.rule.Place
 	if err := c.addTree(link, place); err != nil {
@@ -264,7 +262,7 @@ func netemError(err error) error {
 		"and may be blacklisted in modprobe): %w", err)
 }
 
-// verify reads the tree back.
+// verify checks that the kernel has the fault's qdiscs and filters.
 func (c *trafficControl) verify(link int, band netemBand, g *netGate) error {
 	root, err := c.root(link)
 	if err != nil {
@@ -311,7 +309,7 @@ func (b netemBand) compare(netem *netlink.Netem) error {
 	return nil
 }
 
-// verifyFilter makes sure that a program hangs where it should.
+// verifyFilter checks that a program is attached as the wanted filter.
 func (c *trafficControl) verifyFilter(link int, want *netlink.BpfFilter, program *ebpf.Program) error {
 	info, err := program.Info()
 	if err != nil {
@@ -330,7 +328,7 @@ func (c *trafficControl) verifyFilter(link int, want *netlink.BpfFilter, program
 	return fmt.Errorf("read back filters of interface %d: classifier %d is not among %d", link, id, len(filters))
 }
 
-// clear is NetFaults.Clear without the gate of this process.
+// clear implements the netlink part of NetFaults.Clear.
 func (c *trafficControl) clear(link int, name string, shut time.Time) error {
 	l, err := c.handle.LinkByIndex(link)
 	if errors.As(err, &netlink.LinkNotFoundError{}) {
@@ -346,7 +344,7 @@ func (c *trafficControl) clear(link int, name string, shut time.Time) error {
 	got := l.Attrs().Name
 	switch {
 	case got != name && !isOurs(root):
-		// The index names another interface now: ours is gone.
+		// The interface was deleted and its index reused.
 		return nil
 	case got != name:
 		return fmt.Errorf("interface %d is %q, not %q, and has a network fault; if it was renamed, run: tc qdisc del dev %s root", link, got, name, got)
@@ -356,8 +354,7 @@ func (c *trafficControl) clear(link int, name string, shut time.Time) error {
 	return c.remove(link, shut)
 }
 
-// remove takes our classifiers and our tree off, as far as they are there, and reads
-// the result back.
+// remove deletes Mooring's classifiers and qdisc tree, if present, and verifies the result.
 func (c *trafficControl) remove(link int, shut time.Time) error {
 	if err := c.removeSent(link, allPlaces); err != nil {
 		return err
@@ -369,12 +366,11 @@ func (c *trafficControl) remove(link int, shut time.Time) error {
 	if !isOurs(root) {
 		return nil
 	}
-	// Without a classifier every packet takes the plain band: this closes
-	// the gate also in a process that does not hold its map. A tree half
-	// built has none, and what counts is the read-back below.
+	// Deleting the classifiers ends the faults even if this process has no access to their maps. The
+	// error is ignored because a partly built tree has no classifiers; the result is verified below.
 	_ = c.removeGates(link, allPlaces)
 	c.drain(link, allPlaces, shut)
-	// The handle makes the kernel refuse if the root is no longer ours.
+	// The request includes the handle, so it fails if another program has replaced the root.
 	if err := c.handle.QdiscDel(prioRoot(link, 0)); err != nil {
 		return fmt.Errorf("delete prio qdisc: %w", err)
 	}
@@ -388,21 +384,21 @@ func (c *trafficControl) remove(link int, shut time.Time) error {
 	return nil
 }
 
-// drain waits until netem holds no more delayed packets at a place that is shut since then:
-// deleting it with them inside would turn a delay into a loss.
+// drain waits until a slot's queue is empty, or until drainLimit after the time shut. Deleting the queue
+// earlier would drop the delayed packets.
 func (c *trafficControl) drain(link, place int, shut time.Time) {
 	for time.Since(shut) < drainLimit && c.holds(link, place) {
 		time.Sleep(drainTick)
 	}
 }
 
-// prioRoot has a band for each place up to this one.
+// prioRoot returns a root qdisc with a band for each slot up to place.
 func prioRoot(link, place int) *netlink.Prio {
 	return &netlink.Prio{
 		QdiscAttrs: netlink.QdiscAttrs{LinkIndex: link, Handle: rootHandle, Parent: netlink.HANDLE_ROOT},
 		Bands:      uint8(bands + place),
-		// A priority map of zeroes: whatever no classifier matches, whatever
-		// its type of service, takes band 0.
+		// The all-zero priority map sends every unclassified packet to band 0, regardless of its type of
+		// service.
 	}
 }
 
@@ -410,7 +406,7 @@ func (b netemBand) qdisc(link, place int) *netlink.Netem {
 	return &netlink.Netem{
 		QdiscAttrs: netlink.QdiscAttrs{LinkIndex: link, Handle: netemOf(place), Parent: bandOf(place)},
 		Latency:    b.latency, Jitter: b.jitter, Loss: b.loss, Duplicate: b.duplicate, CorruptProb: b.corrupt, Rate64: b.rate, Limit: b.limit,
-		// With a gap of 1 each packet may be one that is not delayed.
+		// With a gap of 1, any packet can skip the delay.
 		ReorderProb: b.reorder, Gap: min(b.reorder, 1),
 	}
 }
@@ -425,9 +421,9 @@ func gateFilter(r *change.NetRule, fd int) *netlink.BpfFilter {
 	}
 }
 
-// addPlain puts a pfifo with a limit of our own on the plain band. The netlink
-// library knows no options of pfifo, which takes a struct tc_fifo_qopt: the
-// limit alone.
+// addPlain adds a pfifo qdisc of length plainLimit to the default band. It builds the request itself,
+// because the netlink library does not support pfifo's options (struct tc_fifo_qopt, which contains only
+// the limit).
 func (c *trafficControl) addPlain(link int) error {
 	req := nl.NewNetlinkRequest(unix.RTM_NEWQDISC, unix.NLM_F_CREATE|unix.NLM_F_EXCL|unix.NLM_F_ACK)
 	req.Sockets = c.sockets

@@ -16,36 +16,36 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// probeGroup is the group of tracefs in which Mooring's probes are described.
+// probeGroup is the tracefs event group of Mooring's uprobes.
 const probeGroup = "mooring"
 
-// probePlace is where a function begins in an open file.
+// probePlace is the offset of a function in an open file.
 type probePlace struct {
 	file   *os.File
 	offset uint64
 }
 
-// inheritedProbes are on the call of a function and on its return, in chosen processes and in all
-// that these start from then on.
+// inheritedProbes is a uprobe and a uretprobe on one function, in selected processes and their future
+// children.
 //
-// Package link has probes for one process or for all. Nor would its kind do for children: the kernel
-// reads the path of the file anew at each fork, from the memory of who forks, and that fork fails
-// (perf_uprobe_init in kernel/trace/trace_event_perf.c). So these are described in tracefs
+// Package link can probe only one process or all, and its probes cannot be inherited. On each fork, the
+// kernel would read the file's path again from the forking process's memory, and the fork would fail
+// (perf_uprobe_init in kernel/trace/trace_event_perf.c). These probes are therefore defined in tracefs
 // (Documentation/trace/uprobetracer.rst).
 type inheritedProbes struct {
 	name string
-	// The return comes first in each pair: a call must not be entered that is never left.
+	// The return probe is first in each pair, so that no call is recorded without its return.
 	ids      [2]uint64
 	programs [2]*ebpf.Program
-	// events are descriptors of perf_event_open(2), by process.
+	// events contains the perf_event_open(2) descriptors by PID.
 	events map[int][]int
 }
 
 func probeNames(name string) [2]string { return [2]string{name + "_return", name + "_call"} }
 
-// describeProbes tells the kernel where probes are to be, and sets none.
+// describeProbes defines the probes in tracefs without attaching them.
 func describeProbes(name string, at *probePlace, call, back *ebpf.Program) (*inheritedProbes, error) {
-	// Else the place would be added to what somebody has left under this name.
+	// The kernel would append the location to a leftover definition with the same name.
 	if err := forgetProbes(name); err != nil {
 		return nil, err
 	}
@@ -74,9 +74,9 @@ func probeID(event string) (uint64, error) {
 	return strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
 }
 
-// set sets the probes in one process, unless it has done so. The first one has to be kept for as
-// long as any other, since the programs hang on its events. The error wraps unix.ESRCH where the
-// process has ended.
+// set attaches the probes to a process, unless they are already attached. The first process must stay
+// probed as long as any other, because the programs are attached to its events. The error wraps
+// unix.ESRCH if the process has exited.
 func (p *inheritedProbes) set(pid int) error {
 	if p.events[pid] != nil {
 		return nil
@@ -91,9 +91,9 @@ func (p *inheritedProbes) set(pid int) error {
 		p.events[pid] = append(p.events[pid], fd)
 		return fd, nil
 	}
-	// Children that have inherited all events of their parent trade them when they take turns on a
-	// processor (perf_event_context_sched_out in kernel/events/core.c), and the one that ends takes
-	// the other's probes with it. So there is one that does nothing and is not inherited.
+	// If processes have inherited all of their parent's events, the kernel swaps their events on a
+	// context switch (perf_event_context_sched_out in kernel/events/core.c). An exiting process would
+	// then remove the other's probes. A dummy event that is not inherited prevents the swap.
 	if _, err := open(unix.PerfEventAttr{Type: unix.PERF_TYPE_SOFTWARE, Config: unix.PERF_COUNT_SW_DUMMY}); err != nil {
 		return err
 	}
@@ -104,8 +104,9 @@ func (p *inheritedProbes) set(pid int) error {
 		if !first {
 			continue
 		}
-		// A program runs for all events of its probe. Its own is not inherited: on Linux 6.12 the first
-		// child that ends would detach it (perf_event_alloc hands it on).
+		// A program runs for all events of its probe. Attach it to an event that is not inherited: on
+		// Linux 6.12, perf_event_alloc passes the program to children, and the first child to exit
+		// detaches it.
 		fd, err := open(unix.PerfEventAttr{Type: unix.PERF_TYPE_TRACEPOINT, Config: id})
 		if err != nil {
 			return err
@@ -117,7 +118,7 @@ func (p *inheritedProbes) set(pid int) error {
 	return nil
 }
 
-// keep takes the probes out of all processes but some.
+// keep detaches the probes from every process for which wanted returns false.
 func (p *inheritedProbes) keep(wanted func(pid int) bool) error {
 	var errs []error
 	for pid, fds := range p.events {
@@ -136,8 +137,8 @@ func (p *inheritedProbes) close() error {
 	return errors.Join(p.keep(func(int) bool { return false }), forgetProbes(p.name))
 }
 
-// forgetProbes takes the description of probes out of tracefs, if it is there. It waits for two
-// seconds while that is in use: a process that is ending has its probes a moment longer.
+// forgetProbes deletes probe definitions from tracefs, if they exist. It retries for two seconds while
+// they are busy, because an exiting process briefly keeps its probes.
 func forgetProbes(name string) error {
 	var errs []error
 	patience := time.Now().Add(2 * time.Second)
@@ -154,7 +155,8 @@ func forgetProbes(name string) error {
 	return errors.Join(errs...)
 }
 
-// describedProbes lists those of Mooring. A line is "p:mooring/NAME /proc/self/fd/7:0x0cebb0".
+// describedProbes lists the names of Mooring's probes in tracefs. It parses lines such as
+// "p:mooring/NAME /proc/self/fd/7:0x0cebb0".
 func describedProbes() ([]string, error) {
 	name, err := tracefsFile("uprobe_events")
 	if err != nil {
@@ -179,7 +181,7 @@ func tellTracefs(line string) error {
 	if err != nil {
 		return err
 	}
-	// To truncate this file would delete everybody's probes.
+	// Truncating this file would delete the probes of all other programs.
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_APPEND, 0)
 	if err == nil {
 		_, err = f.WriteString(line + "\n")
@@ -191,7 +193,7 @@ func tellTracefs(line string) error {
 	return nil
 }
 
-// tracefsFile returns a path in tracefs, which is mounted where it was not.
+// tracefsFile returns a path in tracefs, and mounts tracefs if necessary.
 func tracefsFile(parts ...string) (string, error) {
 	if err := mountTracefs(); err != nil {
 		return "", err
@@ -203,8 +205,7 @@ func tracefsFile(parts ...string) (string, error) {
 	return filepath.Join(append([]string{dir}, parts...)...), nil
 }
 
-// returnsSafely refuses a probe on the return of a function in a process that would be killed by
-// it. 0 stands for all processes.
+// returnsSafely returns an error if a uretprobe could kill the process. A pid of 0 means any process.
 func (p procfs) returnsSafely(pid int) error {
 	var name unix.Utsname
 	if err := unix.Uname(&name); err != nil {
@@ -222,16 +223,16 @@ func (p procfs) returnsSafely(pid int) error {
 	return fmt.Errorf("on Linux %s, a uretprobe can kill a process that has a seccomp profile: upgrade to 6.12.14, 6.13.3 or later", release)
 }
 
-// filtersReturns says whether a kernel returns from a probed function by a system call, which a
-// seccomp filter is asked about and does not know (ff474a78cef5, mended by cf6cb56ef244). That
-// cannot be tried out: whoever tries is killed, on these kernels or on those that are mended.
+// filtersReturns reports whether the kernel implements uretprobes with a system call that seccomp
+// filters can block (added in ff474a78cef5, fixed in cf6cb56ef244). It checks the version, because a
+// test of that system call would kill the process, either on affected or on fixed kernels.
 func filtersReturns(arch, release string) bool {
 	var major, minor, patch int
-	_, _ = fmt.Sscanf(release, "%d.%d.%d", &major, &minor, &patch) // what is missing is 0
+	_, _ = fmt.Sscanf(release, "%d.%d.%d", &major, &minor, &patch) // missing parts stay 0
 	return arch == "amd64" && major == 6 && (minor == 11 || minor == 12 && patch < 14 || minor == 13 && patch < 3)
 }
 
-// status returns one value of /proc/PID/status, "" where the kernel has none of that name.
+// status returns one field of /proc/PID/status, or "" if the field does not exist.
 func (p procfs) status(pid int, name string) (string, error) {
 	text, err := os.ReadFile(p.path(pid, "status"))
 	if err != nil {

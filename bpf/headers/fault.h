@@ -1,21 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 
-/* fault.h: what every fault program shares: the clock that ends it. */
+/* fault.h: the expiry check that all fault programs share. */
 
 #ifndef MOORING_FAULT_H
 #define MOORING_FAULT_H
 
-/* One million parts: the operation or packet is always hit. */
+/* A ratio of 100%, in parts per million. */
 #define FAULT_ALWAYS_PPM 1000000
 
 /*
- * fault_over tells whether a fault has ended: its deadline or the lease of the
- * agent that holds it has passed. Both are CLOCK_BOOTTIME in nanoseconds. A
- * zero is in the past, so that state which was never armed does nothing.
+ * fault_over returns whether a fault's deadline or the agent's lease has expired. Both are
+ * CLOCK_BOOTTIME values in nanoseconds. Zero is in the past, so an uninitialized fault has no effect.
  *
- * The boot clock is used because it goes on while a virtual machine is
- * suspended and because nobody can set it: a fault never outlives its deadline
- * by a stopped or changed clock.
+ * The boot clock continues while a virtual machine is suspended and cannot be set, so neither a
+ * suspension nor a clock change can extend a fault.
  */
 static __always_inline int fault_over(__u64 deadline, __u64 lease)
 {

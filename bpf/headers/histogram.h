@@ -1,34 +1,33 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 
-/* histogram.h: in which bucket of a histogram a duration counts. */
+/* histogram.h: maps durations to histogram buckets. */
 
 #ifndef MOORING_HISTOGRAM_H
 #define MOORING_HISTOGRAM_H
 
-/* query.h says the same; the compiler refuses a difference. */
+/* query.h repeats these definitions. The build fails if they differ. */
 #define CLASSIC_BUCKETS 17
-#define NATIVE_LOWEST (-160) /* schema 3 index of the first: up to 2^-20 s */
+#define NATIVE_LOWEST (-160) /* schema 3 index of the first bucket, up to 2^-20 s */
 #define NATIVE_BUCKETS 218   /* the last is index 57, above 128 s */
 
 #define US 1000ULL
 #define MS 1000000ULL
 
 /*
- * above returns 1 if a > b, else 0. It wants the difference of the two to be
- * less than 2^63. There is no branch in it, nor in what is built on it: the
- * verifier would walk every way through two histograms, hundreds of thousands
- * of instructions.
+ * above returns 1 if a > b, and otherwise 0. The values must differ by less than 2^63. It and its
+ * callers avoid branches, because the verifier would explore every path through two histograms, which
+ * takes hundreds of thousands of instructions.
  */
 static __always_inline __u64 above(__u64 a, __u64 b)
 {
 	__u64 difference = b - a;
 
-	/* Keeps the compiler from seeing a comparison in this. */
+	/* Keep the compiler from turning this into a comparison. */
 	asm volatile("" : "+r"(difference));
 	return difference >> 63;
 }
 
-/* classic_index returns the bucket whose upper bound is the first not below ns. */
+/* classic_index returns the first bucket whose upper bound is at least ns. */
 static __always_inline __u64 classic_index(__u64 ns)
 {
 	return above(ns, 50 * US) + above(ns, 100 * US) + above(ns, 250 * US) +
@@ -43,14 +42,13 @@ static __always_inline __u64 classic_index(__u64 ns)
  * the bucket of a Prometheus native histogram of schema 3, exactly and without
  * division.
  *
- * ns is shifted until its top bit is bit 63. One second shifted likewise is
- * 10^9 << 34, so a whole octave of seconds ends there, and the eighths of the
- * octave below are that times 2^(-k/8). What is above it is still below its
- * product with 2^(1/8), for that is more than 64 bits can hold.
+ * ns is shifted until its top bit is bit 63. One second, shifted in the same way, is 10^9 << 34, so that
+ * value is a power-of-two boundary. The lower boundaries are that value times 2^(-k/8). The next higher
+ * boundary exceeds 64 bits and needs no comparison.
  */
 static __always_inline __s64 native_index(__u64 ns)
 {
-	__u64 w = ns + above(1, ns); /* nothing takes no time at all: 0 counts as 1 */
+	__u64 w = ns + above(1, ns); /* treat 0 as 1 */
 	__s64 top = 63;
 	__u64 shift;
 
@@ -66,7 +64,7 @@ static __always_inline __s64 native_index(__u64 ns)
 	NORMALIZE(1)
 #undef NORMALIZE
 
-	/* 10^9 has its top bit at 29. Fractions are cut off: w is whole. */
+	/* The top bit of 10^9 is bit 29. The thresholds are rounded down, because w is an integer. */
 	return 8 * (top - 30) + 1 +
 	       above(w, 0x81FFA7A9549CA6E3ULL) + /* 2^(-7/8) */
 	       above(w, 0x8DC3B8960164A7D9ULL) + above(w, 0x9A9867054D512391ULL) +
@@ -75,7 +73,7 @@ static __always_inline __s64 native_index(__u64 ns)
 	       above(w, 0xEE6B280000000000ULL); /* 1 */
 }
 
-/* native_bucket returns the place in histogram.native, clamped at both ends. */
+/* native_bucket returns the index into histogram.native, clamped at both ends. */
 static __always_inline __u64 native_bucket(__u64 ns)
 {
 	__s64 i = native_index(ns) - NATIVE_LOWEST;

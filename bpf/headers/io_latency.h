@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 
 /*
- * io_latency.h: histograms of I/O by who waits for it, and the fsyncs in them.
+ * io_latency.h: per-server I/O latency histograms and fsync timing.
  *
- * Before including it a program file defines IO_HISTOGRAMS, how many there may be, and
- * IO_MAP_FLAGS. Those of programs on tracepoints are 0: kernels from 5.7 to 6.0 warn on the
- * console of any map that reserves no memory there (kernel/bpf/verifier.c,
- * check_map_prog_compatibility).
+ * The including file must define IO_HISTOGRAMS, the maximum number of histograms, and IO_MAP_FLAGS. The
+ * flags must be 0 for tracepoint programs, because Linux 5.7 to 6.0 logs a warning if their maps are not
+ * preallocated (check_map_prog_compatibility in kernel/bpf/verifier.c).
  */
 
 #ifndef MOORING_IO_LATENCY_H
@@ -21,23 +20,23 @@ enum io_kind {
 };
 
 enum io_loss {
-	IO_SEEN = 0,       /* no loss: requests issued at all, to see that we fire */
-	IO_ISSUED_FULL = 1,  /* a request was not followed */
-	IO_SYNCING_FULL = 2, /* an fsync was not followed, or a process with all of its */
+	IO_SEEN = 0,       /* not a loss: all issued requests, for the self-test */
+	IO_ISSUED_FULL = 1,  /* a request could not be tracked */
+	IO_SYNCING_FULL = 2, /* an fsync or a process could not be tracked */
 	IO_COUNTS = 3,
 };
 
 struct io_key {
-	__u64 cgroup; /* of version 2; or what io_processes says */
+	__u64 cgroup; /* a cgroup ID, or a server ID from io_processes */
 	__u32 kind;
 	__u32 _pad;
 };
 _Static_assert(sizeof(struct io_key) == 16, "io_key crosses to Go");
 
 /*
- * The agent gets a copy made from the first member to the last while durations
- * are counted from the last member to the first. So a copy whose two counts
- * agree is whole, but for a sum that may know of one more.
+ * The agent copies the members from first to last, and the programs update them from last to first. A
+ * copy whose classic and native totals agree is therefore consistent, except that its sum can include
+ * one more duration.
  */
 struct io_histogram {
 	__u64 classic[CLASSIC_BUCKETS];
@@ -47,13 +46,13 @@ struct io_histogram {
 _Static_assert(sizeof(struct io_histogram) == 8 * (1 + CLASSIC_BUCKETS + NATIVE_BUCKETS),
 	       "io_histogram crosses to Go");
 
-/* begun is what is under way. */
+/* An operation in progress. */
 struct begun {
 	struct io_key key;
 	__u64 at; /* CLOCK_MONOTONIC, ns */
 };
 
-/* Made by the agent alone: what has no histogram is not timed. */
+/* Only the agent adds entries. An operation without a histogram is not timed. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(max_entries, IO_HISTOGRAMS);
@@ -62,7 +61,7 @@ struct {
 	__type(value, struct io_histogram);
 } io_histograms SEC(".maps");
 
-/* Processes of servers without a cgroup of version 2 of their own, and what stands for it. */
+/* Maps PIDs to server IDs, for servers without their own v2 cgroup. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(max_entries, 65536);
@@ -110,7 +109,7 @@ static __always_inline void record(struct io_key *key, __u64 ns)
 		__sync_fetch_and_add(&h->classic[i], 1);
 }
 
-/* sync_begins notes that this thread waits for a disk. With BPF_NOEXIST it may do so already. */
+/* sync_begins records the start of an fsync in this thread. BPF_NOEXIST keeps the start of an outer call. */
 static __always_inline void sync_begins(__u64 flags)
 {
 	__u64 thread = bpf_get_current_pid_tgid();
@@ -141,7 +140,7 @@ static __always_inline void sync_ends(void)
 	bpf_map_delete_elem(&io_syncing, &thread);
 }
 
-/* follow_io has a new process count for the server that its parent does. Current is the parent. */
+/* follow_io assigns a new process to its parent's server. It must run in the parent's context. */
 static __always_inline void follow_io(__u32 child)
 {
 	__u32 process = bpf_get_current_pid_tgid() >> 32;

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 
 /*
- * kernel_block.h: the members of the block layer's structures that our programs
- * read, and no others. The loader finds their real offsets in the BTF of the
- * running kernel, so order and size here mean nothing; names and types do.
+ * kernel_block.h: the members of block layer structures that the programs read. The loader gets their
+ * offsets from the running kernel's BTF, so only names and types matter here, not order or size.
  */
 
 #ifndef MOORING_KERNEL_BLOCK_H
@@ -43,7 +42,7 @@ struct blkcg_gq {
 	struct blkcg *blkcg;
 };
 
-/* include/linux/blk_types.h: bi_blkg is there with CONFIG_BLK_CGROUP. */
+/* include/linux/blk_types.h: bi_blkg requires CONFIG_BLK_CGROUP. */
 struct bio {
 	struct blkcg_gq *bi_blkg;
 };

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 
 /*
- * kernel_fs.h: the members of the kernel's file structures that our programs
- * read, and no others. The loader finds their real offsets in the BTF of the
- * running kernel, so order and size here mean nothing; names and types do.
+ * kernel_fs.h: the members of file system structures that the programs read. The loader gets their
+ * offsets from the running kernel's BTF, so only names and types matter here, not order or size.
  */
 
 #ifndef MOORING_KERNEL_FS_H
@@ -46,13 +45,13 @@ struct file {
 	unsigned int f_flags;
 };
 
-/* include/linux/kernfs.h: a directory of the cgroup file system, id its cgroup's. */
+/* include/linux/kernfs.h: a directory in the cgroup file system. id is the cgroup ID. */
 struct kernfs_node {
 	struct kernfs_node *parent;
 	__u64 id;
 };
 
-/* The same from Linux 6.15 on. */
+/* Linux 6.15 renamed the parent member. */
 struct kernfs_node___rcu {
 	struct kernfs_node *__parent;
 };

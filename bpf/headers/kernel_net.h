@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 
 /*
- * kernel_net.h: the members of the kernel's socket structures that our programs
- * read, and no others. The loader finds their real offsets in the BTF of the
- * running kernel, so order and size here mean nothing; names and types do.
+ * kernel_net.h: the members of socket structures that the programs read. The loader gets their offsets
+ * from the running kernel's BTF, so only names and types matter here, not order or size.
  */
 
 #ifndef MOORING_KERNEL_NET_H
@@ -33,7 +32,7 @@ struct sock_common {
 	struct in6_addr skc_v6_daddr;
 	struct {
 		__s64 counter;
-	} skc_cookie; /* 0 until somebody asks for it */
+	} skc_cookie; /* 0 until it is first requested */
 };
 
 struct socket;
@@ -44,7 +43,7 @@ struct sock {
 	int sk_err;
 };
 
-/* include/linux/tcp.h: what was handed to the reader, and what the writer gave. */
+/* include/linux/tcp.h: the sequence numbers up to which the application has read and written. */
 struct tcp_sock {
 	__u32 copied_seq;
 	__u32 write_seq;
@@ -80,8 +79,8 @@ struct iovec {
 };
 
 /*
- * include/linux/uio.h. The part after ___ is dropped by the loader: these are
- * the shapes one structure had over time.
+ * include/linux/uio.h: the layouts of iov_iter in different kernel versions. The loader ignores the
+ * suffix after ___.
  */
 struct iov_iter {
 	__u64 iov_offset;

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 
 /*
- * kernel_syscall.h: what a system call was asked, read when it returns from the
- * user's registers that the kernel saved. It did not change them, but for the
- * one of the result. They are a stable interface (struct pt_regs and
+ * kernel_syscall.h: reads the arguments of a returning system call from the saved user registers. The
+ * kernel changes only the result register. The layout is a stable interface (struct pt_regs and
  * user_pt_regs in arch/.../include/uapi/asm/ptrace.h), so no BTF is needed.
  */
 
@@ -39,9 +38,9 @@ static __always_inline int kernel_read(void *dst, __u32 size, __u64 at)
 #define NR_BIND 49
 #define NR_ACCEPT4 288
 
-#define SAVED_AT 56 /* of r10 in struct pt_regs */
+#define SAVED_AT 56 /* offset of r10 in struct pt_regs */
 #define NUMBER_AT 120
-#define SELECTOR32 0x23 /* USER32_CS: a 32-bit task has other numbers */
+#define SELECTOR32 0x23 /* USER32_CS: 32-bit tasks use other system call numbers */
 
 /* saved is the part of struct pt_regs that is needed. */
 struct saved {
@@ -56,7 +55,7 @@ static __always_inline __u64 syscall_number(__u64 regs)
 	return number;
 }
 
-/* regs_... read the registers through a pointer that the verifier knows. */
+/* The regs_ functions read registers directly, through a pointer whose type the verifier knows. */
 struct pt_regs {
 	__u64 before[SAVED_AT / 8];
 	struct saved saved;
@@ -83,7 +82,7 @@ static __always_inline __u64 regs_third(const struct pt_regs *regs)
 	return regs->saved.dx;
 }
 
-/* function_... read what a function of a program was called with, and returned. */
+/* The function_ helpers read the arguments and the result of a user-space function. */
 static __always_inline __u64 function_first(const struct pt_regs *regs)
 {
 	return regs->saved.di;
@@ -104,13 +103,13 @@ static __always_inline __u64 function_result(const struct pt_regs *regs)
 	return regs->saved.ax;
 }
 
-/* stack_pointer returns it as it was where a probe in the kernel fired. */
+/* stack_pointer returns the stack pointer at the time the probe fired. */
 static __always_inline __u64 stack_pointer(const struct pt_regs *regs)
 {
 	return regs->sp;
 }
 
-/* syscall_arguments returns 0 for what is not a call of this architecture. */
+/* syscall_arguments reads the arguments. It returns 0 on failure and for a 32-bit task. */
 static __always_inline int syscall_arguments(struct arguments *args, __u64 regs)
 {
 	struct saved saved;
@@ -141,17 +140,17 @@ static __always_inline int syscall_arguments(struct arguments *args, __u64 regs)
 #define NR_RECVMSG 212
 #define NR_ACCEPT4 242
 
-#define SECOND_AT 8 /* of x1 in struct pt_regs */
-#define SAVED_AT 264 /* of pstate */
+#define SECOND_AT 8 /* offset of x1 in struct pt_regs */
+#define SAVED_AT 264 /* offset of pstate */
 #define NUMBER_AT 280
-#define MODE32 0x10 /* PSR_MODE32_BIT: a 32-bit task has other numbers */
+#define MODE32 0x10 /* PSR_MODE32_BIT: 32-bit tasks use other system call numbers */
 
 /* saved is what follows the general registers (arch/arm64/include/asm/ptrace.h). */
 struct saved {
 	__u64 pstate, orig_x0;
 };
 
-/* regs_... read the registers through a pointer that the verifier knows. */
+/* The regs_ functions read registers directly, through a pointer whose type the verifier knows. */
 struct pt_regs {
 	__u64 regs[SAVED_AT / 8];
 	struct saved saved;
@@ -179,7 +178,7 @@ static __always_inline __u64 regs_third(const struct pt_regs *regs)
 	return regs->regs[2];
 }
 
-/* function_... read what a function of a program was called with, and returned. */
+/* The function_ helpers read the arguments and the result of a user-space function. */
 static __always_inline __u64 function_first(const struct pt_regs *regs)
 {
 	return regs->regs[0];
@@ -213,7 +212,7 @@ static __always_inline __u64 syscall_number(__u64 regs)
 	return number;
 }
 
-/* syscall_arguments returns 0 for what is not a call of this architecture. */
+/* syscall_arguments reads the arguments. It returns 0 on failure and for a 32-bit task. */
 static __always_inline int syscall_arguments(struct arguments *args, __u64 regs)
 {
 	struct saved saved;
@@ -229,13 +228,13 @@ static __always_inline int syscall_arguments(struct arguments *args, __u64 regs)
 #error "no registers for this architecture"
 #endif
 
-/* include/linux/socket.h, struct user_msghdr: where the vector stands. */
+/* The offset of msg_iov in struct user_msghdr (include/linux/socket.h). */
 #define MSGHDR_VECTOR 16
 
 /*
- * first_piece finds the bytes that a call has or wants, those of them that stand in
- * one piece: at *at there are *size of them, given the call's second and third
- * argument. It returns 0 for a call that is none of sockets.
+ * first_piece finds the first buffer of a send or receive call. On entry, *at and *size are the call's
+ * second and third arguments. On return, they are the buffer's address and length. It returns 0 for
+ * other system calls.
  */
 static __always_inline int first_piece(__u64 number, __u64 *at, __u64 *size)
 {

@@ -10,17 +10,17 @@
 #include <bpf/bpf_helpers.h>
 
 #define UDP_CHECKSUM 6
-#define DNS_LABELS 128 /* of a name of 255 bytes */
+#define DNS_LABELS 128 /* the maximum in a name of 255 bytes */
 
-const volatile __u32 net_dns_length; /* of the address that all names get; 0 is none */
+const volatile __u32 net_dns_length; /* length of the replacement address, or 0 for none */
 const volatile __u8 net_dns_address[16];
 
 /*
- * These two are global functions, which the verifier walks once each: where a name ends
- * is any number to what follows.
+ * The next two functions are global, so the verifier checks each once instead of once for every possible
+ * name length.
  */
 
-/* behind_name returns the offset behind a name: labels up to an empty one, or to a reference. */
+/* behind_name returns the offset after a name, which ends with an empty label or a compression pointer. */
 __noinline __u32 behind_name(struct __sk_buff *skb, __u32 at)
 {
 	__u32 i;
@@ -39,7 +39,7 @@ __noinline __u32 behind_name(struct __sk_buff *skb, __u32 at)
 	return 0;
 }
 
-/* set_address overwrites an address in a UDP message, two bytes at an even offset at a time. */
+/* set_address overwrites an address in a UDP message, one aligned 16-bit word at a time. */
 __noinline int set_address(struct __sk_buff *skb, __u32 udp, __u32 at)
 {
 	__u32 odd = (at - udp) & 1, i;
@@ -51,13 +51,13 @@ __noinline int set_address(struct __sk_buff *skb, __u32 udp, __u32 at)
 
 		if (first >= net_dns_length && second >= net_dns_length)
 			break;
-		/* The last byte of a message stands alone, and counts with a zero behind it. */
+		/* If the message has an odd length, the checksum pads its last byte with zero. */
 		if (bpf_skb_load_bytes(skb, at + first, was, sizeof(was))) {
 			size = 1;
 			if (bpf_skb_load_bytes(skb, at + first, was, 1))
 				return 0;
 		}
-		/* Before the first byte both numbers are far beyond the last. */
+		/* The index before the start of the address wraps around, so that byte stays unchanged. */
 		is[0] = first < net_dns_length ? net_dns_address[first & 15] : was[0];
 		is[1] = second < net_dns_length ? net_dns_address[second & 15] : was[1];
 		if (*(__u16 *)was == *(__u16 *)is)

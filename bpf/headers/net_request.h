@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 
 /*
- * net_request.h: whether a segment that a client sends begins with a chosen statement.
+ * net_request.h: checks whether a client's TCP segment starts with the selected statement.
  *
- * The agent has made an automaton of the statement's text (agent/request), and this
- * walks it over the segment, a step for each byte. So there is no protocol here, and no
- * path that depends on what is read.
+ * The agent compiles the statement into an automaton (agent/request). This code runs it over the
+ * segment, one step per byte, so text matching needs no protocol parser and no branches on the content.
  */
 
 #ifndef MOORING_NET_REQUEST_H
@@ -20,14 +19,14 @@
 #define REQUEST_WINDOW 1024
 #define REQUEST_CLASSES 128
 #define REQUEST_END (REQUEST_CLASSES - 1)
-#define REQUEST_BEGINS 15 /* the number of a bit */
+#define REQUEST_BEGINS 15 /* a bit position */
 enum { REQUEST_DEAD, REQUEST_MATCHED, REQUEST_START };
 
 struct request_state {
 	__u16 next[REQUEST_CLASSES];
 };
 
-/* As many as the automaton has: max_entries is set before the map is made. */
+/* One entry for each state of the automaton. The agent sets max_entries. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);
@@ -37,7 +36,7 @@ struct {
 
 struct request_segment {
 	__u8 bytes[REQUEST_WINDOW];
-	__u32 at[2]; /* behind the last byte, and behind the last after which a statement may begin */
+	__u32 at[2]; /* [1] is the latest offset at which the statement can start; [0] takes all other offsets */
 };
 
 struct {
@@ -49,7 +48,7 @@ struct {
 
 const volatile __u8 net_classes[256];
 
-/* segment loads what is behind offset at, that of Ethernet, and returns how much. */
+/* segment copies up to REQUEST_WINDOW bytes from a packet offset, and returns the number copied. */
 static __always_inline __u32 segment(struct __sk_buff *skb, __u32 at, struct request_segment *s)
 {
 	__u32 size = skb->len - at;
@@ -58,7 +57,7 @@ static __always_inline __u32 segment(struct __sk_buff *skb, __u32 at, struct req
 		return 0;
 	if (size > REQUEST_WINDOW)
 		size = REQUEST_WINDOW;
-	/* The same once more, in a form whose bounds every verifier sees. */
+	/* Repeat the bounds check in a form that every verifier version understands. */
 	asm volatile("" : "+r"(size));
 	size = ((size - 1) & (REQUEST_WINDOW - 1)) + 1;
 	if (bpf_skb_load_bytes(skb, at, s->bytes, size))
@@ -74,8 +73,8 @@ static __always_inline __u8 byte_at(const struct request_segment *s, __u32 at)
 #define REQUEST_STRIDE 32
 
 /*
- * walk returns the state behind the next REQUEST_STRIDE bytes. It is a global function, which
- * the verifier checks once. One loop over the whole window takes several times as long to load.
+ * walk returns the state after the next REQUEST_STRIDE bytes. It is a global function, which the
+ * verifier checks once. One loop over the whole window takes several times as long to load.
  */
 __noinline __u32 walk(__u32 from_state, __u32 from, __u32 size)
 {
@@ -95,7 +94,7 @@ __noinline __u32 walk(__u32 from_state, __u32 from, __u32 size)
 		if (!row)
 			return REQUEST_DEAD;
 		next = row->next[net_classes[byte_at(s, at)] & (REQUEST_CLASSES - 1)];
-		/* A place of its own for each case, and not a branch that the verifier follows. */
+		/* Index by the flag, because a branch would multiply the paths for the verifier. */
 		s->at[next >> REQUEST_BEGINS] = at + 1;
 		state = next & ((1 << REQUEST_BEGINS) - 1);
 		if (state <= REQUEST_MATCHED)
@@ -111,13 +110,13 @@ static __always_inline int carries(struct request_segment *s, __u32 size, __u32 
 	struct request_state *row;
 
 	s->at[1] = 0;
-	/* Behind the segment's end, walk changes nothing. */
+	/* After the end of the segment, walk changes nothing. */
 	for (from = 0; from < REQUEST_WINDOW && state > REQUEST_MATCHED; from += REQUEST_STRIDE)
 		state = walk(state, from, size);
 	*text = s->at[1];
 	if (state <= REQUEST_MATCHED)
 		return state;
-	/* One that is longer is chosen if it is so far. */
+	/* A segment that fills the window matches if it has matched so far. */
 	if (size == REQUEST_WINDOW)
 		return 1;
 	row = bpf_map_lookup_elem(&net_states, &state);
@@ -125,12 +124,11 @@ static __always_inline int carries(struct request_segment *s, __u32 size, __u32 
 }
 
 /*
- * What was prepared before is executed without its text. The agent knows from the
- * statement timer which of these have the chosen one, and tells them here by the
- * client's address and port.
+ * Clients execute a prepared statement without sending its text. The agent learns from the statement
+ * probe which prepared statements match, and lists them here with the client's address and port.
  */
 struct net_prepared {
-	__u8 address[16]; /* one of IPv4 is ::ffff:a.b.c.d */
+	__u8 address[16]; /* IPv4 addresses are mapped to ::ffff:a.b.c.d */
 	__u64 port;
 	__u64 statement; /* as in prepared_key of query.h */
 };
@@ -148,11 +146,11 @@ const volatile __u32 net_execute; /* one of EXECUTE_* */
 
 #define COM_STMT_EXECUTE 0x17
 #define PG_NAME 64	/* PostgreSQL cuts names to 63 bytes */
-#define PG_MESSAGES 8 /* of a segment, as many as drivers send before what they ask for */
+#define PG_MESSAGES 8 /* messages to examine per segment; covers those that drivers send before Bind */
 
 /*
- * These two are global functions, which the verifier walks once each: whatever the name
- * is, what they return is a number.
+ * The next two functions are global, so the verifier checks each once instead of once for every possible
+ * name length.
  */
 __noinline __u32 name_end(__u32 at)
 {
@@ -167,7 +165,7 @@ __noinline __u32 name_end(__u32 at)
 	return at + i + 1;
 }
 
-/* name_hash is pg_name of query_postgres.h. */
+/* name_hash must return the same hash as pg_name in query_postgres.h. */
 __noinline __u64 name_hash(__u32 at)
 {
 	__u64 hash = 0xcbf29ce484222325ULL, word = 0, left = ~0ULL;
@@ -179,7 +177,7 @@ __noinline __u64 name_hash(__u32 at)
 	for (i = 0; i < PG_NAME; i++) {
 		__u64 c = i < PG_NAME - 1 ? byte_at(s, at + i) : 0;
 
-		/* From the first zero on all are zero: c - 1 has its upper half set for it alone. */
+		/* Mask all bytes from the first NUL onward. c - 1 is negative only if c is 0. */
 		left &= ~(__u64)((__s64)(c - 1) >> 63);
 		word |= (c & left) << (i % 8 * 8);
 		if (i % 8 < 7)
@@ -191,7 +189,7 @@ __noinline __u64 name_hash(__u32 at)
 	return hash;
 }
 
-/* executes tells whether a segment executes what was prepared with the chosen statement. */
+/* executes returns whether a segment executes a prepared form of the selected statement. */
 static __always_inline int executes(const struct request_segment *s, __u32 size, struct net_prepared *key,
 				    __u32 *text)
 {
@@ -208,7 +206,7 @@ static __always_inline int executes(const struct request_segment *s, __u32 size,
 		if (at + 7 > size)
 			return 0;
 		if (byte_at(s, at) == 'B') {
-			*text = name_end(at + 5); /* behind the portal's name */
+			*text = name_end(at + 5); /* skip the portal name */
 			key->statement = name_hash(*text);
 			if (bpf_map_lookup_elem(&net_executed, key))
 				return 1;
