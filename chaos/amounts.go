@@ -26,7 +26,7 @@ func (p *params) size(name string) int64 {
 	return int64(n) << shift
 }
 
-// sizeWithin reads a size from low to high, of which form tells the user.
+// sizeWithin parses a size between low and high. form describes the valid values in the error message.
 func (p *params) sizeWithin(name string, low, high int64, form string) int64 {
 	wrong := len(p.errs)
 	n := p.size(name)
@@ -37,7 +37,7 @@ func (p *params) sizeWithin(name string, low, high int64, form string) int64 {
 	return n
 }
 
-// cores reads a number of CPUs as thousandths of one.
+// cores parses a number of CPUs and returns millicores.
 func (p *params) cores(name string) int64 {
 	value, ok := p.values[name]
 	if !ok {

@@ -1,25 +1,24 @@
 package chaos
 
-// Tier is the least that a node has to offer for a kind of fault. Whether it does is found
-// out by trying, see Kind.Needs.
+// Tier is the level of kernel support that a kind of fault requires. The agent probes what a node
+// supports; see Kind.Needs.
 type Tier string
 
 // The tiers.
 const (
-	// Base is any supported kernel, also with cgroup version 1.
+	// Base works on any supported kernel, including with cgroup v1.
 	Base Tier = "base"
-	// Packets takes BPF programs on network interfaces, and netem to hold packets back.
+	// Packets requires BPF programs on network interfaces, and netem to delay packets.
 	Packets Tier = "packets"
-	// Uprobes takes BPF programs in the code of processes, on a kernel that is not locked down.
+	// Uprobes requires BPF uprobes and a kernel without lockdown.
 	Uprobes Tier = "uprobes"
-	// Unified takes cgroup version 2.
+	// Unified requires cgroup v2.
 	Unified Tier = "unified"
-	// Hooks takes BPF programs in the kernel's own functions, which a hardened kernel
-	// may refuse.
+	// Hooks requires BPF programs on kernel functions, which a hardened kernel can forbid.
 	Hooks Tier = "hooks"
 )
 
-// tiers are those of the capabilities that take more than Base.
+// tiers lists the capabilities that require more than Base.
 var tiers = map[string]Tier{
 	"net-delay": Packets, "net-loss": Packets, "node-isolate": Packets,
 	"memory-pressure": Unified,
@@ -27,7 +26,7 @@ var tiers = map[string]Tier{
 	"clock-skew": Uprobes,
 }
 
-// Tier returns the least that a node has to offer for faults of this kind.
+// Tier returns the level of kernel support that this kind requires.
 func (k Kind) Tier() Tier {
 	if t, more := tiers[k.Needs]; more {
 		return t
@@ -35,9 +34,9 @@ func (k Kind) Tier() Tier {
 	return Base
 }
 
-// Resumable says whether an experiment can begin the fault again for the rest of its time, where a
-// restart of its agent or its container cuts it short.
+// Resumable reports whether an experiment can inject the fault again for its remaining time after an
+// agent or container restart ends it early.
 func (k Kind) Resumable() bool { return k.Lasts() && !k.OutsidePods }
 
-// Lasts says whether the fault is in force for a while.
+// Lasts reports whether the fault stays active for its duration, rather than being a single action.
 func (k Kind) Lasts() bool { return k.Recoverable() && k.Ending != SelfStarting }

@@ -9,13 +9,12 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// MaxDuration is the longest that any fault may last. A fault meant to last
-// longer is better begun again by somebody who still wants it.
+// MaxDuration is the maximum duration of any fault. A user who needs more must start the fault again.
 const MaxDuration = time.Hour
 
-// Spec is a fault as it was asked for.
+// Spec is a request for a fault.
 type Spec struct {
-	// UID names this fault. A second Spec with the same one is the same wish.
+	// UID identifies the fault. Specs with the same UID are the same request.
 	UID string
 	// Kind is the Name of a Kind.
 	Kind string
@@ -27,48 +26,47 @@ type Spec struct {
 	Duration time.Duration
 }
 
-// Family is what two faults can be in each other's way with, see Kind.Excludes.
+// Family groups the kinds of faults that can conflict with each other. See Kind.Excludes.
 type Family string
 
 // The families.
 const (
-	// Net is what happens to the packets of an instance.
+	// Net faults affect an instance's packets.
 	Net Family = "net"
-	// IO is what happens to its file operations.
+	// IO faults affect an instance's file operations.
 	IO Family = "io"
-	// Process is what happens to its processes.
+	// Process faults affect an instance's processes.
 	Process Family = "process"
-	// Custom is what the node's operator has thought of.
+	// Custom faults run commands that the node's administrator has defined.
 	Custom Family = "custom"
-	// Node is what happens to all instances of a node at once.
+	// Node faults affect all instances on a node.
 	Node Family = "node"
 )
 
-// Ending says what ends a fault.
+// Ending is the mechanism that ends a fault.
 type Ending string
 
-// The endings; see the package's doc.
+// The package documentation explains these mechanisms.
 const (
-	// SelfExpiring faults carry their deadline into the kernel.
+	// SelfExpiring faults have a deadline that the kernel enforces.
 	SelfExpiring Ending = "self-expiring"
-	// LifetimeBound faults end with a process of the agent's own.
+	// LifetimeBound faults end when the agent's helper process exits.
 	LifetimeBound Ending = "lifetime-bound"
-	// Guarded faults are taken back by a process that was started for it before.
+	// Guarded faults are rolled back by a watchdog process, which starts before the fault.
 	Guarded Ending = "guarded"
-	// OneShot faults are over at once, and what they did cannot be taken back.
+	// OneShot faults are single actions that cannot be rolled back.
 	OneShot Ending = "one-shot"
-	// SelfStarting faults are over when the machine has started, which it does by itself.
+	// SelfStarting faults end when the node has booted again, which happens automatically.
 	SelfStarting Ending = "self-starting"
 )
 
 // Kind is one kind of fault.
 type Kind struct {
 	Name string
-	// Help is one sentence.
+	// Help is a short description for users.
 	Help string
-	// Damage says what the fault may leave behind in the instance's data though it ends
-	// by itself; empty where it leaves nothing. Who asks for such a fault has to accept
-	// that by a parameter.
+	// Damage describes the permanent damage that the fault can do to the instance's data, if any. The
+	// user must confirm it with the accept parameter.
 	Damage string
 	Family Family
 	// Symptom is how the fault can harm clients.
@@ -78,94 +76,90 @@ type Kind struct {
 	actions []action
 	// Needs is the name of the state.Capability the node must have.
 	Needs string
-	// ByController says that the controller does it and no agent can.
+	// ByController is true if the controller injects the fault instead of the agent.
 	ByController bool
-	// OutsidePods says that it is for instances that are in none, and so for no experiment.
+	// OutsidePods is true if the fault applies only to instances outside pods, so experiments cannot use
+	// it.
 	OutsidePods bool
-	// Ending is how it ends when nobody does anything.
+	// Ending is how the fault ends without intervention.
 	Ending Ending
-	// MaxDuration is the longest it may last, at most the constant.
+	// MaxDuration is the maximum duration of this kind, at most the package's MaxDuration.
 	MaxDuration time.Duration
-	// LongerThan is what it has to last more than; 0 for all but few.
+	// LongerThan is an exclusive lower bound on the duration. It is 0 for most kinds.
 	LongerThan time.Duration
 	Params     []Param
-	// plan reads the parameters. What is wrong with them it leaves in p, and
-	// the function returned is then not called.
+	// plan parses the parameters and records errors in p. The returned function is called only if there
+	// are none.
 	plan func(p *params) build
 }
 
-// WholeNode says whether the fault hits every instance of the node that its target is on.
-// Only a ChaosExperiment can be that: what the database clusters would lose is not known on
-// the node.
+// WholeNode reports whether the fault affects every instance on the target's node. Only a
+// ChaosExperiment can request such a fault, because the agent cannot assess the impact on database
+// clusters.
 func (k Kind) WholeNode() bool { return k.Family == Node }
 
-// Recoverable says whether the instance is as it was once the fault is over. The
-// duration of a fault that is not is how late it may begin.
+// Recoverable reports whether the instance returns to its original state when the fault ends. For other
+// faults, the duration is the deadline for starting.
 func (k Kind) Recoverable() bool { return k.Ending != OneShot }
 
-// damage is what the parameter of acceptParam has to say.
+// damage is the value of the accept parameter that confirms the risk.
 const damage = "damage"
 
-// acceptParam is for kinds that may do Damage.
+// acceptParam returns the confirmation parameter for kinds that set Kind.Damage.
 func acceptParam() Param {
 	return Param{Name: "accept", Help: "must be damage, to confirm that this fault can cause permanent damage", Required: true, Example: damage}
 }
 
-// build makes the changes for a target that was found fit. The error says what of
-// the target is in the way of these parameters.
+// build returns the changes for a validated target, or an error if the parameters cannot apply to it.
 type build func(t Target, deadline time.Duration) ([]change.Change, error)
 
 // Param is one parameter of a kind.
 type Param struct {
 	Name string
-	// Help says what it does, its unit and its range.
+	// Help describes the parameter's effect, unit and range.
 	Help string
-	// Default is used when it is not given; it is empty when Required.
+	// Default applies if the parameter is omitted. It is empty for a required parameter.
 	Default  string
 	Required bool
-	// Usual says that an example has it although it is not Required: without any such
-	// parameter the fault would do nothing.
+	// Usual marks an optional parameter that examples include, because the fault would otherwise have no
+	// effect.
 	Usual bool
 	// Example is a valid value.
 	Example string
 }
 
-// Target is the instance to be hit with what a plan must know about it and
-// cannot look up, being pure.
+// Target is the instance that a fault affects, with the facts that planning needs. The caller collects
+// them, because planning does no I/O.
 type Target struct {
 	Instance state.Instance
-	// Freezer is the write that freezes the instance's cgroup, as package
-	// cgroup plans it: on version 1 it lies in another hierarchy than the
-	// rest. Only a freeze needs it.
+	// Freezer is the file write that freezes the instance's cgroup, as planned by package cgroup. On
+	// cgroup v1, the freezer has its own hierarchy. Only faults that freeze need it.
 	Freezer change.FileChange
 	// Controls are for faults that lower a limit.
 	Controls Controls
-	// First is the first process of the instance's container; only the kill of that
-	// needs it.
+	// First is PID 1 of the instance's container. Only container-kill needs it.
 	First FirstProcess
-	// Processes lists the instance's; only one that is to hang is chosen from them.
+	// Processes lists the instance's processes. Only process-hang needs it.
 	Processes func() []TitledProcess
-	// Pages says why the instance could take data that was read wrong for right; nil
-	// where it would notice. Only kinds that may do damage need it.
+	// Pages explains why the instance might not detect a corrupted page, or is nil if it would. Only
+	// kinds that can damage data need it.
 	Pages error
-	// Command finds what the node's operator allows under a name, with arguments put in
-	// and told its target; the error says what is in the way. Only custom commands need
-	// it.
+	// Command resolves a command that the node's administrator has allowed, and fills in its arguments
+	// and target. Only custom-command needs it.
 	Command func(name string, arguments map[string]string) (change.CommandRun, error)
-	// Sealed reports whether recent application traffic was encrypted, ignoring local plaintext
-	// clients; nil if that is unknown. Only faults for one statement ask.
+	// Sealed reports whether recent application traffic was encrypted, ignoring local plaintext clients.
+	// It is nil if that is unknown. Only statement faults need it.
 	Sealed func() bool
-	// OtherDevice holds the directory that OtherVolume returns, where that is one. Controls.Disk and
-	// Taken are then of this device.
+	// OtherDevice is the device of the directory that OtherVolume returns, if any. Controls.Disk and
+	// Taken then refer to this device.
 	OtherDevice state.Device
-	// Others are the instances of the node, with or without Instance itself.
+	// Others lists the instances on the node. It may include Instance.
 	Others []state.Instance
-	// Charge is for faults that use something up.
+	// Charge is needed by faults that consume a resource.
 	Charge
 }
 
-// Validate checks all of spec that can be checked without knowing the node and
-// returns what is wrong with it, joined.
+// Validate runs the checks that do not depend on the node, and returns all errors joined.
 func Validate(spec Spec) error {
 	_, _, err := read(spec)
 	return err
@@ -197,10 +191,9 @@ func read(spec Spec) (Kind, build, error) {
 	return k, b, errors.Join(append(errs, p.errs...)...)
 }
 
-// Plan returns the changes that make spec happen on t. active are the faults on
-// the node, caps tells what the node can do, and now is CLOCK_BOOTTIME, from
-// which the duration counts. The error says why the fault cannot be, or must
-// not be, and what to do.
+// Plan returns the changes that inject spec into t. active lists the faults on the node, and caps
+// returns the node's capabilities. The duration starts at now, a CLOCK_BOOTTIME value. An error explains
+// why the fault is impossible or unsafe, and what to do.
 func Plan(spec Spec, t Target, active []state.Fault, caps func(string) state.Capability, now time.Duration) ([]change.Change, error) {
 	k, b, err := read(spec)
 	if err != nil {

@@ -8,11 +8,10 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// Clock is what time it is for an instance.
+// Clock faults change the time that an instance reads.
 const Clock Family = "clock"
 
-// maxSkew bounds for how long a server can still wait, after the fault, for a moment that it has
-// reckoned by the wrong clock.
+// maxSkew limits the offset, because a timer that was set during the fault can fire late by that much.
 const maxSkew = time.Hour
 
 func clockSkew() Kind {
@@ -42,7 +41,7 @@ func planClockSkew(p *params) build {
 	}
 	return func(t Target, deadline time.Duration) ([]change.Change, error) {
 		in := t.Instance
-		// Of the others it is the program that tells, on the node.
+		// For these protocols, the agent also inspects the server's executable.
 		if wire := in.Engine.Wire(); wire != state.WirePostgreSQL && wire != state.WireRedis {
 			return nil, fmt.Errorf("instance %q runs %s, but clock-skew supports only PostgreSQL and Redis: other servers read the time without libc, "+
 				"or use wall-clock timers that would make their threads sleep past the end of the fault", in.ID, in.Engine)

@@ -8,18 +8,18 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// Connections is how many connections an instance has.
+// Connections faults use up an instance's connections or its port.
 const Connections Family = "connections"
 
 const (
-	// maxConnections leaves ports to other clients, and memory to the agent, which is
-	// charged for the sockets.
+	// maxConnections leaves ports for other clients, and limits the socket memory that is charged to the
+	// agent.
 	maxConnections = 10_000
-	// maxProcesses is for servers that start a process for each connection, also for
-	// those beyond their limit.
+	// maxProcesses is the limit for servers that fork for every connection, even above their connection
+	// limit.
 	maxProcesses = 5_000
-	// processBytes is what such a process takes: 1,800 of PostgreSQL 15 that waited for a
-	// login took 330 MB.
+	// processBytes estimates the memory of one such process. In PostgreSQL 15, 1,800 processes waiting
+	// for a login use 330 MB.
 	processBytes = 200_000
 )
 

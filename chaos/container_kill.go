@@ -7,7 +7,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// FirstProcess is the one whose end ends a container.
+// FirstProcess is a container's init process. The container stops when it exits.
 type FirstProcess struct {
 	PID     int
 	Started uint64 // in clock ticks after boot
@@ -28,7 +28,7 @@ func containerKill() Kind {
 
 func planContainerKill(*params) build {
 	return func(t Target, _ time.Duration) ([]change.Change, error) {
-		// 1 is the node's own first process.
+		// PID 1 is the node's init process.
 		if t.First.PID <= 1 || t.First.Started == 0 {
 			return nil, fmt.Errorf("no process of instance %q is PID 1 of a container (the instance runs on the host, or its pod shares a process namespace): use process-kill", t.Instance.ID)
 		}

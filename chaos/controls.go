@@ -5,21 +5,20 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// Families of faults that lower a limit of the instance's cgroup, or use up what it
-// allows.
+// These families lower a limit of the instance's cgroup, or consume the limited resource.
 const (
-	// CPU is the processor time that an instance gets.
+	// CPU faults reduce an instance's CPU time.
 	CPU Family = "cpu"
-	// Memory is the memory that it can use.
+	// Memory faults reduce an instance's available memory.
 	Memory Family = "memory"
-	// Threads is how many threads and processes it can start.
+	// Threads faults limit how many threads and processes an instance can start.
 	Threads Family = "threads"
-	// Disk is how fast its requests to disks are served, and the space for its data.
+	// Disk faults slow down or fill an instance's volume.
 	Disk Family = "disk"
 )
 
-// Controls are the limits of the target's cgroup that faults lower, as they were
-// found. An Err says why one cannot be lowered; the rest of it is empty then.
+// Controls contains the current cgroup limits that faults can lower. If a limit cannot be lowered, its
+// Err field has the reason and its other fields are empty.
 type Controls struct {
 	CPU     CPUControl
 	Memory  UseControl
@@ -33,26 +32,27 @@ type CPUControl struct {
 	File change.FileChange
 	// PeriodMicros is the period of the limit.
 	PeriodMicros int64
-	// Millicores is what the instance can use now, whatever holds it to that.
+	// Millicores is the instance's effective CPU limit, from any source.
 	Millicores int64
 	Err        error
 }
 
-// UseControl is a limit on what the instance uses of something.
+// UseControl is a limit on a resource, such as memory or threads, with the current usage.
 type UseControl struct {
 	File change.FileChange
-	// Limit is what File holds, 0 for none, and Used what is in use.
+	// Limit is the value in File, or 0 if unlimited. Used is the current usage.
 	Limit, Used int64
 	Err         error
 }
 
-// DiskControl are the limits on the use of a disk.
+// DiskControl describes the I/O limits for a disk.
 type DiskControl struct {
 	// Files are the control files by limit: rbps, wbps, riops and wiops.
 	Files map[string]change.FileChange
-	// Device is the whole disk that holds the volume which the fault is for.
+	// Device is the whole disk that contains the target volume.
 	Device state.Device
-	// Direct says that no write of the server to that volume waits in the page cache. It matters only on cgroup v1.
+	// Direct is true if all of the server's writes to the volume bypass the page cache. It matters only
+	// on cgroup v1.
 	Direct bool
 	Err    error
 }

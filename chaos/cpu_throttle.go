@@ -26,18 +26,16 @@ func cpuThrottle() Kind {
 	}
 }
 
-// sharePeriod is the time over which the processor time is counted, and leastShare how many
-// thousandths of a CPU can be left.
+// sharePeriod is the CPU quota period, and leastShare is the lowest allowed limit in millicores.
 //
-// A server that has used up its share waits for the next one wherever it is, before Linux 6.18
-// also inside the kernel. In the middle of a fork or an exit it holds
-// cgroup_threadgroup_rwsem. Whoever moves a process into another cgroup then, as container
-// runtimes do, waits for it, and all forks of the node for them. So nobody is to wait longer
-// for a share than with the limits that pods ordinarily have.
+// Before Linux 6.18, a process can be throttled inside the kernel. During a fork or an exit, it holds
+// cgroup_threadgroup_rwsem. A container runtime that moves a process between cgroups then waits for that
+// lock, and every fork on the node waits for the runtime. A fault must therefore not throttle for longer
+// than ordinary pod limits do.
 //
-// A shorter period the kernel lengthens by itself where a timer falls behind, and the quota
-// with it (sched_cfs_period_timer in kernel/sched/fair.c). The limit would then look like
-// somebody else's, and stay.
+// A shorter period is also unsafe. If its timer falls behind, the kernel increases the period and the
+// quota (sched_cfs_period_timer in kernel/sched/fair.c). The agent would take that for a change by
+// another program and would not roll the limit back.
 const (
 	sharePeriod = 100 * time.Millisecond
 	leastShare  = 100

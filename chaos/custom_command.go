@@ -27,13 +27,13 @@ func customCommand() Kind {
 	}
 }
 
-// noArguments stands for a command that takes none.
+// noArguments is the parameter value for a command without arguments.
 const noArguments = "none"
 
 // maxArgument is the longest value of an argument in bytes.
 const maxArgument = 256
 
-// word is what names a command or an argument.
+// word matches the name of a command or an argument.
 var word = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 
 func planCustomCommand(p *params) build {

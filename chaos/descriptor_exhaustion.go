@@ -14,7 +14,7 @@ func descriptorExhaustion() Kind {
 		Family:      IO,
 		Symptom:     FailedLogins,
 		actions:     []action{failDescriptors},
-		Needs:       "io-error", // the same hooks
+		Needs:       "io-error", // uses the same kernel hooks
 		Ending:      SelfExpiring,
 		MaxDuration: MaxDuration,
 		Params: []Param{

@@ -30,10 +30,9 @@ func diskCorruption() Kind {
 	}
 }
 
-// tables is the folder in which PostgreSQL and its like keep what has checksums. The
-// state of transactions, beside it, has none. The log is spared with every engine, unless
-// it is named: a server that recovers takes a wrong byte there for the end, and what it
-// had promised after that is lost.
+// tables is the directory in which PostgreSQL and compatible engines store checksummed files.
+// Transaction status files have no checksums. For all engines, the log is excluded unless the path names
+// it: recovery treats a corrupted byte as the end of the log and loses later commits.
 const tables = "base"
 
 func planDiskCorruption(p *params) build {
@@ -54,8 +53,8 @@ func planDiskCorruption(p *params) build {
 			}
 			below = tables
 		}
-		// Beside the tables are sorts that were spilled, without checksums: what an index is
-		// built from would be wrong for good.
+		// The table directories also contain spilled sorts, which have no checksums. Exclude them,
+		// because an index built from one would be permanently corrupt.
 		top, _, _ := strings.Cut(below, "/")
 		return []change.Change{{Class: change.IO, IO: &change.IORule{
 			CgroupID: in.Cgroup.ID, Major: in.DataDevice.Major, Minor: in.DataDevice.Minor,

@@ -13,12 +13,12 @@ func diskFull() Kind {
 		Family:      IO,
 		Symptom:     MeasuredSymptom,
 		actions:     []action{failWrites},
-		Needs:       "io-error", // the same hooks
+		Needs:       "io-error", // uses the same kernel hooks
 		Ending:      SelfExpiring,
 		MaxDuration: MaxDuration,
 		Params:      []Param{pathParam(), directoryParam()},
 		plan: func(p *params) build {
-			// Nothing tells a write that needs room from one in place: both fail.
+			// The hook cannot distinguish an overwrite from a write that needs space, so both fail.
 			return fileRule(p, syscall.ENOSPC, change.IORule{Write: true, Create: true})
 		},
 	}

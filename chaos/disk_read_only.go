@@ -13,7 +13,7 @@ func diskReadOnly() Kind {
 		Family:      IO,
 		Symptom:     MeasuredSymptom,
 		actions:     []action{failWrites, failDeletes},
-		Needs:       "io-error", // the same hooks
+		Needs:       "io-error", // uses the same kernel hooks
 		Ending:      SelfExpiring,
 		MaxDuration: MaxDuration,
 		Params:      []Param{pathParam(), directoryParam(), rowsParam()},

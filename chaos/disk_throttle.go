@@ -29,14 +29,14 @@ func diskThrottle() Kind {
 	}
 }
 
-// diskRate is one limit that was asked for.
+// diskRate is one requested I/O limit.
 type diskRate struct {
 	key   string
 	value int64
 }
 
 func planDiskThrottle(p *params) build {
-	// io.max takes no 1 (tg_set_limit in block/blk-throttle.c).
+	// io.max rejects the value 1 (tg_set_limit in block/blk-throttle.c).
 	const least, most, minBytes, mostBytes = 2, 1_000_000, 64 << 10, 1_000_000_000_000
 	var rates []diskRate
 	for _, r := range []diskRate{
@@ -59,14 +59,13 @@ func throttleDisk(t Target, directory string, rates []diskRate) ([]change.Change
 	if c.Err != nil {
 		return nil, fmt.Errorf("cannot throttle the disk of instance %q: %w%s", t.Instance.ID, c.Err, insteadOfSlow(t))
 	}
-	// Requests that wait for the limit can be those for which the file system's journal waits, and
-	// with it whoever else writes there: with two reads a second an fsync of a neighbour took ten
-	// seconds on ext4.
+	// The file system's journal can wait for throttled requests, which blocks all other writers. On
+	// ext4, a limit of two reads per second can delay a neighbor's fsync by ten seconds.
 	if _, err := ownVolume(t, directory, "slow", insteadOfSlow(t)); err != nil {
 		return nil, err
 	}
 	if t.Instance.Cgroup.Version == 2 {
-		// One line for all, which leaves its other limits as they are.
+		// One line sets all requested limits and leaves the others unchanged.
 		f := c.Files[rates[0].key]
 		f.New = c.Device.String()
 		for _, r := range rates {

@@ -2,7 +2,6 @@ package chaos
 
 import "github.com/mooring-dev/mooring/agent/change"
 
-// dnsPort is where name servers answer from.
 const dnsPort = 53
 
 func dnsDelay() Kind {

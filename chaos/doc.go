@@ -1,67 +1,53 @@
-// Package chaos says what a fault is: which kinds there are, what each of them
-// takes, whom it may hit, and which changes of the node it comes down to. It is
-// pure: no clock, no files, no kernel. The controller validates with it, the
-// agent plans with it, and a test compares its plans with text files.
+// Package chaos defines the kinds of faults, their parameters and valid targets, and the node changes
+// that implement them. It does no I/O and reads no clock. The controller uses it for validation and the
+// agent for planning. Tests compare its plans with golden files.
 //
-// # From a wish to a plan
+// # Planning
 //
-// A Spec is the wish: a Kind by name, an instance, parameters as text, a
-// duration. Plan answers with a list of change.Change or with an error that
-// says what is in the way and what to do about it. Everything that can be known
-// beforehand is refused here, before anything is journalled: a parameter out of
-// range, a node that cannot do it, a target that would take others with it, a
-// second fault that is in the way of one in force (see together.go).
+// A Spec requests a fault by kind, instance, parameters and duration. Plan returns a list of
+// change.Change, or an error with the reason and a remedy. It rejects every foreseeable problem before
+// anything is journaled: an invalid parameter, a missing capability, an effect on other workloads, or a
+// conflict with an active fault (see conflicts.go).
 //
-// A plan is data. It is printed for a dry run, journalled, applied and undone
-// by package change, which knows nothing of faults; a fault that is added has
-// no undo to write, because each change carries its own.
+// A plan is data. A dry run prints it. Package change journals, applies and rolls it back without
+// knowing about faults, so a new kind needs no rollback code.
 //
 // # How a fault ends
 //
-// Every fault has a deadline, at most Kind.MaxDuration away, on
-// CLOCK_BOOTTIME, which no one can set back. Who enforces it depends on the
-// class of the change, and a Kind declares it as its Ending:
+// Every fault has a deadline of at most Kind.MaxDuration on CLOCK_BOOTTIME, which cannot be set. The
+// class of the change determines what enforces the deadline, and Kind.Ending declares it:
 //
-//   - change.Net, change.IO and change.Clock carry the deadline into the kernel. The rule is
-//     inert from then on, whether or not anybody is left to remove it.
-//   - change.Freeze, change.Stall, change.Process, change.File and change.Table have no clock in the kernel. The plan is the
-//     same; the agent journals it and starts a keeper process before the first
-//     write.
-//   - change.Command is a program of the node's operator, with another one that takes
-//     back what it did. It is journalled and kept in the same way.
-//   - change.Service is a service that systemd, which knows the deadline, starts again.
-//   - change.Load is a process of our own that knows the deadline and ends with the
-//     agent; what it used is free again with it.
-//   - change.Signal is over at once and cannot be taken back.
-//   - change.Machine ends when the machine has started, by itself or by the alarm of its
-//     clock, which is set before.
+//   - change.Net, change.IO and change.Clock expire in the kernel, even if no process removes the rule.
+//   - change.Freeze, change.Stall, change.Process, change.File and change.Table cannot expire in the kernel. The
+//     agent journals them and starts a watchdog process (package keeper) before the first write.
+//   - change.Command runs an administrator's command and later its revert command. It also has a watchdog.
+//   - change.Service stops a service, which systemd starts at the deadline.
+//   - change.Load runs a helper process, which frees its resources when it exits at the deadline or with the agent.
+//   - change.Signal is a single action and cannot be rolled back.
+//   - change.Machine ends when the node has rebooted, or when a real-time clock alarm has powered it on.
 //
-// A kind that can be had in the first way must not be written in the second, and
-// none that can be taken back in the third.
+// Prefer expiry in the kernel to a watchdog, and prefer a reversible change to an irreversible one.
 //
 // # Limits
 //
-// A fault that lowers a limit of the instance's cgroup finds the control file and
-// what it needs to know in Target.Controls. It never raises a limit: where the
-// instance would keep what it has, the plan is refused.
+// A fault that lowers a cgroup limit gets the control file and its current value from Target.Controls.
+// It never raises a limit: Plan rejects a value that would not restrict the instance.
 //
-// # Several on one instance
+// # Concurrent faults
 //
-// Faults of different families go together, and so do many of one: each has its own deadline,
-// counters and end. What wants the same of the same packets or files is refused. Kind.Excludes
-// and Kind.Meets say so of each pair of kinds; mooringctl prints that.
+// Faults of different families can run together on an instance, as can many of the same family. Each has
+// its own deadline and counters. Plan rejects two faults that apply the same action to the same packets
+// or files. Kind.Excludes and Kind.Meets report this for each pair of kinds, and mooringctl prints it.
 //
-// # One instance only
+// # Scope of a fault
 //
-// A network fault hits a network namespace, so it is refused when that is the
-// host's or when another instance lives in it. An I/O fault and a freeze hit a
-// cgroup, as lowered limits do, so they are refused when that is shared. Containers
-// in the same pod that are no databases share its network and feel a network fault
-// too; they also share its memory limit, and may share its volume.
+// A network fault affects a pod's network namespace, so it is rejected if another instance shares that
+// namespace. I/O faults, freezes and lowered limits affect a cgroup, so they are rejected if the cgroup
+// is shared. A network fault also affects the pod's sidecar containers. These share the pod's memory
+// limit too, and can share its volumes.
 //
-// The faults of the family Node are the exception, and are meant to be: they hit all
-// instances of the target's node, which is why the agent does them for a controller alone,
-// and only where its operator allows them.
+// Node faults deliberately affect all instances on the target's node. The agent therefore accepts them
+// only from the controller, and only if the node's administrator has enabled them.
 //
 // # Design decisions
 //

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// endings says in a sentence how a fault of each ending comes to its end.
+// endings describes each Ending for users.
 var endings = map[Ending]string{
 	SelfExpiring:  "The kernel stops the fault at its deadline, even if the agent, the controller and the API server are down.",
 	LifetimeBound: "A Mooring helper process runs the fault. It exits at the deadline, or earlier if the agent exits, and releases all its resources.",
@@ -15,24 +15,25 @@ var endings = map[Ending]string{
 	SelfStarting:  "The node and its databases start automatically, even if the agent, the controller and the API server are down.",
 }
 
-// Explanation says in sentences what a fault does.
+// Explanation describes a fault for users.
 type Explanation struct {
-	// Does is what happens, Whom to whom, and Ends for how long and what ends it.
+	// Does describes the effect, Whom the affected instances, and Ends the duration and how the fault
+	// ends.
 	Does, Whom, Ends string
-	// Then is what is done at the end, and Beside what cannot be done until then. Either may be
+	// Then describes the check after the fault, and Beside lists conflicting faults. Either can be
 	// empty.
 	Then, Beside string
 }
 
-// String has a line for each.
+// String returns the non-empty fields, one per line.
 func (e Explanation) String() string {
 	all := []string{e.Does, e.Whom, e.Ends, e.Then, e.Beside}
 	return strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), "\n")
 }
 
-// Explain says what a fault does, to whom, how it ends, and what cannot be done beside
-// it. chosen has words for parameters that are known only when it begins. It knows nothing
-// of the node; Plan does. The error is that of Validate.
+// Explain describes a fault's effect, target, end and conflicts. chosen has descriptions for parameters
+// whose values are known only when the fault starts. Unlike Plan, Explain does not consider the node. It
+// returns the same errors as Validate.
 func Explain(spec Spec, chosen map[string]string) (Explanation, error) {
 	k, _, err := read(spec)
 	if err != nil {
@@ -79,7 +80,7 @@ func Explain(spec Spec, chosen map[string]string) (Explanation, error) {
 	return e, nil
 }
 
-// beside says which faults cannot be on an instance while one of kind k is.
+// beside describes which faults cannot run on an instance at the same time as k.
 func (k Kind) beside() string {
 	var never, apart, all []string
 	for _, other := range Kinds() {

@@ -13,7 +13,7 @@ func fileDenied() Kind {
 		Family:      IO,
 		Symptom:     FailedLogins,
 		actions:     []action{failOpens},
-		Needs:       "io-error", // the same hooks
+		Needs:       "io-error", // uses the same kernel hooks
 		Ending:      SelfExpiring,
 		MaxDuration: MaxDuration,
 		Params:      []Param{pathParam(), directoryParam(), rowsParam()},

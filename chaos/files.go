@@ -15,7 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// anyFile leaves a fault to all files of the data device.
+// anyFile selects all files on the data device.
 const anyFile = "any"
 
 // maxPath is the longest path below the data directory.
@@ -26,7 +26,7 @@ func pathParam() Param {
 	return Param{Name: "path", Help: "file or directory, relative to the data directory or to the directory parameter, or any for all files on the device", Default: anyFile, Example: "pg_wal"}
 }
 
-// dataDirectory is the one that faults of files are for unless another is named.
+// dataDirectory is the default value of the directory parameter.
 const dataDirectory = "data"
 
 // directoryParam chooses the directory that a path is in.
@@ -34,7 +34,7 @@ func directoryParam() Param {
 	return Param{Name: "directory", Help: "base directory for path, on any volume: data, or a directory named in the instance's policy, such as log or archive", Default: dataDirectory, Example: "log"}
 }
 
-// fileRule makes r the rule for the files of the target, with an errno.
+// fileRule returns a builder that applies r to the target's files and fails the operations with errno.
 func fileRule(p *params, errno syscall.Errno, r change.IORule) build {
 	r.Errno, r.PPM = int(errno), 1_000_000
 	if _, given := p.values["percent"]; given {
@@ -60,7 +60,7 @@ func fileRule(p *params, errno syscall.Errno, r change.IORule) build {
 	}
 }
 
-// folderOf returns where the instance has a directory.
+// folderOf returns the path of one of the instance's named directories.
 func folderOf(in state.Instance, directory string) (string, error) {
 	if directory == dataDirectory {
 		if in.DataDir == "" {
@@ -78,7 +78,7 @@ func folderOf(in state.Instance, directory string) (string, error) {
 	return "", fmt.Errorf("no policy of instance %q defines the directory %q: add it to spec.directories of the DatabasePolicy", in.ID, directory)
 }
 
-// directoryName is as a DatabasePolicy takes it.
+// directoryName matches the directory names that a DatabasePolicy accepts.
 var directoryName = regexp.MustCompile(`^[a-z][-a-z0-9]{0,30}$`)
 
 // directory reads the name of a directory.
@@ -93,7 +93,7 @@ func (p *params) directory(name string) string {
 	return value
 }
 
-// path reads a path that stays below the folder it begins at; empty is all of it.
+// path parses a relative path that cannot escape its base directory. It returns "" for all files.
 func (p *params) path(name string) string {
 	value, ok := p.values[name]
 	if !ok || value == anyFile {

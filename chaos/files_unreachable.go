@@ -12,16 +12,16 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// rowsParam is for kinds that keep files of tables from a server.
+// rowsParam returns the confirmation parameter for kinds that can make table files inaccessible.
 func rowsParam() Param {
 	return Param{Name: "accept", Help: "damage to allow the fault on PostgreSQL table files, which can permanently lose rows or restore deleted rows; otherwise none", Default: "none", Example: damage}
 }
 
-// rowsDamage is what is accepted by rowsParam.
+// rowsDamage describes the risk that rowsParam confirms.
 const rowsDamage = "If the fault affects PostgreSQL table files, rows can be lost or deleted rows can reappear permanently."
 
-// MayDamage says what the fault may leave behind in the data of some instance, by some parameters;
-// empty where it leaves nothing.
+// MayDamage describes the permanent damage that the fault can cause with some engines or parameters, or
+// returns "".
 func (k Kind) MayDamage() string {
 	if slices.Contains(k.Params, rowsParam()) {
 		return rowsDamage
@@ -32,14 +32,13 @@ func (k Kind) MayDamage() string {
 	return k.Damage
 }
 
-// tableFolders are those of PostgreSQL and its like that hold rows, and what became of
-// their transactions.
+// tableFolders lists the PostgreSQL directories that contain rows or transaction status.
 var tableFolders = []string{"", tables, "global", "pg_tblspc", "pg_xact", "pg_clog", "pg_multixact", "pg_subtrans", "pg_commit_ts"}
 
-// unreachable is fileRule for what a server may take for how things are. PostgreSQL takes a
-// part of a table that it cannot open to write for the end of it, whatever the errno (mdnblocks in
-// md.c), and one that it cannot cut has deleted rows again, which it had given up (release notes
-// of 17.3).
+// unreachable is like fileRule, but requires confirmation if the errors can damage PostgreSQL tables. If
+// PostgreSQL cannot open a table segment for writing, it assumes that the table ends there, whatever the
+// errno (mdnblocks in md.c). If it cannot truncate a table, deleted rows can reappear (release notes of
+// 17.3).
 func unreachable(p *params, errno syscall.Errno, r change.IORule) build {
 	accepted := p.choice("accept", "none", damage) == damage
 	below, directory := p.path("path"), p.directory("directory")
@@ -56,8 +55,8 @@ func unreachable(p *params, errno syscall.Errno, r change.IORule) build {
 	}
 }
 
-// holdsTables says whether files below a directory of PostgreSQL may be those of tables. One that its
-// policy names outside the data directory may be a tablespace, unless its name tells what it is for.
+// holdsTables reports whether a path can contain PostgreSQL table files. A policy directory outside the
+// data directory counts as a tablespace, unless its name suggests logs, archives or backups.
 func holdsTables(in state.Instance, directory, below string) bool {
 	if folder, err := folderOf(in, directory); err == nil && directory != dataDirectory {
 		inside, err := filepath.Rel(in.DataDir, folder)

@@ -6,8 +6,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// maxFreeze is shorter than for other kinds: nothing in the kernel ends a
-// freeze, and a primary that is gone for longer is rebuilt rather than awaited.
+// maxFreeze is shorter than MaxDuration, because the kernel never ends a freeze by itself, and a primary
+// that is unavailable for longer is usually rebuilt.
 const maxFreeze = 5 * time.Minute
 
 func freeze() Kind {

@@ -24,12 +24,12 @@ func ioHang() Kind {
 func planIOHang(*params) build {
 	return func(t Target, deadline time.Duration) ([]change.Change, error) {
 		in := t.Instance
-		// Outside of containers others see the data by the same mount, and would be asked too.
+		// Outside containers, other processes share the mount, so their reads would be intercepted too.
 		if in.PodUID == "" && (t.Taken == nil || t.Taken[in.DataDevice] != "") {
 			return nil, fmt.Errorf("the data of instance %q is on a file system that the node itself might use: move the data to a dedicated volume", in.ID)
 		}
 		for _, o := range t.Others {
-			// Containers have a mount of their own each, of whatever volume.
+			// Each container has its own mount, even of a shared volume.
 			if o.ID != in.ID && in.PodUID == "" && o.DataDevice == in.DataDevice {
 				return nil, fmt.Errorf("instance %q shares its data file system (%s) with instance %q, which the fault would slow down: run the instances in containers", in.ID, in.DataDevice, o.ID)
 			}

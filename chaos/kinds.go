@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Kinds returns all kinds of faults. The slice is the caller's.
+// Kinds returns all kinds of faults in a new slice.
 func Kinds() []Kind {
 	return []Kind{
 		netDelay(),
@@ -60,7 +60,7 @@ func Kinds() []Kind {
 	}
 }
 
-// WhyNot says why there is no fault of a name that people ask for, "" where nothing is known.
+// WhyNot explains why a commonly requested fault is not supported. It returns "" for other names.
 func WhyNot(name string) string {
 	return map[string]string{
 		"fsync-error": "failing only fsync requires a kernel with CONFIG_FUNCTION_ERROR_INJECTION, which many distributions omit and Mooring does not use; " +

@@ -31,7 +31,7 @@ func planMemoryPressure(p *params) build {
 		if c.Err != nil {
 			return nil, fmt.Errorf("cannot apply memory pressure to instance %q: %w", t.Instance.ID, c.Err)
 		}
-		// In whole pages of any size, so that the file reads as it was written.
+		// Round to a multiple of every page size, so that the kernel reports exactly the written value.
 		const page = 64 << 10
 		high := c.Used / 100 * percent / page * page
 		if high == 0 || c.Limit > 0 && high >= c.Limit {

@@ -3,7 +3,7 @@ package chaos
 import "github.com/mooring-dev/mooring/agent/change"
 
 const (
-	// minBandwidth lets a connection still be made.
+	// minBandwidth is still enough to establish a connection.
 	minBandwidth = 1 << 10
 	// maxBandwidth is faster than a network card.
 	maxBandwidth = 100 << 30
@@ -16,7 +16,7 @@ func netBandwidth() Kind {
 		Family:      Net,
 		Symptom:     LostRequests,
 		actions:     []action{holdPackets},
-		Needs:       "net-delay", // the same qdisc behind the same gate
+		Needs:       "net-delay", // also uses netem
 		Ending:      SelfExpiring,
 		MaxDuration: MaxDuration,
 		Params: append([]Param{

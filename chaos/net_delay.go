@@ -7,14 +7,14 @@ import (
 )
 
 const (
-	// minDelay is far below what a scheduler keeps; less means nothing.
+	// minDelay is already far below the packet scheduler's precision.
 	minDelay = time.Microsecond
-	// maxDelay is beyond every timeout a client would have.
+	// maxDelay exceeds typical client timeouts.
 	maxDelay = time.Minute
 )
 
-// heldBack says what the end of a delay does with the packets that are under it, see
-// drainLimit in package bpf.
+// heldBack is the help text about packets that are still queued when a fault ends. See drainLimit in
+// package bpf.
 const heldBack = " When the fault ends, delayed packets have up to 2s to drain; any that remain are dropped."
 
 func netDelay() Kind {
@@ -46,7 +46,7 @@ func planNetDelay(p *params) build {
 // jitter reads how far a delay varies.
 func (p *params) jitter(delay time.Duration) time.Duration {
 	if delay == 0 {
-		// It was refused, or there is none: any jitter that might be right will do.
+		// The delay is invalid or omitted, so accept any jitter that could be valid.
 		delay = maxDelay
 	}
 	return p.duration("jitter", 0, delay)

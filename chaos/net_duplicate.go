@@ -9,7 +9,7 @@ func netDuplicate() Kind {
 		Family:      Net,
 		Symptom:     MeasuredSymptom,
 		actions:     []action{holdPackets},
-		Needs:       "net-delay", // the same qdisc behind the same gate
+		Needs:       "net-delay", // also uses netem
 		Ending:      SelfExpiring,
 		MaxDuration: MaxDuration,
 		Params: append([]Param{

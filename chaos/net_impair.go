@@ -13,7 +13,7 @@ func netImpair() Kind {
 		Family:      Net,
 		Symptom:     LostRequests,
 		actions:     []action{holdPackets, losePackets, refuseConnections, answerDNS},
-		Needs:       "net-delay", // the same qdisc behind the same gate
+		Needs:       "net-delay", // also uses netem
 		Ending:      SelfExpiring,
 		MaxDuration: MaxDuration,
 		Params: append([]Param{

@@ -25,7 +25,7 @@ func planNetLoss(p *params) build {
 	return netRule(p, p.lost(p.percent("percent")))
 }
 
-// lost drops a share of the packets in the direction that was asked for.
+// lost returns a rule that drops a ratio of packets in the requested direction.
 func (p *params) lost(ppm uint32) change.NetRule {
 	var r change.NetRule
 	direction := p.choice("direction", "to", "from", "both")

@@ -4,7 +4,7 @@ func netPartition() Kind {
 	return Kind{
 		Name: "net-partition",
 		Help: "Drops all packets between the instance and its peers. Both sides wait until they time out.",
-		// Silence is what tells this from a refusal.
+		// Unlike with net-refuse, peers get no response.
 		Family:      Net,
 		Symptom:     LostRequests,
 		actions:     []action{losePackets, refuseConnections, resetConnections, answerDNS},

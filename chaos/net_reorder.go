@@ -9,7 +9,7 @@ func netReorder() Kind {
 		Family:      Net,
 		Symptom:     LostRequests,
 		actions:     []action{holdPackets},
-		Needs:       "net-delay", // the same qdisc behind the same gate
+		Needs:       "net-delay", // also uses netem
 		Ending:      SelfExpiring,
 		MaxDuration: MaxDuration,
 		Params: append([]Param{

@@ -26,7 +26,7 @@ func planNodeIsolate(*params) build {
 	return func(t Target, deadline time.Duration) (changes []change.Change, err error) {
 		partition := change.NetRule{LossPPM: 1_000_000, Sent: change.Drop, SentPPM: 1_000_000}
 		seen := map[string]bool{}
-		// Others may have the instance, or not.
+		// t.Others does not always include the target.
 		for _, in := range slices.Concat([]state.Instance{t.Instance}, t.Others) {
 			if err := identifiesTraffic(in); err != nil {
 				return nil, fmt.Errorf("cannot isolate the node: %w", err)

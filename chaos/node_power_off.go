@@ -15,7 +15,7 @@ func nodePowerOff() Kind {
 		Needs:       "node-power-off",
 		Ending:      SelfStarting,
 		MaxDuration: MaxDuration,
-		LongerThan:  time.Minute, // the machine is to be off before its clock calls
+		LongerThan:  time.Minute, // the node must be off before the wake-up alarm fires
 		plan:        planMachine(change.MachineStop{Off: true}),
 	}
 }

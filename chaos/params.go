@@ -9,9 +9,8 @@ import (
 	"time"
 )
 
-// params reads the parameters of one fault and collects what is wrong with
-// them, so that a user is told everything at once. After an error the value
-// returned is of no use.
+// params parses the parameters of one fault and collects the errors, so that the user sees all of them
+// together. A method's result is meaningless if it has recorded an error.
 type params struct {
 	kind   string
 	values map[string]string
@@ -46,16 +45,16 @@ func newParams(k Kind, given map[string]string) *params {
 	return p
 }
 
-// none leaves out what a parameter would do.
+// none is the value that disables an optional parameter.
 const none = "none"
 
-// asItIs leaves alone what can be left.
+// asItIs is the value that keeps an existing setting.
 const asItIs = "as-it-is"
 
-// given says whether a parameter that can be none is not.
+// given reports whether a parameter has a value other than "none".
 func (p *params) given(name string) bool { return p.values[name] != none }
 
-// malformed notes that the value of name is not what form asks for.
+// malformed records an error for an invalid value. form describes the valid values.
 func (p *params) malformed(name, form string) {
 	p.errs = append(p.errs, fmt.Errorf("parameter %q of %s is %q: expected %s", name, p.kind, p.values[name], form))
 }
@@ -64,7 +63,7 @@ func (p *params) malformed(name, form string) {
 func (p *params) duration(name string, low, high time.Duration) time.Duration {
 	value, ok := p.values[name]
 	if !ok {
-		return 0 // missing, which was noted
+		return 0 // newParams has reported the missing value
 	}
 	d, err := time.ParseDuration(value)
 	if err != nil || d < low || d > high {
@@ -74,8 +73,7 @@ func (p *params) duration(name string, low, high time.Duration) time.Duration {
 	return d
 }
 
-// decimals is how many digits after the point a percentage may have: with four
-// the smallest is one in a million.
+// decimals is the maximum number of decimal places in a percentage, which gives a resolution of 1 ppm.
 const decimals = 4
 
 // percent reads a percentage above 0 and up to 100 as parts per million.
@@ -92,8 +90,7 @@ func (p *params) percent(name string) uint32 {
 	return uint32(ppm)
 }
 
-// fixed reads a decimal number as a whole one with so many digits of it behind the
-// point.
+// fixed parses a decimal number and returns it multiplied by 10^decimals.
 func fixed(value string, decimals int) (int64, bool) {
 	whole, fraction, _ := strings.Cut(value, ".")
 	digits := whole + fraction + strings.Repeat("0", max(0, decimals-len(fraction)))
@@ -101,7 +98,7 @@ func fixed(value string, decimals int) (int64, bool) {
 	return int64(n), err == nil && whole != "" && len(fraction) <= decimals && !strings.HasSuffix(value, ".")
 }
 
-// thousandths reads a number such as 0.5 from low to high, all in thousandths.
+// thousandths parses a number such as 0.5. The result and the bounds are in thousandths.
 func (p *params) thousandths(name string, low, high int64) int64 {
 	value, ok := p.values[name]
 	if !ok {
@@ -129,7 +126,7 @@ func (p *params) whole(name string, low, high int64) int64 {
 	return int64(n)
 }
 
-// rate reads a whole number from low to high, or none, which is 0.
+// rate parses an integer between low and high. It returns 0 for "none".
 func (p *params) rate(name string, low, high int64) int64 {
 	if !p.given(name) {
 		return 0
@@ -137,7 +134,7 @@ func (p *params) rate(name string, low, high int64) int64 {
 	return p.whole(name, low, high)
 }
 
-// choice reads one of the words.
+// choice parses a value that must be one of words.
 func (p *params) choice(name string, words ...string) string {
 	value, ok := p.values[name]
 	if ok && !slices.Contains(words, value) {

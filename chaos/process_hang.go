@@ -11,23 +11,23 @@ import (
 )
 
 const (
-	// maxHang is less than the two minutes for which the others of PostgreSQL wait for a spinlock
-	// that the process may hold; then they give up, and the server restarts (s_lock.c).
+	// maxHang is below PostgreSQL's two-minute spinlock timeout. If the suspended process held a
+	// spinlock for that long, the server would restart (s_lock.c).
 	maxHang = time.Minute
-	// maxTitle is the longest text that a process is chosen by, and maxTitles how many processes
-	// are named where none is, or several are.
+	// maxTitle is the maximum length of the process parameter. maxTitles is the maximum number of
+	// processes that an error message lists.
 	maxTitle  = 128
 	maxTitles = 16
 )
 
-// titleText is printable, with no blank at either end.
+// titleText matches printable text without leading or trailing spaces.
 var titleText = regexp.MustCompile(`^[!-~]([ -~]*[!-~])?$`)
 
 // TitledProcess is one process of an instance.
 type TitledProcess struct {
 	PID     int
 	Started uint64 // in clock ticks after boot
-	// Title is what it calls itself, such as "postgres: checkpointer", or the name of its program.
+	// Title is the process title, such as "postgres: checkpointer", or the name of the executable.
 	Title string
 }
 
@@ -61,7 +61,7 @@ func planProcessHang(p *params) build {
 	}
 }
 
-// process finds the one process that a text names.
+// process returns the only process whose title equals or contains text.
 func (t Target) process(text string) (TitledProcess, error) {
 	var all []TitledProcess
 	if t.Processes != nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// signals are those that end a server or that it may know. One that stopped it would leave it
-// so.
+// signals lists the signals that terminate a server or that it can handle. Stop signals are excluded,
+// because nothing would resume the server.
 var signals = []string{"KILL", "TERM", "INT", "QUIT", "ABRT", "SEGV", "BUS", "FPE", "ILL", "PIPE", "ALRM", "XCPU", "XFSZ", "HUP", "USR1", "USR2"}
 
 func processKill() Kind {

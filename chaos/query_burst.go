@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// maxSessions and maxRate keep what a burst costs the agent's own node small.
+	// maxSessions and maxRate limit the cost of generating the load on the node.
 	maxSessions = 100
 	maxRate     = 5_000
 )

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// minStall is far above what it takes to stop a server and have it go on.
+	// minStall is much longer than the time to freeze and thaw a server.
 	minStall = 10 * time.Millisecond
 	maxStall = time.Second
 	maxEvery = 10 * time.Second
@@ -32,7 +32,7 @@ func schedulingDelay() Kind {
 
 func planSchedulingDelay(p *params) build {
 	delay := p.duration("delay", minStall, maxStall)
-	// Where the delay was refused, any interval that might be right will do.
+	// If the delay is invalid, accept any interval that could be valid.
 	every := p.duration("every", 2*max(delay, minStall), maxEvery)
 	return func(t Target, _ time.Duration) ([]change.Change, error) {
 		if err := fitsFreeze(t); err != nil {

@@ -34,15 +34,15 @@ func planServiceStop(*params) build {
 	}
 }
 
-// vital are services without which a node is lost, or could not be reached to repair it.
-// Those of systemd and of Mooring itself are told by how they begin.
+// vital lists the services that a node needs to run or to be reachable for repair. The services of
+// systemd and Mooring are recognized by prefix instead.
 var vital = []string{
 	"kubelet", "containerd", "docker", "cri-docker", "crio", "k3s", "k3s-agent", "rke2-server", "rke2-agent", "k0scontroller", "k0sworker",
 	"ssh", "sshd", "dbus", "dbus-broker", "NetworkManager", "networking",
 }
 
-// serviceOf returns the service that an instance is, by its cgroup: systemd gives each
-// service one of its name, below slices only.
+// serviceOf derives an instance's systemd unit from its cgroup. systemd names a service's cgroup after
+// the unit, and all its ancestors are slices.
 func serviceOf(in state.Instance) (string, error) {
 	if in.PodUID != "" {
 		return "", fmt.Errorf("instance %q runs in a pod, not as a systemd service: use container-kill or start-denied", in.ID)
@@ -56,7 +56,7 @@ func serviceOf(in state.Instance) (string, error) {
 	if !ok || name == "" || parts[0] != "system.slice" {
 		return "", fmt.Errorf("instance %q is not a systemd service: its cgroup is %q, not /system.slice/NAME.service", in.ID, in.Cgroup.Path)
 	}
-	// The part behind an @ tells instances of one template apart.
+	// Ignore the instance name of a template unit.
 	base, _, _ := strings.Cut(name, "@")
 	if slices.Contains(vital, base) || strings.HasPrefix(base, "systemd-") || strings.HasPrefix(base, "mooring") {
 		return "", fmt.Errorf("cannot stop %s, the service of instance %q: the node depends on it", unit, in.ID)

@@ -7,7 +7,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// Start is whether programs can be started for an instance.
+// Start faults prevent programs from starting in an instance's pod.
 const Start Family = "start"
 
 func startDenied() Kind {

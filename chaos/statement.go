@@ -10,7 +10,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/request"
 )
 
-// unseen ends the help of the faults for one statement.
+// unseen is appended to the help text of statement faults.
 const unseen = " Statements whose text the agent cannot see are not affected: those sent with TLS or compression, and those prepared before the agent observed the connection or while it could not read statement texts."
 
 func statementDelay() Kind {
@@ -57,12 +57,12 @@ func statementParam() Param {
 	}
 }
 
-// forStatement says whether a fault is for one statement.
+// forStatement reports whether the fault targets one statement.
 func (k Kind) forStatement() bool {
 	return slices.ContainsFunc(k.Params, func(p Param) bool { return p.Name == "statement" })
 }
 
-// fitsStatement wants clients whose statements can be read on the way.
+// fitsStatement rejects a target whose clients encrypt their statements.
 func fitsStatement(t Target) error {
 	if t.Sealed != nil && t.Sealed() {
 		return fmt.Errorf("recent clients of instance %q used TLS, so the agent cannot match their statements: "+
@@ -71,8 +71,8 @@ func fitsStatement(t Target) error {
 	return nil
 }
 
-// statementRule makes r the rule for requests with the statement. How these look the
-// engine of the target says.
+// statementRule returns a builder that limits r to requests with the selected statement, in the target's
+// wire protocol.
 func statementRule(p *params, r change.NetRule) build {
 	r.Statement = p.statement("statement")
 	r.Peers, r.Ports = p.peers("peers"), p.ports("ports")
@@ -97,7 +97,7 @@ func statementRule(p *params, r change.NetRule) build {
 	}
 }
 
-// statement reads a text that some protocol may have.
+// statement parses a statement that is valid in at least one supported protocol.
 func (p *params) statement(name string) string {
 	value, ok := p.values[name]
 	if !ok {

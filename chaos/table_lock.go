@@ -12,11 +12,11 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// Locks is who waits for whom inside the server.
+// Locks faults hold locks inside the database server.
 const Locks Family = "locks"
 
-// maxName is the longest name of a schema or table, in bytes: PostgreSQL cuts off the rest,
-// and would lock another table.
+// maxName is the maximum length of a schema or table name, in bytes. PostgreSQL truncates longer names
+// and could lock another table.
 const maxName = 63
 
 func tableLock() Kind {
@@ -65,11 +65,11 @@ func planTableLock(p *params) build {
 	}
 }
 
-// table reads the name of a table with its schema's.
+// table parses a name of the form schema.table.
 func (p *params) table(name string) (schema, table string) {
 	value, ok := p.values[name]
 	if !ok {
-		return "", "" // missing, which was noted
+		return "", "" // newParams has reported the missing value
 	}
 	schema, table, _ = strings.Cut(value, ".")
 	for _, n := range []string{schema, table} {

@@ -6,7 +6,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// fits refuses a target that a fault of this kind would miss or go beyond.
+// fits rejects a target if the fault would miss it or would affect other workloads.
 func (k Kind) fits(t Target) error {
 	in := t.Instance
 	if in.Cgroup.Shared != "" {
@@ -21,18 +21,18 @@ func (k Kind) fits(t Target) error {
 	case IO:
 		return fitsIO(in)
 	case Process, Start, Clock, Node:
-		return nil // what is in the way depends on what is done to them
+		return nil // each kind checks its own requirements
 	case CPU, Memory, Threads, Disk, Connections, Locks:
-		return nil // what is in the way is in Target.Controls and Target.Charge
+		return nil // each kind checks Target.Controls and Target.Charge
 	case Custom:
-		return nil // whom it hits, the operator has to know
+		return nil // the administrator is responsible for the command's scope
 	}
 	return fmt.Errorf("%s: fault family %q has no target check", k.Name, k.Family)
 }
 
-// knowsServer wants a server process that cannot be taken for another.
+// knowsServer requires the PID and start time of the server's main process, which identify it uniquely.
 func knowsServer(in state.Instance) error {
-	// 1 is the node's own first process, and 0 and below stand for groups.
+	// PID 1 is the node's init process, and kill(2) treats lower values as process groups.
 	if in.MainPID <= 1 || in.MainStarted == 0 {
 		return fmt.Errorf("the main process of instance %q is not identified: retry after the next discovery scan", in.ID)
 	}
@@ -52,7 +52,7 @@ func fitsNet(in state.Instance, others []state.Instance) error {
 	return nil
 }
 
-// fitsIO wants what the kernel compares: the id of a cgroup and a device.
+// fitsIO requires the cgroup ID and the device that the BPF programs match.
 func fitsIO(in state.Instance) error {
 	if in.Cgroup.ID == 0 {
 		return fmt.Errorf("the cgroup ID of instance %q is unknown, so the kernel cannot identify its processes: retry after the next discovery scan", in.ID)
@@ -63,7 +63,7 @@ func fitsIO(in state.Instance) error {
 	return nil
 }
 
-// fitsFreeze wants a cgroup that can be frozen and is not a parent of others.
+// fitsFreeze requires a cgroup that can be frozen without affecting other processes.
 func fitsFreeze(t Target) error {
 	in := t.Instance
 	if t.Freezer.Path == "" {
@@ -75,8 +75,8 @@ func fitsFreeze(t Target) error {
 	if in.Cgroup.Version == 2 && t.Freezer.CgroupID != in.Cgroup.ID {
 		return fmt.Errorf("the cgroup of instance %q was recreated after the instance was discovered: retry in a few seconds", in.ID)
 	}
-	// On version 1 each controller has a tree of its own, and the freezer's
-	// may hold more processes at that place than the one that was looked at.
+	// On cgroup v1, each controller has its own hierarchy. A freezer cgroup with a different path can
+	// contain other processes.
 	if own := in.Cgroup.Paths["freezer"]; in.Cgroup.Version == 1 && own != in.Cgroup.Path {
 		return fmt.Errorf("instance %q is in freezer cgroup %q but is accounted in %q, so the fault could freeze other processes: run it in a container", in.ID, own, in.Cgroup.Path)
 	}

@@ -10,34 +10,30 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// Charge is what a plan has to know of a target whose resources are to be used up.
+// Charge contains the facts about a target that load faults need.
 type Charge struct {
-	// Processor are the cgroups that a process joins to use the instance's own
-	// processor time; none where they hold others as well.
+	// Processor lists the cgroups that a helper joins to consume the instance's CPU time. It is empty if
+	// other workloads share them.
 	Processor []change.Group
-	// CPUMillicores is the instance's own CPU limit, 0 for none, and CPUs on how
-	// many it may run.
+	// CPUMillicores is the instance's own CPU limit, or 0 if unlimited. CPUs is the number of CPUs that
+	// it may run on.
 	CPUMillicores int64
 	CPUs          int
-	// Pod is the cgroup above the instance's, PodMemoryBytes its memory limit, 0 for
-	// none.
+	// Pod is the parent of the instance's cgroup. PodMemoryBytes is its memory limit, or 0 if unlimited.
 	Pod            change.Group
 	PodMemoryBytes int64
-	// PodProcess is the process that lives as long as the instance's pod; outside of
-	// pods it is the instance's own.
+	// PodProcess is a process that lives as long as the instance's pod. Outside pods, it is the server's
+	// process.
 	PodProcess int
-	// Address is where clients in the instance's network namespace reach its server; it
-	// is not valid where there is none.
+	// Address is the server's address inside its network namespace, or the zero value if it has none.
 	Address netip.AddrPort
-	// Login says that the instance has an active probe, whose login can be used.
+	// Login is true if the instance has an active probe whose credentials a fault can use.
 	Login bool
-	// Taken says what else the node keeps on its file systems, by device; nil where
-	// that cannot be seen.
+	// Taken describes what else the node stores on each device. It is nil if that is unknown.
 	Taken map[state.Device]string
 }
 
-// fitsCPU wants cgroups in which processor time is the instance's alone, and a limit that
-// keeps it from that of others.
+// fitsCPU requires a dedicated CPU cgroup with a limit, so that the load cannot starve other workloads.
 func fitsCPU(t Target) error {
 	if len(t.Processor) == 0 {
 		return fmt.Errorf("instance %q shares its CPU cgroup, so the load would take CPU time from other processes: run it in a container", t.Instance.ID)
@@ -51,7 +47,7 @@ func fitsCPU(t Target) error {
 	return nil
 }
 
-// fitsMemory wants a pod whose memory limit keeps the lack of memory inside.
+// fitsMemory requires a pod memory limit, so that the load cannot exhaust the node's memory.
 func fitsMemory(t Target) error {
 	if err := fitsPod(t); err != nil {
 		return err
@@ -62,7 +58,7 @@ func fitsMemory(t Target) error {
 	return nil
 }
 
-// fitsPod wants a pod, whose cgroup is known and holds nothing else.
+// fitsPod requires an instance whose parent cgroup is that of its pod.
 func fitsPod(t Target) error {
 	in := t.Instance
 	if in.PodUID == "" {
@@ -75,7 +71,7 @@ func fitsPod(t Target) error {
 	return nil
 }
 
-// fitsLogin wants a server to which we may log in.
+// fitsLogin requires a supported protocol and credentials for the server.
 func fitsLogin(t Target) error {
 	if in := t.Instance; in.Engine.Wire() == "" {
 		return fmt.Errorf("this fault needs a database session, but instance %q runs %s, whose protocol Mooring does not support: choose a network, disk or process fault", in.ID, in.Engine)
@@ -87,7 +83,8 @@ func fitsLogin(t Target) error {
 	return nil
 }
 
-// dataElsewhere is the data directory of a server that does not work in it, else "".
+// dataElsewhere returns the data directory if it is not the server's working directory, and otherwise
+// "".
 func dataElsewhere(in state.Instance) string {
 	if in.Engine.DataLock() == "" {
 		return ""

@@ -14,7 +14,7 @@ import (
 type action int
 
 const (
-	holdPackets action = iota // delay them, or damage them in a queue
+	holdPackets action = iota // delay or modify packets in a netem queue
 	losePackets
 	refuseConnections
 	resetConnections
@@ -32,8 +32,8 @@ const (
 	useCPU
 )
 
-// Excludes says whether a fault of kind k is refused while one of the other kind is in force
-// on the same instance, or with one of a WholeNode on the same node, whatever their parameters.
+// Excludes reports whether two kinds can never run together on one instance, whatever their parameters.
+// A WholeNode fault excludes all other faults on its node.
 func (k Kind) Excludes(other Kind) bool {
 	switch {
 	case k.WholeNode() || other.WholeNode():
@@ -46,28 +46,27 @@ func (k Kind) Excludes(other Kind) bool {
 	return k.queues() && other.queues() && (k.duplicates() || other.duplicates())
 }
 
-// Meets says whether a fault of kind k is refused beside one of the other kind where both are
-// for the same packets or files.
+// Meets reports whether two kinds conflict only if they select the same packets or files.
 func (k Kind) Meets(other Kind) bool {
 	return k.Family == other.Family && !k.Excludes(other) &&
 		slices.ContainsFunc(k.actions, func(a action) bool { return slices.Contains(other.actions, a) })
 }
 
-// narrows says whether a fault can be for some packets or files alone.
+// narrows reports whether the fault can be limited to some packets or files.
 func (k Kind) narrows() bool {
 	return slices.ContainsFunc(k.Params, func(p Param) bool { return p.Name == "peers" || p.Name == "path" })
 }
 
-// queues says whether a fault may have packets in a queue.
+// queues reports whether the fault can queue packets.
 func (k Kind) queues() bool {
 	return slices.Contains(k.actions, holdPackets)
 }
 
-// duplicates says whether a fault may duplicate packets. The kernel has no other queue of netem
-// beside one that does (check_netem_in_tree in net/sched/sch_netem.c).
+// duplicates reports whether the fault can duplicate packets. The kernel allows no other netem qdisc in
+// a tree with one that duplicates (check_netem_in_tree in net/sched/sch_netem.c).
 func (k Kind) duplicates() bool { return k.Name == "net-duplicate" || k.Name == "net-impair" }
 
-// conflicts refuses what cannot be in force together, whatever the parameters.
+// conflicts returns an error if an active fault excludes k, whatever the parameters.
 func (k Kind) conflicts(in state.Instance, active []state.Fault) error {
 	for _, f := range active {
 		if f.Phase == state.FaultEnded {
@@ -91,7 +90,7 @@ func (k Kind) conflicts(in state.Instance, active []state.Fault) error {
 	return nil
 }
 
-// apart refuses changes that are in the way of a fault in force for the same packets or files.
+// apart returns an error if the changes conflict with an active fault on the same packets or files.
 func (k Kind) apart(changes []change.Change, t Target, active []state.Fault) error {
 	for _, f := range active {
 		other, err := Find(f.Kind)
@@ -103,7 +102,7 @@ func (k Kind) apart(changes []change.Change, t Target, active []state.Fault) err
 		if err == nil {
 			theirs, err = b(t, 0)
 		}
-		// What cannot be compared is in the way.
+		// If the active fault cannot be planned for comparison, assume a conflict.
 		if err != nil || slices.ContainsFunc(changes, func(c change.Change) bool { return slices.ContainsFunc(theirs, c.Meets) }) {
 			what, instead := "packets", "stop that fault first, or choose other peers, ports or statements; overlapping faults are allowed if the narrower one is stronger and the other has no rate limit; use net-impair to combine effects on the same packets"
 			if k.Family == IO {

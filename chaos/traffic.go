@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// anyTraffic leaves a fault to all connections.
+	// anyTraffic selects all connections.
 	anyTraffic = "any"
-	// maxPeers and maxPorts are more than anybody writes by hand.
+	// maxPeers and maxPorts are large enough for any hand-written list.
 	maxPeers = 64
 	maxPorts = 16
 )
@@ -29,7 +29,8 @@ func trafficParams() []Param {
 	}
 }
 
-// netRule makes r the rule for the traffic of the target, narrowed by the parameters.
+// netRule returns a builder that applies r to the target's traffic, limited by the peers and ports
+// parameters.
 func netRule(p *params, r change.NetRule) build {
 	r.Peers, r.Ports = p.peers("peers"), p.ports("ports")
 	return netRuleForAll(r)
@@ -66,7 +67,7 @@ func identifiesTraffic(in state.Instance) error {
 	return knowsServer(in)
 }
 
-// peers reads addresses and networks; nil is all.
+// peers parses addresses and CIDR ranges. It returns nil for all peers.
 func (p *params) peers(name string) []netip.Prefix {
 	value, ok := p.values[name]
 	if !ok || value == anyTraffic {
@@ -88,7 +89,7 @@ func (p *params) peers(name string) []netip.Prefix {
 	return out
 }
 
-// ports reads port numbers, sorted; nil is all.
+// ports parses and sorts port numbers. It returns nil for all ports.
 func (p *params) ports(name string) []uint16 {
 	value, ok := p.values[name]
 	if !ok || value == anyTraffic {

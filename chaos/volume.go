@@ -6,29 +6,29 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// volumeParam chooses the volume that a fault is for.
+// volumeParam returns the parameter that selects the target volume.
 func volumeParam() Param {
 	return Param{Name: "directory", Help: "directory whose volume is affected: data, or a directory named in the instance's policy, such as log", Default: dataDirectory, Example: "log"}
 }
 
-// OtherVolume returns the directory, as the instance sees it, for whose volume a fault is in place
-// of that of the data; "" where it names none, or none that the instance has. A plan wants its
-// device in Target.OtherDevice.
+// OtherVolume returns the directory that a disk fault targets instead of the data directory, as a path
+// in the instance's mount namespace. It returns "" if the fault names no other directory, or an unknown
+// one. The caller must store the directory's device in Target.OtherDevice.
 func OtherVolume(spec Spec, in state.Instance) string {
 	name := spec.Params["directory"]
 	if k, _ := Find(spec.Kind); k.Family != Disk || name == dataDirectory {
 		return ""
 	}
-	folder, _ := folderOf(in, name) // the plan says what is wrong
+	folder, _ := folderOf(in, name) // Plan reports the error
 	return folder
 }
 
-// volume is the file system that a fault of family Disk is for.
+// volume is the file system that a Disk fault targets.
 type volume struct {
 	state.Device
-	// holds is what the instance has there, for errors.
+	// holds describes the volume's content in error messages.
 	holds string
-	// folder is a directory on it, "" for the one in which the server works.
+	// folder is a directory on the volume, or "" for the server's working directory.
 	folder string
 }
 
@@ -41,8 +41,8 @@ func insteadOfSlow(t Target) string {
 	return ", or use io-hang or io-error, which affect only the target"
 }
 
-// ownVolume finds the volume of a directory, and wants it to be a disk that nobody else needs;
-// others is what it would be for them, and instead another way out, if there is one.
+// ownVolume returns the volume of a directory, which must be a block device that only the target uses.
+// In error messages, others describes the effect, such as "slow", and instead suggests an alternative.
 func ownVolume(t Target, directory, others, instead string) (volume, error) {
 	in := t.Instance
 	v := volume{in.DataDevice, "the data", dataElsewhere(in)}
@@ -60,7 +60,7 @@ func ownVolume(t Target, directory, others, instead string) (volume, error) {
 		return v, fmt.Errorf("the device that contains %s of instance %q is unknown: check why discovery did not find the %s directory", v.holds, in.ID, directory)
 	}
 	if v.Major == 0 {
-		// Not even to be opened: a server of files that does not answer would hold up the agent.
+		// Reject the volume before opening it: an unresponsive file server would block the agent.
 		return v, fmt.Errorf("%s of instance %q is on device %s, which is not a block device (for example, a network file system or an overlay): use an ext4 or XFS volume%s", v.holds, in.ID, v.Device, instead)
 	}
 	for _, o := range t.Others {

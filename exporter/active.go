@@ -6,7 +6,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// active is what the opt-in active probes found.
+// active exports the results of the opt-in active probes.
 func active() family {
 	var (
 		up = gauge("db_up",
@@ -89,7 +89,7 @@ func active() family {
 	}
 }
 
-// probed sends the series of one kind of probe.
+// probed adds the duration and failure series of one kind of probe.
 func probed(s *scrape, took, failures *metric, in *state.InstanceStatus, p state.ActiveProbe) {
 	s.set(took, p.Took.Seconds(), labelValues(&in.Instance, p.Kind)...)
 	for reason, n := range p.Failures {

@@ -1,7 +1,7 @@
 package exporter
 
-// advice is what a week of each instance says of its size. An instance has at most five series,
-// and none where there is nothing to say.
+// advice exports size recommendations based on one week of usage. An instance has at most five series,
+// and none without a recommendation.
 func advice() family {
 	var (
 		cpu = gauge("mooring_instance_advised_cpu_cores",

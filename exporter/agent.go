@@ -6,7 +6,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// agent is the agent's own state. protocol is the version of what it speaks.
+// agent exports the agent's own state. protocol is the version of its gRPC protocol.
 func agent(protocol int) family {
 	var (
 		build = gauge("mooring_build_info",

@@ -7,18 +7,17 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// maxQueryBytes bounds a statement's text as a label value: servers that limit label values
-// refuse the whole scrape for one that is longer. All of it is in the answers to mooringctl.
+// maxQueryBytes limits a statement's text in a label, because a server with a label length limit rejects
+// the whole scrape. mooringctl shows the full text.
 const maxQueryBytes = 256
 
-// emptyFor is for how long a digest is served with zeros once it is kept apart, and an error code
-// once it was met. Prometheus
-// takes what a series begins with for no increase, and a report that runs once a night has all
-// of its time then. It is more than there is between two scrapes (docs/monitoring.md).
-// A digest that leaves sooner, as one may when the node finds more instances, has no increase.
+// emptyFor is how long a new digest or error code is exported as zero. Prometheus does not count a
+// series' first value as an increase, so it would otherwise miss a statement that runs once a night. The
+// period must exceed the scrape interval (docs/monitoring.md). A digest that is evicted sooner, for
+// example when the node gains instances, shows no increase.
 const emptyFor = 30 * time.Second
 
-// digests is the statements of each instance by their shape.
+// digests exports each instance's statement metrics by digest.
 func digests() family {
 	labels := instanceLabels("db_system_name", "digest")
 	var (
@@ -57,7 +56,7 @@ func digests() family {
 					s.spread(duration, &d.Duration, l...)
 					s.set(failed, float64(d.Errors), l...)
 					s.set(rows, float64(d.Rows), l...)
-					if !standsForOthers(d.ID) { // its text is on one line
+					if !standsForOthers(d.ID) { // a normalized text has no line breaks
 						s.set(info, 1, labelValues(&in.Instance, engine, d.ID, d.Operation, sqltext.Shorten(d.Text, maxQueryBytes))...)
 					}
 				}
@@ -66,7 +65,7 @@ func digests() family {
 	}
 }
 
-// standsForOthers says that a digest is of no one text.
+// standsForOthers reports whether a digest is a special one, such as "other", that has no single text.
 func standsForOthers(id string) bool {
 	switch id {
 	case state.DigestOther, state.DigestUnsampled, state.DigestTLS, state.DigestNone, state.DigestBatch:

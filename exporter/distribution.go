@@ -9,14 +9,14 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// nativeOnly declares a histogram without classic buckets. In the text formats,
-// which have no others, it is a summary without quantiles: its count and its sum.
+// nativeOnly declares a histogram without classic buckets. The text formats do not support native
+// buckets, so they get a summary with only a count and a sum.
 func nativeOnly(name, help string, labels ...string) *metric {
 	return declare("histogram, native", dto.MetricType_HISTOGRAM, name, help, labels)
 }
 
-// spread sends one series of m, which nativeOnly made. It leaves out one whose
-// buckets do not add up to its count.
+// spread adds one series to a nativeOnly histogram. It omits the series if its buckets do not add up to
+// its count.
 func (s *scrape) spread(m *metric, d *state.Distribution, labels ...string) {
 	if err := checkNative(d.Native, d.Count, state.DistributionSchema); err != nil {
 		s.omit(fmt.Errorf("%s of %q: %w", m.name, labels, err))
@@ -32,8 +32,8 @@ func (s *scrape) spread(m *metric, d *state.Distribution, labels ...string) {
 	s.send(m, m.kind, &dto.Metric{Histogram: h}, labels)
 }
 
-// unsigned is a sum of the kernel's in seconds. A thousand sessions that are always
-// in a transaction have more than a Duration holds after 107 days, and begin anew after twice that.
+// unsigned converts an unsigned nanosecond sum from the kernel to seconds. With 1,000 sessions always in
+// a transaction, the sum overflows a Duration after 107 days and wraps to zero after twice that time.
 func unsigned(sum time.Duration) float64 {
 	if sum < 0 {
 		return float64(uint64(sum)) / float64(time.Second)

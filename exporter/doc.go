@@ -1,12 +1,10 @@
-// Package exporter turns the agent's snapshot into Prometheus metrics and
-// answers the two health questions an orchestrator asks.
+// Package exporter serves the agent's snapshot as Prometheus metrics, along with liveness and readiness
+// endpoints.
 //
-// It reads nothing itself: no /proc, no cgroup file, no kernel map. What it
-// serves is what the last tick of the agent found, so a scrape costs the node
-// nothing but the encoding, and every series of one scrape is of one moment.
-// It is not a store either; the only thing it remembers between scrapes is
-// which faults it has counted, because counters must not fall when an ended
-// fault leaves the snapshot.
+// It does not read /proc, cgroup files or kernel maps. It serves the snapshot from the agent's last
+// tick, so a scrape costs only the encoding and all its series are consistent. The only data that it
+// keeps between scrapes are the fault counters, which must not decrease when an ended fault leaves the
+// snapshot.
 //
 // # Layout
 //
@@ -25,12 +23,10 @@
 //
 // # Labels
 //
-// Only values with a small, known set become labels: the instances on this
-// node, operations, kinds of fault, capabilities. Uids, process ids, client
-// addresses and error texts never do. Texts are in metrics named _info alone, one
-// for each of a bounded number of things, on one line and cut to 256 bytes: why a
-// capability is there or not, how I/O is timed, and the text of each digest that
-// is kept apart, without its literals. Package agent/digest bounds those.
+// Labels have small, bounded sets of values, such as the node's instances, operations, fault kinds and
+// capabilities. UIDs, PIDs, client addresses and error messages are never labels. Free text appears only
+// in _info metrics, on one line and truncated to 256 bytes: capability details, the I/O timing mode, and
+// the normalized text of each exported digest. Package agent/digest limits the number of digests.
 //
 // # Concurrency
 //
@@ -38,17 +34,15 @@
 //
 // # Cost
 //
-// A scrape is made when it is asked for, from the newest snapshot: Prometheus comes
-// less often than the agent ticks, so that nothing made ahead would serve twice. The
-// messages of the library are filled here and encoded there. Its registry, which
-// checks and sorts all series anew each time, has those of the process alone; the
-// tests show it the others. Series in a row share the labels they have in common.
+// Each scrape is built on request from the latest snapshot. Caching would not help, because Prometheus
+// scrapes less often than the agent ticks. This package fills the client library's messages directly,
+// because its registry validates and sorts every series on each scrape. Only process metrics use the
+// registry; tests use it to validate the others. Consecutive series share their common labels.
 //
 // # Failure
 //
-// A family that meets a value it cannot export leaves that series out; one
-// that panics loses the rest of its series. Either way the other families are
-// served, the answer is 200, mooring_exporter_success{family="..."} is 0, and
-// the cause is logged once. Before the first snapshot the scrape holds only
-// what is known of the agent itself.
+// A family omits any series that it cannot export, and loses its remaining series if it panics. In both
+// cases, the other families are served with status 200, mooring_exporter_success{family="..."} is 0, and
+// the cause is logged once. Before the first snapshot, a scrape contains only metrics about the agent
+// itself.
 package exporter

@@ -21,9 +21,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// maxScrapes bounds the scrapes served at once, as text and as protobuf each; what
-// comes on top gets 503. A pair of Prometheus servers and a curious person need
-// far fewer.
+// maxScrapes limits concurrent scrapes, separately for text and protobuf. Further requests get status
+// 503. Two Prometheus servers and occasional manual requests stay well below it.
 const maxScrapes = 8
 
 // Source is where the snapshot comes from. Snapshot must not block and must be
@@ -35,18 +34,17 @@ type Source interface {
 // Option changes a default of New.
 type Option func(*Exporter)
 
-// WithTick says how often the source publishes a snapshot; it decides when
-// Live calls the agent stuck. The default is 5 s.
+// WithTick sets how often the source publishes a snapshot, which Live uses to detect a stuck agent. The
+// default is 5s.
 func WithTick(tick time.Duration) Option { return func(e *Exporter) { e.tick = tick } }
 
-// WithLogger sets where a family that begins to fail, or recovers, is
-// reported. The default is to discard.
+// WithLogger sets the logger that reports when a family fails or recovers. By default, nothing is
+// logged.
 func WithLogger(log *slog.Logger) Option {
 	return func(e *Exporter) { e.log = log.With("component", "exporter") }
 }
 
-// WithProtocol sets the version of the protocol the agent speaks, for
-// mooring_build_info. The default is 0.
+// WithProtocol sets the agent's protocol version for mooring_build_info. The default is 0.
 func WithProtocol(version int) Option { return func(e *Exporter) { e.protocol = version } }
 
 // WithClock replaces time.Now, for tests.
@@ -68,10 +66,8 @@ type Exporter struct {
 	failing map[string]bool // by family; guarded by mu
 }
 
-// New returns an exporter of src. The classic bounds are those by which the
-// Classic counts of every state.Operation were made, ascending; New panics
-// when they do not ascend from above zero, which only a mistake in the program
-// can cause.
+// New returns an exporter for src. classicBounds are the upper bounds of the buckets in
+// state.Operation.Classic. New panics unless they are positive and ascending.
 func New(src Source, classicBounds []time.Duration, opts ...Option) *Exporter {
 	mustAscend(classicBounds)
 	e := &Exporter{
@@ -104,10 +100,9 @@ func mustAscend(bounds []time.Duration) {
 	}
 }
 
-// Handler returns the handler of /metrics, /healthz and /readyz. The metrics
-// are negotiated: text, OpenMetrics, or protobuf, the only form that carries
-// native histograms. Each family is also served alone, at /metrics/NAME and without those, for who
-// asks many agents for little.
+// Handler serves /metrics, /healthz and /readyz. It negotiates text, OpenMetrics or protobuf; only
+// protobuf includes native histograms. /metrics/NAME serves a single family without native histograms,
+// for clients that need a few metrics from many agents.
 func (e *Exporter) Handler() http.Handler {
 	text, protobuf := e.metrics(false), e.metrics(true)
 	mux := http.NewServeMux()
@@ -132,7 +127,7 @@ func (e *Exporter) metrics(native bool) http.Handler { return e.serve(gatherer{e
 
 func (e *Exporter) serve(g prometheus.Gatherer) http.Handler {
 	return compressed(promhttp.HandlerFor(g, promhttp.HandlerOpts{
-		// A series that cannot be served must not cost the others.
+		// One invalid series must not fail the whole scrape.
 		ErrorHandling:       promhttp.ContinueOnError,
 		Registry:            e.registry,
 		MaxRequestsInFlight: maxScrapes,
@@ -141,22 +136,21 @@ func (e *Exporter) serve(g prometheus.Gatherer) http.Handler {
 	}))
 }
 
-// compressed has answers compressed as fast as can be: the library's own way takes nearly half
-// the time of a scrape for an answer that is a little smaller.
+// compressed wraps a handler with the fastest gzip level. The client library's default takes nearly half
+// of a scrape's time for a slightly smaller response.
 var compressed = func() func(http.Handler) http.HandlerFunc {
 	wrap, err := gzhttp.NewWrapper(gzhttp.CompressionLevel(gzip.BestSpeed))
 	if err != nil {
-		panic(err) // only a mistake above can cause it
+		panic(err) // the options are constant
 	}
 	return wrap
 }()
 
-// gatherer answers one scrape. It makes the messages that the library encodes
-// itself: the registry would check and sort every series anew at each scrape,
-// which on a full node takes longer than all the rest.
+// gatherer builds the metric messages for a scrape. It bypasses the registry, whose validation and
+// sorting would take most of the time on a full node.
 type gatherer struct {
 	e *Exporter
-	// native says that the answer can carry native histograms.
+	// native is true if the response format supports native histograms.
 	native bool
 }
 
@@ -169,7 +163,7 @@ func (g gatherer) Gather() ([]*dto.MetricFamily, error) {
 	return all, errors.Join(err, processErr)
 }
 
-// alone answers a scrape of one family.
+// alone gathers the metrics of a single family.
 type alone struct {
 	e *Exporter
 	f family
@@ -186,8 +180,7 @@ func (a alone) Gather() ([]*dto.MetricFamily, error) {
 	return all, errors.Join(err, twice)
 }
 
-// collect runs all families in turn, in one goroutine and on one snapshot, so
-// that no two series of a scrape disagree.
+// collect runs all families sequentially on one snapshot, so that the series of a scrape are consistent.
 func (e *Exporter) collect(native bool) ([]*dto.MetricFamily, error) {
 	s := newScrape(e.src.Snapshot(), e.now(), native)
 	s.set(e.self.present, boolean(s.snap != nil))
@@ -202,7 +195,7 @@ func (e *Exporter) collect(native bool) ([]*dto.MetricFamily, error) {
 	return s.result()
 }
 
-// report logs a family's turn from right to wrong and back, not every scrape.
+// report logs when a family starts to fail and when it recovers.
 func (e *Exporter) report(name string, err error) {
 	e.mu.Lock()
 	was := e.failing[name]
@@ -216,7 +209,7 @@ func (e *Exporter) report(name string, err error) {
 	}
 }
 
-// selfMetrics are those about exporting itself.
+// selfMetrics are the metrics about the exporter itself.
 type selfMetrics struct{ present, success *metric }
 
 func newSelfMetrics() selfMetrics {

@@ -10,8 +10,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// families is the table of everything that is served from a snapshot, in the
-// order of docs/reference/metrics.md. Adding a family is adding a line here.
+// families lists all metric families, in the order of docs/reference/metrics.md. Register a new family
+// here.
 func families(classicBounds []time.Duration, protocol int) []family {
 	return []family{
 		statements(classicBounds),
@@ -37,7 +37,7 @@ func families(classicBounds []time.Duration, protocol int) []family {
 		active(),
 		sources(),
 		agent(protocol),
-		waits(), // last, because it uses what the others leave of maxSamples
+		waits(), // last, because it uses the remainder of maxSamples
 	}
 }
 
@@ -45,19 +45,18 @@ func families(classicBounds []time.Duration, protocol int) []family {
 type family struct {
 	name    string
 	metrics []*metric
-	// collect sends the family's series of s.snap, which it must not change.
+	// collect adds the family's series to the scrape. It must not modify s.snap.
 	collect func(s *scrape)
 }
 
-// metric is what is declared of a metric: enough to serve and to document it.
+// metric is the definition from which a metric is served and documented.
 type metric struct {
 	name   string
 	typ    string // as docs/reference/metrics.md prints it
 	help   string
 	labels []string
 	kind   dto.MetricType
-	// sorted are the places of labels in the order of their names, in which
-	// Prometheus expects them.
+	// sorted contains the indices of labels, ordered by name as Prometheus expects.
 	sorted []int
 }
 
@@ -78,7 +77,7 @@ func declare(typ string, kind dto.MetricType, name, help string, labels []string
 	return m
 }
 
-// instanceLabels returns the labels that tell instances apart, and more.
+// instanceLabels returns the names of the labels that identify an instance, followed by more.
 func instanceLabels(more ...string) []string {
 	return append([]string{"namespace", "pod", "container", "instance"}, more...)
 }
@@ -89,8 +88,8 @@ func labelValues(in *state.Instance, more ...string) []string {
 	return append([]string{in.Namespace, in.Pod, in.Container, in.ID}, more...)
 }
 
-// labelsByID returns the function that gives the labelValues of an instance by its ID. One that
-// is gone has that alone.
+// labelsByID returns a function that looks up an instance's label values by ID. For an instance that no
+// longer exists, only the ID is set.
 func labelsByID(snap *state.Snapshot) func(id string, more ...string) []string {
 	byID := make(map[string]*state.Instance, len(snap.Instances))
 	for i := range snap.Instances {
@@ -111,5 +110,5 @@ func boolean(b bool) float64 {
 	return 0
 }
 
-// seconds returns t as Prometheus writes moments, seconds since the epoch.
+// seconds returns t as Unix time in seconds.
 func seconds(t time.Time) float64 { return float64(t.UnixMicro()) / 1e6 }

@@ -7,9 +7,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// faults is what is being broken on purpose. Namespace, pod and container are
-// looked up among the instances of the snapshot; a fault may outlive its
-// instance by a little, and then has only the instance's id.
+// faults exports the injected faults. A fault can briefly outlive its instance; its namespace, pod and
+// container labels are then empty.
 func faults() family {
 	var (
 		active = gauge("mooring_fault_active",
@@ -91,13 +90,12 @@ func faultsNow(snap *state.Snapshot) map[faultKey]faultNow {
 	return all
 }
 
-// ledger adds up what snapshots say of faults, so that counters keep what
-// ended faults contributed after those left the snapshot. It counts at each
-// scrape: a fault that came and went between two scrapes is missed, but ended
-// faults stay in the snapshot for longer than that.
+// ledger accumulates fault counters, so that they do not decrease when an ended fault leaves the
+// snapshot. It is updated on each scrape. That is often enough, because ended faults stay in the
+// snapshot for longer than a scrape interval.
 type ledger struct {
 	mu     sync.Mutex
-	last   time.Time // of the newest snapshot observed
+	last   time.Time // time of the newest observed snapshot
 	seen   map[string]seenFault
 	hits   map[faultKey]uint64
 	phases map[phaseKey]uint64
@@ -108,9 +106,8 @@ type seenFault struct {
 	hits  uint64
 }
 
-// observe adds what is new in snap. The caller holds mu. A snapshot older than
-// the newest is ignored: two scrapes that do not share a collection may end in
-// either order.
+// observe adds the changes since the previous snapshot. It ignores an older snapshot, because concurrent
+// scrapes can finish in any order. The caller holds mu.
 func (l *ledger) observe(snap *state.Snapshot) {
 	if snap.Time.Before(l.last) {
 		return
@@ -130,7 +127,7 @@ func (l *ledger) observe(snap *state.Snapshot) {
 	l.seen = seen
 	for key := range l.hits {
 		if !keep[key.instance] {
-			delete(l.hits, key) // or pods that come and go would fill it
+			delete(l.hits, key) // otherwise the map would grow with every new pod
 		}
 	}
 }

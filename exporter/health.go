@@ -10,23 +10,21 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// staleTicks is how many ticks a snapshot may be old before the agent counts as
-// stuck.
+// staleTicks is the snapshot age, in ticks, above which the agent is considered stuck.
 const staleTicks = 3
 
 // ErrNoSnapshot is returned by Ready and Live before the first tick has ended.
 var ErrNoSnapshot = errors.New("no snapshot yet")
 
-// ErrNotReady is returned by Ready while the agent cannot follow Kubernetes.
+// ErrNotReady is returned by Ready while the agent cannot get updates from the API server.
 var ErrNotReady = errors.New("not ready")
 
 var errStarting = fmt.Errorf("agent is starting: %w; see its log for what it is waiting for", ErrNoSnapshot)
 
-// Ready returns nil once a snapshot exists and, in an agent that looks at
-// Kubernetes, while the API server is ready and the pods of the node were
-// received. Before the first snapshot its error wraps ErrNoSnapshot, otherwise
-// ErrNotReady. An agent that is not ready still watches, holds and ends what it
-// has; only what is new does not reach it. It does not block.
+// Ready returns nil if a snapshot exists and, on Kubernetes, the API server is ready and the node's pods
+// have been listed. The error wraps ErrNoSnapshot before the first snapshot, and ErrNotReady afterwards.
+// An agent that is not ready misses updates, but still monitors instances, enforces settings and ends
+// faults. Ready does not block.
 func (e *Exporter) Ready() error {
 	snap := e.src.Snapshot()
 	if snap == nil {
@@ -40,14 +38,13 @@ func (e *Exporter) Ready() error {
 	return nil
 }
 
-// Live returns an error when the last snapshot is older than three ticks: the
-// agent's loop is stuck and the process should be restarted. Faults survive that,
-// they end by themselves. Before the first snapshot its error wraps ErrNoSnapshot:
-// the kernel's probes are tried first, which takes minutes on a busy node, and
-// whoever asks says how many it may take, as by a startup probe. The API server has
-// no part in it: to restart an agent does not bring that back. A clock that steps
-// does no harm as long as the snapshot was made in this process, because then both
-// times hold a monotonic reading. It does not block.
+// Live returns an error if the last snapshot is older than three ticks. The agent's loop is then stuck
+// and the process should be restarted, which is safe because faults expire by themselves.
+//
+// Before the first snapshot, the error wraps ErrNoSnapshot. Probing the kernel can take minutes on a
+// busy node, so use a startup probe to allow for it. Live ignores the API server, because restarting the
+// agent would not restore it. Clock steps have no effect, because snapshots from this process have a
+// monotonic time. Live does not block.
 func (e *Exporter) Live() error {
 	snap := e.src.Snapshot()
 	if snap == nil {
@@ -61,7 +58,7 @@ func (e *Exporter) Live() error {
 	return nil
 }
 
-// health answers 200 or 503 with one line that says why.
+// health returns a handler that responds with 200, or with 503 and the reason.
 func health(check func() error) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
@@ -70,7 +67,7 @@ func health(check func() error) http.Handler {
 			return
 		}
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-		// A client that hung up has no use for the error.
+		// The write fails only if the client has disconnected.
 		_, _ = io.WriteString(w, "ok\n")
 	})
 }

@@ -14,26 +14,24 @@ import (
 )
 
 const (
-	// nativeSchema is the resolution of the exponential buckets: 2^3 to a
-	// doubling, each 9 % wide. It is the one state.Operation.Native is in.
+	// nativeSchema is the resolution of state.Operation.Native: 2^3 buckets per power of two, each 9%
+	// wide.
 	nativeSchema = 3
 	// maxGap is how many empty buckets are written out rather than skipped by
 	// a new span; a span costs about as much as two empty buckets.
 	maxGap = 2
 )
 
-// latency declares a histogram with classic and native buckets. The library's own
-// constant histograms carry either, never both, and a server that does not scrape
-// native histograms needs the classic ones.
+// latency declares a histogram with both classic and native buckets, which the client library's constant
+// histograms do not support. Servers that do not scrape native histograms need the classic buckets.
 func latency(name, help string, labels ...string) *metric {
 	return declare("histogram, classic and native", dto.MetricType_HISTOGRAM, name, help, labels)
 }
 
-// newHistogram makes the buckets of op, the native ones if they are wanted. It
-// refuses an operation whose classic counts do not fit the bounds or do not add up
-// to its count. When only the native counts do not add up, it returns the histogram
-// without them together with an error that says so: Prometheus drops a whole scrape
-// for one native histogram that contradicts itself.
+// newHistogram converts op to a histogram, with native buckets if requested. It fails if the classic
+// counts do not match the bounds or the total. If only the native counts are inconsistent, it returns
+// the classic histogram and an error, because Prometheus rejects a whole scrape for one invalid native
+// histogram.
 func newHistogram(bounds []float64, op *state.Operation, native bool) (*dto.Histogram, error) {
 	if len(op.Classic) != len(bounds)+1 {
 		return nil, fmt.Errorf("%d classic counts for %d bounds", len(op.Classic), len(bounds))
@@ -59,7 +57,7 @@ func newHistogram(bounds []float64, op *state.Operation, native bool) (*dto.Hist
 	return h, nil
 }
 
-// latency sends one series of m, which latency made.
+// latency adds one series to a histogram with classic and native buckets.
 func (s *scrape) latency(m *metric, bounds []float64, op *state.Operation, labels ...string) {
 	h, err := newHistogram(bounds, op, s.native)
 	if err != nil {
@@ -75,7 +73,7 @@ func (s *scrape) latency(m *metric, bounds []float64, op *state.Operation, label
 // bucket up to +Inf is left to the encoder, which takes it from the count.
 func classicBuckets(bounds []float64, counts []uint64) ([]*dto.Bucket, uint64) {
 	var total uint64
-	// One allocation for each field of all buckets, not for each bucket.
+	// Allocate the buckets together rather than one by one.
 	buckets := make([]dto.Bucket, len(bounds))
 	cumulative := make([]uint64, len(bounds))
 	out := make([]*dto.Bucket, len(bounds))
@@ -89,7 +87,7 @@ func classicBuckets(bounds []float64, counts []uint64) ([]*dto.Bucket, uint64) {
 	return out, total + counts[len(bounds)]
 }
 
-// checkNative says what is wrong with native counts that are to add up to total.
+// checkNative checks that the native buckets are in range and add up to total.
 func checkNative(counts map[int]uint64, total uint64, schema int32) error {
 	// The buckets of a schema cover the range of a float64, 2^-1074 to 2^1024, and
 	// no more.
@@ -110,7 +108,7 @@ func checkNative(counts map[int]uint64, total uint64, schema int32) error {
 	return nil
 }
 
-// addNative gives h the buckets of counts, which checkNative found right.
+// addNative adds native buckets to h. counts must have passed checkNative.
 func addNative(h *dto.Histogram, counts map[int]uint64, schema int32) {
 	h.Schema = &schema
 	h.ZeroThreshold = new(prometheus.DefNativeHistogramZeroThreshold)
@@ -118,11 +116,10 @@ func addNative(h *dto.Histogram, counts map[int]uint64, schema int32) {
 	h.PositiveSpan, h.PositiveDelta = nativeBuckets(counts)
 }
 
-// nativeBuckets returns the sparse form of the protobuf: runs of consecutive
-// buckets, each with its distance from the end of the run before, and for each
-// bucket the difference from the bucket before it. See metrics.proto of
-// github.com/prometheus/client_model. With no observation it returns one empty
-// run, the mark of a native histogram that has no buckets yet.
+// nativeBuckets encodes counts as spans and deltas; see metrics.proto in
+// github.com/prometheus/client_model. Each span is a run of consecutive buckets with its offset from the
+// previous span. Each delta is the difference from the previous bucket. An empty histogram gets one
+// empty span, which marks it as native.
 func nativeBuckets(counts map[int]uint64) ([]*dto.BucketSpan, []int64) {
 	indices := make([]int, 0, len(counts))
 	for i, n := range counts {
@@ -157,7 +154,6 @@ func nativeBuckets(counts map[int]uint64) ([]*dto.BucketSpan, []int64) {
 	return spans, deltas
 }
 
-// inSeconds returns the bounds as Prometheus writes them.
 func inSeconds(bounds []time.Duration) []float64 {
 	out := make([]float64, len(bounds))
 	for i, b := range bounds {

@@ -6,7 +6,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// instances is what was found on the node.
+// instances exports the instances that were discovered on the node.
 func instances() family {
 	var (
 		count = gauge("mooring_instances",
@@ -63,9 +63,8 @@ func instances() family {
 	}
 }
 
-// missing is the instance that a declared pod without a server would have, so that
-// its series goes on under the same labels. Where the container is not known
-// either, the pod stands for it.
+// missing returns a placeholder instance for a declared pod without a server, so that its series keeps
+// the same labels. If the container is unknown, the ID names only the pod.
 func missing(d *state.Declared) *state.Instance {
 	id := d.Namespace + "/" + d.Pod
 	if d.Container != "" {

@@ -9,7 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// machine is the node as a whole, by the names and labels of node_exporter.
+// machine exports node-wide metrics with the names and labels of node_exporter.
 func machine() family {
 	columns := append(append(machineCPU(), machineMemory()...), machinePressure()...)
 	columns = append(append(columns, machineNetwork()...), machineClock()...)
@@ -30,7 +30,7 @@ func machine() family {
 	}
 }
 
-// untyped is a counter whose name, which is another's, does not say so.
+// untyped declares a counter whose node_exporter name lacks the _total suffix.
 func untyped(name, help string, labels ...string) *metric {
 	return declare("untyped", dto.MetricType_UNTYPED, name, help, labels)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/mooring-dev/mooring/numa"
 )
 
-// nodes is the memory and the processor time of the machine's NUMA nodes.
+// nodes exports the memory and CPU time of each NUMA node.
 func nodes() family {
 	var (
 		total = gauge("mooring_node_numa_memory_total_bytes",
@@ -33,7 +33,8 @@ func nodes() family {
 	}
 }
 
-// modesOf adds up the times of a node's CPUs; nothing where either is not known.
+// modesOf sums the CPU time of a NUMA node by mode. It returns nil if the CPUs or their times are
+// unknown.
 func modesOf(n *state.Node, m *state.Machine) map[string]time.Duration {
 	cpus, err := numa.ParseCPUSet(n.CPUs)
 	if err != nil || m == nil {

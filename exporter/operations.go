@@ -2,8 +2,8 @@ package exporter
 
 import "github.com/mooring-dev/mooring/agent/state"
 
-// mergedOperations adds those that ended in an error to those that did not. What
-// it returns is its own, but shares what one outcome alone has.
+// mergedOperations merges the traffic counters of failed and successful operations with the same name.
+// It does not modify its input, but the result can share maps and slices with it.
 func mergedOperations(all []state.Operation) []state.Operation {
 	var out []state.Operation
 	at := make(map[string]int, len(all))

@@ -2,7 +2,7 @@ package exporter
 
 import "github.com/mooring-dev/mooring/agent/state"
 
-// pool is what the limits of the node's instances come to, and its lines.
+// pool exports the node's committed capacity and its thresholds.
 func pool() family {
 	var (
 		committed = gauge("mooring_pool_committed_ratio",

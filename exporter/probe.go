@@ -2,7 +2,7 @@ package exporter
 
 import "github.com/mooring-dev/mooring/agent/state"
 
-// probe is how statements are being timed, and what was lost on the way.
+// probe exports the statement probe's mode, coverage and losses.
 func probe() family {
 	var (
 		mode = gauge("db_probe_mode",

@@ -1,7 +1,6 @@
 package exporter
 
-// records is what became of records of statements and sessions, and how full the
-// agent's table of digests is.
+// records exports the counts of delivered and dropped records, and the usage of the digest table.
 func records() family {
 	var (
 		made = counter("mooring_records_total",

@@ -1,7 +1,7 @@
 package exporter
 
-// resizes are those that the agent carries on by itself. Phases are those that the target of an
-// InstanceResize has.
+// resizes exports the resizes that the agent runs itself. The phases are the same as for the targets of
+// an InstanceResize.
 func resizes() family {
 	var (
 		percent = gauge("mooring_resize_percent",

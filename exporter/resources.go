@@ -2,17 +2,15 @@ package exporter
 
 import "github.com/mooring-dev/mooring/agent/state"
 
-// resource is one column of the resources family: a metric and how it is read.
-// The function returns false where there is nothing to say.
+// resource is a metric of the resources family. read returns false if the series must be omitted.
 type resource struct {
 	*metric
 	read func(*state.Resources) (float64, bool)
 }
 
-// resources is what an instance may use and uses. A limit that is not set is
-// an absent series, not 0, so that usage divided by limit is right or missing.
-// So is everything of an instance whose cgroup was not read or is others' as well:
-// a counter that is 0 for a while is a reset to whoever takes its rate.
+// resources exports each instance's limits and usage. An unset limit is omitted instead of 0, so that
+// usage divided by limit is either correct or absent. All series are omitted if the cgroup is unreadable
+// or shared, because a temporary 0 would look like a counter reset.
 func resources() family {
 	columns := append(cpuResources(), memoryResources()...)
 	drift := gauge("mooring_instance_runtime_drift",
@@ -93,5 +91,5 @@ func memoryResources() []resource {
 	}
 }
 
-// wasRead says that an instance's Resources were read and are its own.
+// wasRead reports whether the instance's cgroup was read successfully and is not shared.
 func wasRead(in *state.InstanceStatus) bool { return in.Err == "" && in.Cgroup.Shared == "" }

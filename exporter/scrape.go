@@ -12,27 +12,26 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// scrape is one answer to Prometheus while it is made. It is used by one
-// goroutine.
+// scrape accumulates one response to Prometheus. It is not safe for concurrent use.
 type scrape struct {
 	snap *state.Snapshot
 	now  time.Time
-	// native says that the answer can carry native histograms.
+	// native is true if the response format supports native histograms.
 	native bool
 	served map[*metric]*served
 	labels labelCache
-	// samples counts the lines that the series so far take in a text format.
+	// samples is the number of samples added so far, as a text format counts them.
 	samples int
 
-	// Of the family that is being collected:
+	// omitted and first refer to the family that is being collected.
 	omitted int
 	first   error // why the first omitted series was left out
 
-	// twice are the series whose labels another one had, which are left out.
+	// twice is the error for the first duplicate series. Duplicates are omitted.
 	twice error
 }
 
-// served is what was sent of a metric.
+// served contains the series collected for one metric.
 type served struct {
 	*dto.MetricFamily
 	seen map[uint64]struct{} // hashes of the labels of its series
@@ -46,7 +45,7 @@ func newScrape(snap *state.Snapshot, now time.Time, native bool) *scrape {
 	}
 }
 
-// result returns what was sent.
+// result returns the collected metrics, and an error if there was a duplicate series.
 func (s *scrape) result() ([]*dto.MetricFamily, error) {
 	all := make([]*dto.MetricFamily, 0, len(s.served))
 	for _, f := range s.served {
@@ -55,9 +54,8 @@ func (s *scrape) result() ([]*dto.MetricFamily, error) {
 	return all, s.twice
 }
 
-// run collects f and returns what went wrong, if anything did. A panic ends
-// the family, not the scrape: one bad value of one instance must not blind
-// whoever watches all the others.
+// run collects one family and returns an error if it is incomplete. It recovers from panics, so that one
+// bad value cannot fail the whole scrape.
 func (s *scrape) run(f family) (err error) {
 	s.omitted, s.first = 0, nil
 	defer func() {
@@ -72,7 +70,7 @@ func (s *scrape) run(f family) (err error) {
 	return nil
 }
 
-// omit notes that a series was left out.
+// omit records that a series was omitted.
 func (s *scrape) omit(err error) {
 	if s.omitted == 0 {
 		s.first = err
@@ -80,7 +78,7 @@ func (s *scrape) omit(err error) {
 	s.omitted++
 }
 
-// set sends one series of m, which has single values.
+// set adds one series to a gauge, counter or untyped metric.
 func (s *scrape) set(m *metric, value float64, labels ...string) {
 	var series dto.Metric
 	switch m.kind {
@@ -94,8 +92,7 @@ func (s *scrape) set(m *metric, value float64, labels ...string) {
 	s.send(m, m.kind, &series, labels)
 }
 
-// send adds a series to those of m, unless another one has its labels: a server
-// would refuse the whole scrape.
+// send adds a series to m. It omits a duplicate, which would make the server reject the whole scrape.
 func (s *scrape) send(m *metric, kind dto.MetricType, series *dto.Metric, values []string) {
 	if len(values) != len(m.labels) {
 		s.omit(fmt.Errorf("%s has %d labels, not %d", m.name, len(m.labels), len(values)))
@@ -128,20 +125,19 @@ func (s *scrape) send(m *metric, kind dto.MetricType, series *dto.Metric, values
 	}
 }
 
-// seed is that of the hashes of labels.
+// seed is used to hash label values.
 var seed = maphash.MakeSeed()
 
-// labelCache makes the labels of series. Many series in a row have the same ones, as
-// those of a digest, or most of them, as those of an instance: they share them.
+// labelCache builds label pairs and reuses them for consecutive series, which often belong to the same
+// digest or instance.
 type labelCache struct {
 	names, values []string // of the last series
 	last          []*dto.LabelPair
 	hash          uint64
-	pairs         map[string]*dto.LabelPair // the last one by its name
+	pairs         map[string]*dto.LabelPair // the latest pair for each label name
 }
 
-// of returns the labels of a series of m, sorted by name, and a hash of them. It
-// keeps values.
+// of returns a series' labels, sorted by name, and their hash. It retains the values slice.
 func (l *labelCache) of(m *metric, values []string) ([]*dto.LabelPair, uint64) {
 	if l.last != nil && slices.Equal(m.labels, l.names) && slices.Equal(values, l.values) {
 		return l.last, l.hash
@@ -158,13 +154,12 @@ func (l *labelCache) of(m *metric, values []string) ([]*dto.LabelPair, uint64) {
 		}
 		l.last[i] = pair
 		hash.WriteString(pair.GetValue())
-		hash.WriteByte(0xff) // which is in no UTF-8
+		hash.WriteByte(0xff) // a separator that never occurs in UTF-8
 	}
 	l.hash = hash.Sum64()
 	return l.last, l.hash
 }
 
-// valid returns a label's value with bytes that are not UTF-8 replaced. A cgroup
-// may be named in any bytes, but one invalid label makes Prometheus refuse the
-// whole scrape.
+// valid replaces invalid UTF-8 in a label value. A cgroup name can contain any bytes, and one invalid
+// label makes Prometheus reject the whole scrape.
 func valid(value string) string { return strings.ToValidUTF8(value, "\uFFFD") }

@@ -6,7 +6,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// sources is how the parts of the snapshot fared in the last tick.
+// sources exports each collector's result and duration in the last tick.
 func sources() family {
 	var (
 		success = gauge("mooring_collector_success",
@@ -26,7 +26,7 @@ func sources() family {
 	}
 }
 
-// collectorNamed returns how one source of a snapshot fared.
+// collectorNamed returns the status of one collector.
 func collectorNamed(snap *state.Snapshot, name string) (state.Collector, bool) {
 	i := slices.IndexFunc(snap.Collectors, func(c state.Collector) bool { return c.Name == name })
 	if i < 0 {

@@ -2,8 +2,8 @@ package exporter
 
 import "time"
 
-// statements is the latency of SQL statements and Redis commands. The metric
-// and its labels follow the OpenTelemetry conventions for databases.
+// statements exports the latency of SQL statements and Redis commands. The metric and its labels follow
+// the OpenTelemetry conventions for databases.
 func statements(classicBounds []time.Duration) family {
 	duration := latency("db_server_operation_duration_seconds",
 		"Server-side statement duration, measured by eBPF from the receive of the request's first byte "+

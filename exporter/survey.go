@@ -7,7 +7,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// network is what the kernel counts of an instance's TCP.
+// network exports each instance's TCP statistics.
 func network() family {
 	type netns = *state.NetworkUsage
 	value := func(name, help string, of func(netns) int64) column[netns] {
@@ -72,7 +72,7 @@ func connectionColumns() []column[*state.Connections] {
 	}
 }
 
-// space is what is left to an instance on its file systems, and its descriptors.
+// space exports each instance's file system usage and file descriptors.
 func space() family {
 	directories, contents := directoryColumns(), contentsColumns()
 	surveyed := surveyColumns()
@@ -165,7 +165,7 @@ func surveyColumns() []column[*state.Survey] {
 	}
 }
 
-// sinceEpoch is a column of a moment.
+// sinceEpoch returns a column that exports a timestamp as Unix time.
 func sinceEpoch[V any](m *metric, value func(V) time.Time) column[V] {
 	return one(m, func(v V) float64 { return seconds(value(v)) })
 }

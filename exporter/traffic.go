@@ -2,7 +2,7 @@ package exporter
 
 import "github.com/mooring-dev/mooring/agent/state"
 
-// traffic is what statements carry, beside how long they take.
+// traffic exports the bytes, rows, errors and logins of each instance's clients.
 func traffic() family {
 	labels := instanceLabels("db_system_name", "db_operation_name")
 	var (
@@ -72,8 +72,8 @@ func traffic() family {
 	}
 }
 
-// loginResults counts logins by result; all are there, also at zero, so that the
-// first failure shows as a rise.
+// loginResults counts logins by result. It includes zero counts, so that Prometheus sees the first
+// failure as an increase.
 func loginResults(d *state.InstanceStatus) map[string]uint64 {
 	results := map[string]uint64{"ok": d.Statements.AcceptedLogins, "unknown": d.Statements.UnclearLogins, "failed": 0}
 	for _, op := range d.Operations {

@@ -1,6 +1,6 @@
 package exporter
 
-// transactions is what is open, and how long transactions take.
+// transactions exports transaction durations, and the open transactions, requests and connections.
 func transactions() family {
 	labels := instanceLabels("db_system_name")
 	var (

@@ -9,15 +9,15 @@ import (
 )
 
 const (
-	// turnsEach is how many scrapes of one client are served at once.
+	// turnsEach limits the concurrent scrapes from one client address.
 	turnsEach = 2
-	// turnTakes is how long one may take to read its answer. Where a network plug-in gives pods the
-	// address of their node, a slow one can have Prometheus wait.
+	// turnTakes limits how long a client can take to read a response. If the network plugin masquerades
+	// pods as their node, a slow client can share an address with Prometheus and delay it.
 	turnTakes = 10 * time.Second
 )
 
-// turns has the scrapes of each client wait for one another, so that one that reads its answers
-// slowly takes no other's place among maxScrapes. Nobody waits to be told of the agent's health.
+// turns queues scrapes by client address, so that a slow client cannot use all maxScrapes slots. Health
+// checks are never queued.
 type turns struct {
 	http.Handler
 
@@ -25,10 +25,10 @@ type turns struct {
 	by map[string]*queue
 }
 
-// queue are the scrapes of one client.
+// queue tracks the scrapes of one client.
 type queue struct {
 	served chan struct{}
-	all    int // those that wait, too; guarded by turns.mu
+	all    int // running and waiting scrapes; guarded by scrapeLimiter.mu
 }
 
 // ServeHTTP implements http.Handler.
@@ -43,7 +43,7 @@ func (t *turns) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	select {
 	case q.served <- struct{}{}:
 		defer func() { <-q.served }()
-		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(turnTakes)) // the server's own is longer
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(turnTakes)) // shorter than the server's timeout
 		t.Handler.ServeHTTP(w, r)
 	case <-r.Context().Done():
 	}

@@ -7,14 +7,14 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// column is one metric of a table with one row: read sends its series of v with
-// the labels that tell the row apart before its own.
+// column is a metric with a function that reads its series from a V. read calls put for each series,
+// with any labels in addition to those that identify v.
 type column[V any] struct {
 	*metric
 	read func(v V, put func(value float64, labels ...string))
 }
 
-// send sends all columns of a row.
+// send adds the series of all columns for v, which labels identify.
 func send[V any](s *scrape, columns []column[V], v V, labels []string) {
 	for _, c := range columns {
 		c.read(v, func(value float64, more ...string) {
@@ -32,18 +32,18 @@ func declared[V any](columns []column[V]) []*metric {
 	return out
 }
 
-// one is a column with one series without labels of its own.
+// one returns a column with a single series and no additional labels.
 func one[V any](m *metric, value func(V) float64) column[V] {
 	return column[V]{m, func(v V, put func(float64, ...string)) { put(value(v)) }}
 }
 
-// duration is a column in seconds.
+// duration returns a column that exports a duration in seconds.
 func duration[V any](m *metric, value func(V) time.Duration) column[V] {
 	return one(m, func(v V) float64 { return value(v).Seconds() })
 }
 
-// usage is what an instance's cgroup and threads use. Metrics that cAdvisor has
-// keep its names.
+// usage exports the resource usage of each instance's cgroup and threads. It uses cAdvisor's metric
+// names where they exist.
 func usage() family {
 	group := append(append(groupCPU(), groupMemory()...), groupPressure()...)
 	group = append(group, groupDisks()...)
@@ -208,7 +208,7 @@ func taskColumns() []column[*state.TaskUsage] {
 	}
 }
 
-// ioLatency is how long block requests and fsync took, timed in the kernel.
+// ioLatency exports the latency of block requests and fsync, as measured in the kernel.
 func ioLatency(classicBounds []time.Duration) family {
 	block := latency("mooring_instance_block_io_duration_seconds",
 		"Block request latency from issue to completion, measured by eBPF and attributed to the cgroup that owns the data. Excludes writeback on cgroup v1.",

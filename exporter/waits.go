@@ -2,10 +2,11 @@ package exporter
 
 import "github.com/mooring-dev/mooring/agent/state"
 
-// maxSamples is what a scrape may have in a text format, less the metrics of the process and the exporter.
+// maxSamples is the sample budget of a text scrape, minus a reserve for the process and exporter
+// metrics.
 const maxSamples = 30_000 - 150
 
-// waits is where the time of statements goes, and which of them were abandoned or batched.
+// waits exports statement time by wait class, and the counts of abandoned and batched statements.
 func waits() family {
 	const partial = " Omitted while it is zero, and for the lightest digests if the scrape would exceed 30,000 samples."
 	var (
@@ -47,7 +48,8 @@ func waits() family {
 				s.set(abandoned, float64(in.Statements.Abandoned), labelValues(&in.Instance, engine)...)
 				longest = max(longest, len(in.Statements.Digests))
 			}
-			// Digests are sorted by time, so the instances take turns with their heaviest.
+			// Digests are sorted by total time. Iterate by rank, so that every instance gets its
+			// heaviest digests first.
 			for rank := range longest {
 				for i := range s.snap.Instances {
 					if in := &s.snap.Instances[i]; in.Statements != nil && rank < len(in.Statements.Digests) {
@@ -59,7 +61,7 @@ func waits() family {
 	}
 }
 
-// digestDetail are the metrics of a digest that are served only while the scrape has room.
+// digestDetail contains the digest metrics that are exported only while the scrape is below maxSamples.
 type digestDetail struct{ split, read, abandoned, batched *metric }
 
 // send serves all series of a digest or none, so that its wait classes add up.
@@ -74,7 +76,7 @@ func (m digestDetail) send(s *scrape, in *state.Instance, d *state.Digest) {
 		}
 		s.set(m, value, append(labelValues(in, string(in.Engine), d.ID), more...)...)
 	}
-	// It is served at zero too, or Prometheus would miss the first abandoned statements.
+	// Export this counter even at zero, or Prometheus would miss its first increase.
 	set(m.abandoned, float64(d.Abandoned))
 	if d.Batched > 0 {
 		set(m.batched, float64(d.Batched))

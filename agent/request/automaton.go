@@ -9,40 +9,38 @@ import (
 	"strings"
 )
 
-// The shape of an automaton's table; see netfault.bpf.c.
+// The layout of an automaton's table. It must match bpf/headers/net_request.h.
 const (
-	// Width is the number of classes of bytes, the last of which is the end.
+	// Width is the number of byte classes. The last class represents the end of the input.
 	Width = 128
-	// Window is how many bytes of a segment are looked at.
+	// Window is the maximum number of bytes that are examined in a TCP segment.
 	Window = 1024
 
-	// Dead, Matched and Start are states, which are numbers of rows. Dead and
-	// Matched are left by nothing that follows.
+	// Dead, Matched and Start are states, which index the rows. Dead and Matched are final.
 	Dead, Matched, Start = 0, 1, 2
 
-	// Begins is set in an entry behind whose byte the statement may begin.
+	// Begins flags a transition after which the statement can start.
 	Begins = 1 << 15
 
 	end       = Width - 1
 	maxStates = 4096
 )
 
-// Automaton is a table: from a row, which is a state, the class of the next byte leads
-// to another.
+// Automaton is a deterministic finite automaton. Rows[state][Classes[b]] is the state after byte b.
 type Automaton struct {
 	Classes [256]uint8
 	Rows    [][Width]uint16
-	// Cut says that there is more to the expression than fits the Window, so that what
-	// differs behind it only matches as well.
+	// Cut is true if the expression is longer than Window, so requests that differ only after the window
+	// also match.
 	Cut bool
 }
 
-// ErrTooLong says that an expression needs more states than there is room for.
+// ErrTooLong is returned if an expression needs too many states or byte classes.
 var ErrTooLong = errors.New("the statement is too long for the kernel to match: specify its beginning, followed by …")
 
-// Compile makes the automaton of an expression in the syntax of package regexp that must
-// match as a whole. The bytes from 0x80 are the characters of these numbers. Its first
-// group is where the statement begins.
+// Compile builds an automaton from a regular expression that must match the whole input. It uses the
+// syntax of package regexp, but code points 0x80 to 0xff match single bytes. The first capture group
+// marks the start of the statement.
 func Compile(expression string) (*Automaton, error) {
 	tree, err := syntax.Parse(expression, syntax.Perl)
 	if err != nil {
@@ -69,7 +67,7 @@ type compiler struct {
 
 	numbers map[string]uint16
 	states  []subset
-	seen    []uint32 // by instruction, the last walk that came by
+	seen    []uint32 // for each instruction, the last traversal that visited it
 	walk    uint32
 	cut     bool
 }
@@ -77,10 +75,10 @@ type compiler struct {
 type subset struct {
 	reading []uint32 // instructions, sorted
 	done    bool     // the expression may end here
-	depth   int      // the fewest bytes that lead here
+	depth   int      // length of the shortest input that reaches this state
 }
 
-// classify gives one number to bytes that no instruction tells apart.
+// classify groups the bytes that all instructions treat alike into classes.
 func (c *compiler) classify() error {
 	var readers []*syntax.Inst
 	known := map[string]int{}
@@ -134,8 +132,8 @@ func (c *compiler) classify() error {
 	return nil
 }
 
-// follow adds to s what is reached from an instruction without reading, and returns
-// whether the first group begins on the way.
+// follow adds to s the instructions that are reachable from pc without consuming input. It reports
+// whether it passed the start of the first capture group.
 func (c *compiler) follow(s *subset, pc uint32) (begins bool, err error) {
 	if c.seen[pc] == c.walk {
 		return false, nil
@@ -164,8 +162,8 @@ func (c *compiler) follow(s *subset, pc uint32) (begins bool, err error) {
 	return false, nil
 }
 
-// number returns the state of a set, a new one where it has none. What is behind the
-// window is not looked at, and so needs no states.
+// number returns the state for a set of instructions, and creates it if necessary. Input beyond the
+// window is not examined and needs no states.
 func (c *compiler) number(s subset) (uint16, error) {
 	if len(s.reading) == 0 && !s.done {
 		return Dead, nil
@@ -214,7 +212,7 @@ func (c *compiler) build() (*Automaton, error) {
 	return a, nil
 }
 
-// row is where each class leads from a state.
+// row computes a state's transition for each byte class.
 func (c *compiler) row(from subset) (row [Width]uint16, err error) {
 	for class := range c.samples {
 		c.walk++
@@ -243,8 +241,8 @@ func (c *compiler) row(from subset) (row [Width]uint16, err error) {
 	return row, nil
 }
 
-// settle makes Matched of the states that match whatever follows, so that a walk can
-// end there.
+// settle replaces the states that accept any remaining input with Matched, so that matching can stop
+// early.
 func (a *Automaton) settle(classes int) {
 	for i := range a.Rows[Matched] {
 		a.Rows[Matched][i] = Matched
@@ -266,8 +264,8 @@ func (a *Automaton) settle(classes int) {
 	}
 }
 
-// Finds tells whether the automaton of a statement finds another one, given by the text
-// that people see of it. What is omitted there may be anything.
+// Finds reports whether the automaton matches a statement, given its normalized text. An ellipsis in
+// that text can represent anything.
 func (a *Automaton) Finds(p Protocol, shown string) bool {
 	frame, end := "\x00\x00\x00\x00\x03", ""
 	if p == PostgreSQL {
@@ -292,7 +290,7 @@ func (a *Automaton) Finds(p Protocol, shown string) bool {
 	return slices.ContainsFunc(states, func(s uint16) bool { return a.Rows[a.advance(s, end)][Width-1] == Matched })
 }
 
-// advance returns the state behind s.
+// advance returns the state after consuming s.
 func (a *Automaton) advance(state uint16, s string) uint16 {
 	for _, b := range []byte(s) {
 		state = a.Rows[state][a.Classes[b]] &^ Begins
@@ -321,8 +319,8 @@ func (a *Automaton) reachable(from []uint16) []uint16 {
 	return all
 }
 
-// Match walks over the beginning of a segment. at is where the statement begins in it.
-// One that is longer than Window matches if it does so far.
+// Match runs the automaton over a segment and returns the offset of the statement. A segment longer than
+// Window matches if its first Window bytes do.
 func (a *Automaton) Match(segment []byte) (at int, ok bool) {
 	at, state := a.walk(segment)
 	if state <= Matched || len(segment) >= Window {
@@ -331,7 +329,7 @@ func (a *Automaton) Match(segment []byte) (at int, ok bool) {
 	return at, a.Rows[state][end] == Matched
 }
 
-// walk returns the state behind a segment, or behind its first Window bytes.
+// walk returns the state after consuming at most Window bytes of a segment.
 func (a *Automaton) walk(segment []byte) (at int, state uint16) {
 	state = Start
 	for i, b := range segment[:min(len(segment), Window)] {

@@ -9,7 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/sqltext"
 )
 
-// Protocol is what a client speaks, by the name that state.Wire has for it.
+// Protocol is a wire protocol. Its values are those of state.Wire.
 type Protocol string
 
 // The protocols.
@@ -20,30 +20,30 @@ const (
 	MongoDB    Protocol = "mongodb"
 )
 
-// MaxStatement is how many bytes the text of a statement may have here.
+// MaxStatement is the maximum length of a statement, in bytes.
 const MaxStatement = 4096
 
-// open ends a text of which only the beginning counts; the second is for keyboards.
+// Either form of the ellipsis at the end of a statement requests a prefix match.
 const (
 	open      = "…"
 	openPlain = "..."
 )
 
-// dialects are what package sqltext calls the two that speak SQL. A backslash and a
-// double quote are read as servers do without settings of their own.
+// dialects maps the SQL protocols to sqltext dialects. Backslashes and double quotes follow the servers'
+// default settings.
 var dialects = map[Protocol]sqltext.Dialect{
 	PostgreSQL: sqltext.PostgreSQL | sqltext.NoBackslash | sqltext.SafeCharset,
 	MySQL:      sqltext.MySQL | sqltext.Backslash | sqltext.SafeCharset | sqltext.QuotedStrings,
 }
 
-// Open tells whether a statement stands for all that begin like it.
+// Open reports whether a statement ends with an ellipsis and therefore matches by prefix.
 func Open(statement string) bool {
 	text := strings.TrimSpace(statement)
 	return strings.HasSuffix(text, open) || strings.HasSuffix(text, openPlain)
 }
 
-// Expression returns the regular expression, for Compile, of the requests that carry a
-// statement. A statement that ends in "…" or "..." stands for all that begin with it.
+// Expression returns a regular expression for Compile that matches the requests containing a statement.
+// A statement that ends in "…" or "..." matches by prefix.
 func Expression(p Protocol, statement string) (string, error) {
 	text := strings.TrimSpace(statement)
 	if len(text) > MaxStatement {
@@ -67,14 +67,13 @@ func Expression(p Protocol, statement string) (string, error) {
 
 // The framing of statements.
 //
-// PostgreSQL (53.7, Message Formats): Query is Q, a length of four bytes and a text
-// that ends with 0; Parse is P, a length, a name and a text that do. Drivers send BEGIN
-// before the first statement of a transaction and do not wait for its answer, by name once
-// they have prepared it, and before that they close what they no longer need.
+// PostgreSQL (53.7, Message Formats): Query is "Q", a four-byte length and a NUL-terminated text. Parse
+// is "P", a length, and a NUL-terminated name and text. Drivers can send BEGIN, as text or as a prepared
+// statement, in the same segment as a transaction's first statement. Close messages for unused
+// statements can come before that.
 //
-// MySQL (COM_QUERY, COM_STMT_PREPARE): three bytes of length, the number 0, the command,
-// and the text up to the end; before it the number of query attributes, where the two
-// sides agreed on them.
+// MySQL (COM_QUERY, COM_STMT_PREPARE): a three-byte length, sequence number 0, the command byte and the
+// text. If query attributes were negotiated, their count precedes the text.
 const (
 	pgBegin = `(?:C.{4}[^\x00]*\x00)*(?:(?:P.{4}[^\x00]*\x00(?i:begin)[^\x00]*\x00\x00\x00(?:D.{4}[^\x00]*\x00)?)?` +
 		`B.{4}[^\x00]*\x00[^\x00]*\x00\x00{6}(?:D.{4}[^\x00]*\x00)?E.{4}[^\x00]*\x00.{4})?`
@@ -83,12 +82,11 @@ const (
 	myFrame = `.{3}\x00[\x03\x16](?:\x00\x01)?`
 )
 
-// sentinel follows the beginning of a statement while that is normalized. It tells the
-// brackets of the text from those that package sqltext closes at the end.
+// sentinel is appended to a statement prefix during normalization. It separates the prefix from the
+// closing brackets that package sqltext adds.
 const sentinel = "{ {"
 
-// sqlTokens normalizes a statement, or the beginning of one, and rejects what no request
-// would match.
+// sqlTokens normalizes and tokenizes a statement or prefix. It rejects text that no request could match.
 func sqlTokens(p Protocol, text string, begins bool) ([]token, error) {
 	if begins {
 		text += "\n" + sentinel
@@ -115,7 +113,7 @@ func sqlTokens(p Protocol, text string, begins bool) ([]token, error) {
 	return tokens, nil
 }
 
-// omits tells whether there are three dots in a row.
+// omits reports whether the tokens contain three consecutive dots.
 func omits(tokens []token) bool {
 	for i := range tokens {
 		if startsWith(tokens[i:], ".", ".", ".") {
@@ -151,8 +149,8 @@ func sqlExpression(p Protocol, text string, begins bool) (string, error) {
 	return b.String(), nil
 }
 
-// redisExpression is for RESP, in which a command is an array of strings with their
-// lengths, and for the same in one line. The words before the first placeholder count.
+// redisExpression matches a command as a RESP array or in inline form. It compares only the words before
+// the first placeholder.
 func redisExpression(text string) (string, error) {
 	var names []string
 	for _, name := range strings.Fields(text) {
@@ -172,9 +170,9 @@ func redisExpression(text string) (string, error) {
 		strings.Join(names, ` +`) + `[ \r\n]).*`, nil
 }
 
-// mongoExpression is for OP_MSG: a header of 16 bytes that ends with the code 2013,
-// flags, a section of kind 0, the length of its document, and the first element, whose
-// name is the command and whose value, a string, may be a collection.
+// mongoExpression matches an OP_MSG: a 16-byte header that ends with opcode 2013, flags, a section of
+// kind 0, the document length and the first element. The element's name is the command, and its string
+// value can be a collection.
 func mongoExpression(text string) (string, error) {
 	words := strings.Fields(text)
 	if !plainName(words[0]) {
@@ -187,15 +185,14 @@ func mongoExpression(text string) (string, error) {
 	return e + `.*`, nil
 }
 
-// plainName tells whether s can be the name of a command: a letter and then more of
-// what names are made of.
+// plainName reports whether s is a letter followed by letters, digits, "_", "." or "-".
 func plainName(s string) bool {
 	return s != "" && (s[0]|0x20) >= 'a' && (s[0]|0x20) <= 'z' && strings.IndexFunc(s, func(r rune) bool {
 		return r != '_' && r != '.' && r != '-' && (r < '0' || r > '9') && (r < 'A' || r > 'Z') && (r < 'a' || r > 'z')
 	}) < 0
 }
 
-// quote writes bytes so that they stand for themselves.
+// quote escapes every byte of s for a regular expression.
 func quote(s string) string {
 	var b strings.Builder
 	for _, c := range []byte(s) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// kind is what a token of a normalised statement is.
+// kind is the type of a token in a normalized statement.
 type kind uint8
 
 const (
@@ -20,7 +20,7 @@ type token struct {
 	text string
 }
 
-// tokensOf splits a text as sqltext.AppendNormalized writes it.
+// tokensOf tokenizes the output of sqltext.AppendNormalized.
 func tokensOf(text string) []token {
 	var all []token
 	for i := 0; i < len(text); {
@@ -65,24 +65,24 @@ func inWord(c byte) bool {
 	return c == '_' || c == '$' || c >= 0x80 || c >= '0' && c <= '9' || c >= 'A' && c <= 'Z' || c >= 'a' && c <= 'z'
 }
 
-// startsWith tells whether the first tokens have these texts.
+// startsWith reports whether the first tokens have these texts.
 func startsWith(tokens []token, texts ...string) bool {
 	return len(tokens) >= len(texts) &&
 		slices.EqualFunc(tokens[:len(texts)], texts, func(t token, s string) bool { return t.text == s })
 }
 
-// grammar is how a dialect writes what is folded, as regular expressions.
+// grammar contains a dialect's regular expressions for the text that normalization removes.
 type grammar struct {
-	gap      string // space and comments, or nothing
-	apart    string // space and comments
+	gap      string // optional whitespace and comments
+	apart    string // required whitespace or comments
 	literal  string // one or more literals in a row
-	unsigned string // the same behind a minus, as two of them begin a comment
-	list     string // the rows of a list behind the first
-	arrays   string // the same for the rows of an array
-	values   string // the values of a list behind the first that has a cast
+	unsigned string // literals after a minus; they have no sign, because "--" starts a comment
+	list     string // the rows of a list after the first
+	arrays   string // the rows of an array after the first
+	values   string // the values of a list after the first one with a cast
 }
 
-// Names that package sqltext folds, without their quotes.
+// Patterns for the names that package sqltext replaces with placeholders, without their quotes.
 const (
 	nameByte = `[0-9a-zA-Z_$\x80-\xff]`
 	anyName  = `[a-zA-Z_\x80-\xff]` + nameByte + `*`
@@ -92,8 +92,7 @@ const (
 	generatedName = nameByte + `*(?:_` + nameByte + `*[0-9]|[0-9]` + nameByte + `*_)` + nameByte + `*|[aA][0-9]+`
 )
 
-// plain is a string without a prefix, or a character that neither begins one nor is a
-// bracket.
+// These patterns match an unprefixed string literal, or one character other than a quote or parenthesis.
 const (
 	pgPlain = `'(?:[^']|'')*'|[^()']`
 	myPlain = `'(?:[^'\\]|''|\\.)*'|"(?:[^"\\]|""|\\.)*"|[^()'"]`
@@ -112,12 +111,12 @@ func newGrammar(lineComment, plain, text string) grammar {
 	g.gap, g.apart = blank+`*`, blank+`+`
 	one := `(?:[0-9][0-9a-zA-Z_]*(?:\.[0-9a-zA-Z_]*)?|\.[0-9][0-9a-zA-Z_]*)(?:[eE][+-][0-9]+)?` +
 		`|(?i:null|true|false)|\\N|\?|\$[0-9]+|[:@][a-zA-Z0-9_]+|` + text
-	// Two literals are never without anything between them, as 'a''b' is one, but for
-	// the bounds of a slice.
+	// Literals need a separator, because two adjacent quoted strings form one literal. The bounds of an
+	// array slice are the exception.
 	more := `(?:(?:` + g.apart + `|` + g.gap + `,` + g.gap + `)[+-]?(?:` + one + `)|:[0-9]+)*`
 	g.unsigned = `(?:` + one + `)` + more
 	g.literal = `[+-]?` + g.unsigned
-	// What is in these rows does not matter, but where they end does.
+	// Match any content in these rows; only their end matters.
 	g.list = `(?:` + g.gap + `,` + g.gap + `(?:(?i:row)` + g.gap + `)?\((?:` + plain + `|\((?:` + plain + `)*\))*\))*`
 	g.arrays = `(?:` + g.gap + `,` + g.gap + `\[(?:[^\[\]']|'[^']*'|\[(?:[^\[\]']|'[^']*')*\])*\])*`
 	typeName := `(?:` + nameByte + `|[\s.":]|\([0-9\s,]*\)|\[[0-9]*\])+`
@@ -128,9 +127,9 @@ func newGrammar(lineComment, plain, text string) grammar {
 	return g
 }
 
-// write writes a statement, its first token as a group.
+// write appends the expression for a statement, with its first token as a capture group.
 func (g grammar) write(b *strings.Builder, tokens []token) {
-	var ends []ending // of the open brackets
+	var ends []ending // one for each open bracket
 	for i, t := range tokens {
 		if bare, quoted := foldedName(tokens, i); bare != "" {
 			b.WriteString(`(?:` + g.apart + `(?:` + bare + `)|` + g.gap + `(?:\?|"(?:` + quoted + `)"|\x60(?:` + quoted + `)\x60))`)
@@ -158,10 +157,10 @@ func (g grammar) write(b *strings.Builder, tokens []token) {
 	}
 }
 
-// ending is what a normalized text omits before and behind a closing bracket.
+// ending contains the patterns for text that normalization removes before and after a closing bracket.
 type ending struct{ before, behind string }
 
-// ending returns that of the bracket that opens at i.
+// ending returns the patterns for the bracket that opens at token i.
 func (g grammar) ending(tokens []token, i int) ending {
 	switch {
 	case i == 0:
@@ -175,7 +174,7 @@ func (g grammar) ending(tokens []token, i int) ending {
 	return ending{}
 }
 
-// startsWithCast tells whether the first element of a list that is more than a literal is a literal with a cast.
+// startsWithCast reports whether a list starts with a cast literal, optionally after a plain literal.
 func startsWithCast(list []token) bool {
 	if startsWith(list, "?", ",") {
 		list = list[2:]
@@ -184,8 +183,8 @@ func startsWithCast(list []token) bool {
 		len(list) > 1 && list[1].kind == literal && slices.Contains([]string{"date", "time", "timestamp", "_binary"}, list[0].text)
 }
 
-// foldedName returns the expressions of a name, without and inside quotes, if the token at i is a placeholder for
-// that of a savepoint, a cursor or a prepared statement.
+// foldedName returns patterns for an unquoted and a quoted name if token i is a placeholder for the name
+// of a savepoint, cursor or prepared statement.
 func foldedName(tokens []token, i int) (bare, quoted string) {
 	if i == 0 || tokens[i].kind != literal {
 		return "", ""
@@ -202,7 +201,7 @@ func foldedName(tokens []token, i int) (bare, quoted string) {
 	case first == "close":
 		return notAll, anyQuoted
 	case (first == "fetch" || first == "move") && last && before != "from" && before != "in":
-		return `(?:[+-]?[0-9]+\s+)?` + anyName, anyQuoted // the count is folded with the name
+		return `(?:[+-]?[0-9]+\s+)?` + anyName, anyQuoted // the placeholder also covers the row count
 	case (first == "fetch" || first == "move") && last, first == "savepoint", first == "release", first == "rollback",
 		first == "declare" && i == start+1, i > 1 && startsWith(tokens[i-2:], "current", "of"):
 		return anyName, anyQuoted
@@ -210,8 +209,8 @@ func foldedName(tokens []token, i int) (bare, quoted string) {
 	return "", ""
 }
 
-// holdsRow tells whether a bracket behind these tokens opens a row, of which a
-// normalised text has the first only: that of VALUES, of ROW, and of IN ((..), (..)).
+// holdsRow reports whether a parenthesis after these tokens opens a row of VALUES, ROW or IN ((..),
+// (..)). Normalization keeps only the first such row.
 func holdsRow(before []token) bool {
 	n := len(before)
 	if n == 0 {

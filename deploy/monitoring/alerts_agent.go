@@ -7,17 +7,16 @@ import (
 
 const onNode = "on {{ $labels.node }} ({{ $labels.instance }})"
 
-// statementsLost are the reasons of db_probe_lost_total by which a statement is
-// missing. By the others it counts without its text, a record of it is missing,
-// or a client went away, which is ordinary.
+// statementsLost selects the reasons of db_probe_lost_total that mean an uncounted statement. The other
+// reasons mean a missing text, a missing record or an ordinary disconnect.
 const statementsLost = `reason=~"connections_full|operations_full|pids_full|unreadable"`
 
-// asksAPI selects, by the operator given, the collectors that ask the API server.
+// asksAPI returns a label matcher, with the given operator, for the collectors that use the API server.
 func asksAPI(operator string) string {
 	return "collector" + operator + `"api-server|pods"`
 }
 
-// probeAlerts are on the statement probe: whether its figures can be believed.
+// probeAlerts returns the alerts on the statement probe's completeness and overhead.
 func probeAlerts() []Rule {
 	return []Rule{
 		alert("DBProbeEventsLost", warning, 5*time.Minute,
@@ -71,7 +70,7 @@ func probeAlerts() []Rule {
 	}
 }
 
-// agentAlerts are on Mooring itself.
+// agentAlerts returns the alerts on Mooring's own health.
 func agentAlerts() []Rule {
 	return []Rule{
 		alert("MooringFaultStuck", critical, time.Minute, "mooring_fault_stuck > 0",
@@ -84,7 +83,8 @@ func agentAlerts() []Rule {
 			"The agent moved the journal aside. Changes from its previous run may not have been rolled back.",
 			"Check whether the disk of /var/lib/mooring is full or failing. Check the node's instances for "+
 				"leftover faults with `mooringctl doctor`, `tc qdisc` and cgroup.freeze. Then restart the agent."),
-		// Kubernetes restarts one that is stuck after a minute, and one that does not begin after three.
+		// The windows span restarts: Kubernetes restarts a stuck agent after one minute, and one that
+		// never starts after three.
 		alert("MooringAgentStuck", warning, 5*time.Minute,
 			either("max_over_time(mooring_snapshot_age_seconds[15m]) > 30", "max_over_time(mooring_snapshot_present[10m]) == 0"),
 			"The agent "+onNode+" is or was stuck",
@@ -111,7 +111,7 @@ func agentAlerts() []Rule {
 			"Run `mooringctl status` on the node to see the error. The records collector writes the output of "+
 				"`--records`, and the events collector reads statement texts and records from the kernel."),
 		alert("MooringAPIServerUnreachable", warning, 10*time.Minute,
-			// One for all nodes: it is no news a thousand times over.
+			// Fire one alert for all nodes instead of one for each.
 			fmt.Sprintf("count by (collector) (mooring_collector_success{%s} == 0)", asksAPI("=~")),
 			"{{ $value }} agents cannot use the API server: {{ $labels.collector }}",
 			"For 10 minutes these agents have not reached the API server (api-server), or have not received "+

@@ -2,13 +2,13 @@ package monitoring
 
 import "time"
 
-// controllerAlerts are on what only the controller can see. Both controllers serve most of it,
-// so that none of it is counted twice.
+// controllerAlerts returns the alerts on controller metrics. Both replicas export most of these, so the
+// expressions must not count them twice.
 func controllerAlerts() []Rule {
 	const failed = `mooring_controller_resizes{phase="Failed"}`
 	return []Rule{
-		// Series of a node that is lost are gone, and DBDown with them. It is as patient as that one: a
-		// server may be starting again.
+		// DBDown cannot fire for a lost node, because its series disappear. This alert waits as long as
+		// DBDown, to allow for a server restart.
 		alert("MooringInstanceDead", critical, 2*time.Minute,
 			"max by (namespace, policy) (mooring_controller_dead_instances) > 0",
 			"Policy {{ $labels.namespace }}/{{ $labels.policy }} has {{ $value }} dead instances",
@@ -17,7 +17,8 @@ func controllerAlerts() []Rule {
 			"Run `kubectl -n {{ $labels.namespace }} describe databasepolicy {{ $labels.policy }}`; the Alive "+
 				"condition lists the instances and nodes. Check that the cluster has a primary. Mooring does not "+
 				"restart databases, so repair the node or pod."),
-		// The former takes two witnesses, which a cluster of two nodes has not. A node may be restarting.
+		// MooringInstanceDead needs confirmation from two other nodes, which a two-node cluster cannot
+		// provide. The delay allows for a node restart.
 		alert("MooringInstanceMayBeDead", critical, 10*time.Minute,
 			"max by (namespace, policy) (mooring_controller_unconfirmed_deaths) > 0",
 			"Instances of policy {{ $labels.namespace }}/{{ $labels.policy }} may be dead",
@@ -26,7 +27,7 @@ func controllerAlerts() []Rule {
 			"Run `kubectl -n {{ $labels.namespace }} describe databasepolicy {{ $labels.policy }}`; the Alive "+
 				"condition names the instance and node. Check whether the node is down or partitioned. Confirm that "+
 				"the instance has stopped before you promote another member."),
-		// The controller leaves out those that have been away for less than five minutes.
+		// The metric omits agents that have been unreachable for less than five minutes.
 		alert("MooringAgentsUnreachable", warning, 5*time.Minute,
 			`sum(mooring_controller_agents{state!="connected"}) > 0`,
 			"The controller cannot reach {{ $value }} agents",
@@ -35,7 +36,7 @@ func controllerAlerts() []Rule {
 			"Find the nodes in the leader's log and the reasons in mooring_controller_agents. "+
 				"docs/troubleshooting.md explains each reason. If all nodes report AgentCertificate, check for "+
 				"expired certificates."),
-		// Of a controller that has just taken over agents hear within seconds.
+		// After a normal failover, the agents learn the new leader's epoch within seconds.
 		alert("MooringControllerFenced", critical, 5*time.Minute,
 			"count(mooring_agent_highest_epoch > scalar(max(mooring_controller_epoch) > 0))",
 			"{{ $value }} agents reject the current leader",
@@ -44,7 +45,7 @@ func controllerAlerts() []Rule {
 				"settings remain, and faults expire automatically.",
 			"Run `kubectl -n mooring-system delete lease mooring-controller`. Within seconds the leader creates "+
 				"a new Lease with a higher epoch."),
-		// cert-manager renews just as long before the end. The agents' is one for all nodes.
+		// cert-manager also renews 30 days before expiry. All agents share one certificate.
 		alert("MooringCertificateExpires", warning, time.Hour,
 			"min by (job) (mooring_certificate_expiration_timestamp_seconds or mooring_controller_certificate_expiration_timestamp_seconds) - time() < 30 * 24 * 3600",
 			"A certificate of {{ $labels.job }} expires in {{ $value | humanizeDuration }}",
@@ -58,7 +59,7 @@ func controllerAlerts() []Rule {
 			"An InstanceResize failed. An instance may have neither its new nor its original size.",
 			"Find it with `kubectl get instanceresizes -A`. `kubectl describe` shows the size of each instance "+
 				"and the cause. Create a new InstanceResize with the correct size."),
-		// A rolling restart may be on its way, and the template follow.
+		// The delay allows for a rolling restart in progress, and for a template update after it.
 		alert("MooringSizeLost", warning, 15*time.Minute,
 			"max by (namespace, policy) (mooring_controller_lost_sizes) > 0",
 			"{{ $value }} instances of policy {{ $labels.namespace }}/{{ $labels.policy }} reverted to their "+

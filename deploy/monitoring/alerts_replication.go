@@ -5,23 +5,26 @@ import (
 	"time"
 )
 
-// replicationAlerts are on what active probes say: they are silent where no
-// policy asks for probes.
+// replicationAlerts returns the alerts on availability and replication. Most require a policy that
+// enables active probes.
 func replicationAlerts() []Rule {
 	const up, found = "db_up", "mooring_declared_instance_found"
 	no := func(metric string) string { return fmt.Sprintf("max by (%s) (%s) == 0", byInstance, metric) }
-	// One that never served is being set up, or catches up with its primary: DBNotServing has it, later.
+	// An instance that has never served is initializing or catching up. DBNotServing covers it after a
+	// longer delay.
 	noMore := func(metric string) string {
 		return fmt.Sprintf("%s and max by (%s) (max_over_time(%s[1h])) == 1", no(metric), byInstance, metric)
 	}
-	// Who says that it is starting or ending, beside a primary, takes part in a rolling restart or loads its data.
+	// If the cluster has a primary, a member that reports starting or stopping is in a rolling restart
+	// or is loading its data.
 	restarting := fmt.Sprintf(`(increase(db_active_probe_failures_total{reason="starting"}[5m]) > 0 and on (%s) (%s and on (cluster) %s))`,
 		byInstance, clusterInfo, primaries)
-	// A server opens its port after its recovery, or once another member has given it its data.
+	// A server opens its port only after recovery, or after a state transfer from another member.
 	opening := fmt.Sprintf("(last_over_time(%s[1h]) and on (cluster) %s)", clusterInfo, primaries)
-	// Of a machine without Kubernetes nobody declares what has to be there: what a service had is to come
-	// back. Names of containers and sessions change each time, and that of a server for a moment where its
-	// service has two. An agent that has just begun has seen nothing yet.
+	// Without Kubernetes, no policy declares the expected instances, so expect every recently seen
+	// systemd service to return. Other IDs are unstable: those of containers and sessions change on each
+	// start, and a server's changes briefly while its service has two servers. Ignore an agent that has
+	// no snapshot yet.
 	ended := fmt.Sprintf(`(max by (%[1]s) (count_over_time(mooring_instance_info{source="standalone",instance=~".+[.]service"}[1h]) > 40) unless on (%[1]s) mooring_instance_info)`+
 		` and on (node) mooring_snapshot_present == 1`, byInstance)
 	return []Rule{
@@ -52,8 +55,9 @@ func replicationAlerts() []Rule {
 				"dashboard Mooring / Cluster. Then find out why health checks fail; disk or network latency is the "+
 				"usual cause."),
 		alert("DBTwoPrimaries", critical, time.Minute,
-			// Galera and Redis Cluster have three and more every day. It goes by the day, as one of
-			// them may be restarting, and others may all say so for the moment in which they are set up.
+			// Galera and Redis Cluster normally have three or more primaries. Use the daily average,
+			// because one of them can be restarting, and members of other clusters can all briefly
+			// report the primary role during setup.
 			fmt.Sprintf("%[1]s > 1 unless avg_over_time(%[1]s[1d]) > 2", primaries),
 			"Cluster {{ $labels.cluster }} has {{ $value }} primaries",
 			"For 1 minute, more than one member has reported that it is primary, so writes may diverge. Clusters "+
@@ -62,7 +66,8 @@ func replicationAlerts() []Rule {
 				"Galera cluster, silence the alert for this cluster. Otherwise first fence the unintended primary at "+
 				"the Service or network level, then compare the data."),
 		alert("DBWriteProbeFailing", critical, 3*time.Minute,
-			// By the newest, not by a count of failures: a policy may ask for one write in an hour.
+			// Use the latest result instead of a failure count, because a policy can probe as rarely as
+			// once an hour.
 			fmt.Sprintf(`max by (%[1]s) (db_active_probe_success{probe="write"}) == 0 unless on (%[1]s) db_read_only == 1`, byInstance),
 			"Writes to {{ $labels.instance }} are failing",
 			"For 3 minutes the latest heartbeat write has been a failure, and the server does not report that it "+
@@ -78,7 +83,8 @@ func replicationAlerts() []Rule {
 			"Put the correct password in the Secret that the policy names. The probe resumes automatically. If "+
 				"the policy uses socketUser, fix that database account, then change any probe setting, such as a "+
 				"period."),
-		// A replica tries to reach its primary once a minute, which may have been restarting for two.
+		// The delay allows for a two-minute restart of the primary and the replica's one-minute retry
+		// interval.
 		alert("DBReplicationStopped", critical, 5*time.Minute,
 			fmt.Sprintf("max by (%s) (db_replication_running) == 0", byInstance),
 			"Replication on {{ $labels.instance }} has stopped",
@@ -93,9 +99,9 @@ func replicationAlerts() []Rule {
 				"restart. For a group member, check performance_schema.replication_group_members. If a backup "+
 				"stopped replication, silence the alert until it finishes."),
 		alert("DBReplicationLag", warning, 5*time.Minute,
-			// A heartbeat of one period is no delay, and a server that has lost its
-			// primary may say 0 where only the heartbeat's age tells.
-			// Where nobody writes the heartbeat, its age says nothing of replicas.
+			// A replica that has lost its primary can report zero lag, so also check the heartbeat's age
+			// beyond one period. That age is meaningful only while a member of the cluster writes the
+			// heartbeat.
 			fmt.Sprintf(`max by (%[1]s) (db_replication_lag_seconds) > 30 or max by (%[1]s) (db_heartbeat_age_seconds - db_heartbeat_period_seconds) > 30`+
 				` and on (%[1]s) (%[2]s and on (cluster) (%[2]s and on (%[1]s) db_active_probe_success{probe="write"} == 1))`, byInstance, clusterInfo),
 			"{{ $labels.instance }} is {{ $value | humanizeDuration }} behind its primary",

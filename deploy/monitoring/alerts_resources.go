@@ -5,15 +5,16 @@ import (
 	"time"
 )
 
-// resourceAlerts are on what a database has of its node. cAdvisor serves series of
-// the same names: where one is used, the job tells ours.
+// resourceAlerts returns the alerts on a database's CPU, memory and disk. They select by job wherever
+// cAdvisor exports a metric with the same name.
 func resourceAlerts() []Rule {
 	const available, size = "mooring_instance_directory_available_bytes", "mooring_instance_directory_size_bytes"
 	const free, inodes = "mooring_instance_directory_inodes_free", "mooring_instance_directory_inodes"
 	periods := func(metric string) string { return rate(metric, agentJob, byInstance, "5m") }
 	return []Rule{
 		alert("DBFsyncSlow", warning, 10*time.Minute,
-			// Of few, one is the percentile; few are enough where each takes seconds.
+			// With few calls, one outlier determines the p99. Require a minimum rate, unless the calls
+			// take significant total time.
 			fmt.Sprintf("%s > 0.02 and ((%s) > 0.5 or (%s) > 0.1)", fsyncP99,
 				countRate(fsyncHistogram, "", byInstance, "5m"), sumRate(fsyncHistogram, "", byInstance, "5m")),
 			"p99 fsync latency of {{ $labels.instance }} is {{ $value | humanizeDuration }}",
@@ -47,7 +48,7 @@ func resourceAlerts() []Rule {
 				"Alternatively, find the expensive statement in panel \"Load by digest\" of dashboard Mooring / "+
 				"Instance."),
 		alert("DBOOMKilled", critical, 0,
-			// The count of the container's cgroup ends with the container, that of the pod does not.
+			// The container's counter disappears with the container, but the pod's counter survives.
 			fmt.Sprintf("sum by (%[1]s) (increase(mooring_instance_pod_oom_kills_total[10m])) > 0 or sum by (%[1]s) (increase(mooring_instance_oom_kills_total[10m])) > 0", byInstance),
 			"A process of {{ $labels.instance }} or its pod was OOM-killed",
 			"In the last 10 minutes the kernel killed a process of the instance or its pod, because a memory "+
@@ -64,7 +65,7 @@ func resourceAlerts() []Rule {
 				"plan` suggests moves; otherwise move the pod to another node. If another program writes the cpuset, "+
 				"disable either that program or the placement."),
 		alert("DBMemoryRemote", warning, 30*time.Minute,
-			// Version 1 counts page cache, which a pin leaves where it is.
+			// cgroup v1 includes page cache in this ratio, and pinning does not migrate page cache.
 			fmt.Sprintf(`max by (%[1]s) (mooring_instance_numa_local_ratio) < 0.8 and on (%[1]s) mooring_instance_info{cgroup_version="2"}`, byInstance),
 			"Only {{ $value | humanizePercentage }} of the memory of {{ $labels.instance }} is on its NUMA node",
 			"For 30 minutes, more than 20% of the instance's memory has been on remote NUMA nodes, where access "+

@@ -5,14 +5,15 @@ import (
 	"time"
 )
 
-// who names an instance in an alert's text. Pods are named by namespace and pod in the id itself.
+// who identifies an instance in alert text. The instance ID already contains the namespace and the pod.
 const who = "{{ $labels.db_system_name }} {{ $labels.instance }}"
 
-// statementAlerts are on what clients of a database notice.
+// statementAlerts returns the alerts on symptoms that database clients notice.
 func statementAlerts() []Rule {
 	return []Rule{
 		alert("DBLatencyHigh", warning, 10*time.Minute,
-			// The week's median is recorded every five minutes, after which it would be stale.
+			// The weekly median is recorded only every five minutes, so last_over_time keeps it from
+			// going stale.
 			fmt.Sprintf("%s > 0.02 and %s > 4 * last_over_time(%s[20m]) and %s > 0.5", p99, p99, p99Week, rate1m),
 			who+" is slow: p99 is {{ $value | humanizeDuration }}",
 			"For 10 minutes, p99 statement latency has exceeded both 20 ms and four times its median of the last "+
@@ -38,8 +39,8 @@ func statementAlerts() []Rule {
 				"dump or backup, let it finish. Otherwise have its owner end it. `mooringctl explain "+
 				"{{ $labels.instance }}` shows what else is waiting."),
 		alert("DBNoTraffic", warning, 5*time.Minute,
-			// With nothing in flight the clients have stopped asking, as they do every evening; one
-			// alone may be the night's report. Health checks and probes need no lock, and go on.
+			// With no request in flight, the clients are idle, and a single request can be a nightly
+			// report. Throughput need not reach zero, because health checks and probes take no locks.
 			fmt.Sprintf("%[1]s < 2 and %[1]s < 0.05 * max_over_time(%[1]s[1h]) and on (%[2]s) db_server_requests_in_flight > 1 and max_over_time(%[1]s[1h]) > 1", rate1m, byInstance),
 			who+" has requests in flight but completes almost none",
 			"More than one request is in flight. For 5 minutes, throughput has been below 2 statements per "+
@@ -55,7 +56,8 @@ func statementAlerts() []Rule {
 				"connections. If the policy audits sessions, `mooringctl records --kind refused --follow` on the "+
 				"node shows the client address and user. Fix that client's credentials or block its address."),
 		alert("DBSlowQueryBurst", warning, 10*time.Minute,
-			// The rate of a day is too low by as much as the series is younger: by less than five after five hours.
+			// A series younger than a day underestimates the daily rate. After five hours, the error is
+			// less than the alert's factor of five.
 			fmt.Sprintf("%[1]s > 0.2 and %[1]s > 5 * %[2]s and sum by (%[3]s) (db_slow_queries_total offset 5h) >= 0",
 				rate("db_slow_queries_total", "", bySystem, "5m"), rate("db_slow_queries_total", "", bySystem, "1d"), bySystem),
 			who+" has {{ $value | humanize }} slow statements per second",
@@ -74,12 +76,12 @@ func statementAlerts() []Rule {
 	}
 }
 
-// burnRate alerts when the error budget of thirty days burns factor times as
-// fast as it may, by a long window (it matters) and a short one (it goes on).
+// burnRate returns an alert that fires when the 30-day error budget is consumed factor times too fast.
+// The long window shows that the problem is significant, and the short window that it continues.
 func burnRate(name, severity string, hold time.Duration, factor float64, slow int, long, short, gone string) Rule {
 	budget := fmt.Sprintf("%.4f", factor*(1-SLOObjective))
-	// On a quiet database a single slow statement is a large share, as is a dump by SELECT, which
-	// has one for each large table.
+	// Require a minimum number of slow statements. On a quiet database, one slow statement, or a dump
+	// with one SELECT for each large table, is a large fraction.
 	several := fmt.Sprintf("(1 - %s) * (%s) * 3600 > %d", sloRatio(long), countRate(operations, promptOnly, bySystem, long), slow)
 	return alert(name, severity, hold,
 		fmt.Sprintf("1 - %s > %s and 1 - %s > %s and %s", sloRatio(long), budget, sloRatio(short), budget, several),

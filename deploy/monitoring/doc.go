@@ -1,14 +1,12 @@
-// Package monitoring is the one source of what Mooring ships for Prometheus and
-// Grafana: recording rules, alerts and dashboards. Files renders all of it, and
-// `make generate` writes it out: the plain rule files and dashboards beside this
-// package, the PrometheusRule of components/monitoring, and the chart's copies.
+// Package monitoring defines Mooring's Prometheus recording rules and alerts, and its Grafana
+// dashboards. Files renders them. `make generate` writes the rule files and dashboards below this
+// directory, the PrometheusRule in components/monitoring, and the copies in the Helm chart.
 //
-// Every expression works on classic histograms and on native ones: where one form
-// is not stored its half of an "or" is empty. See sumRate, countRate and quantile.
+// Every expression supports classic and native histograms by joining both forms with "or". See sumRate,
+// countRate and quantile.
 //
-// A rule has its promtool cases in cases_test.go, a panel is run by
-// cmd/monitorcheck against a real agent, and every metric that either names must be
-// in docs/reference/metrics.md.
+// Each rule has promtool cases in cases_test.go, and the monitorcheck program runs each panel against a
+// real agent. Every metric that they use must be in docs/reference/metrics.md.
 //
 // `make monitoring-test` runs the cases, and `make monitoring` the panels.
 package monitoring

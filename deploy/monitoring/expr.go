@@ -5,16 +5,16 @@ import (
 	"strings"
 )
 
-// Labels that tell instances apart, everywhere. node is not the exporter's: the
-// scrape adds it. Without Kubernetes namespace, pod and container are empty, so
-// that the instance's id alone would join servers of different machines.
+// The labels that identify an instance. The scrape configuration adds node. It is needed outside
+// Kubernetes, where namespace, pod and container are empty and servers on different machines can have
+// the same ID.
 const (
 	byInstance = "node, namespace, pod, container, instance"
 	bySystem   = byInstance + ", db_system_name"
 	byDigest   = bySystem + ", digest"
-	// byAgent tells agents apart: instance is the address of the scrape here.
+	// byAgent identifies an agent. Here, instance is the scrape address.
 	byAgent = "node, instance"
-	// agentJob is the job that docs/monitoring.md says agents are to be scraped in.
+	// agentJob selects the agents' scrape job, as configured in docs/monitoring.md.
 	agentJob = `job="mooring-agent"`
 )
 
@@ -31,8 +31,8 @@ func rate(counter, selector, by, window string) string {
 	return fmt.Sprintf("sum by (%s) (rate(%s%s[%s]))", by, counter, braces(selector), window)
 }
 
-// sumRate is the summed rate of a histogram's sum, for instance seconds spent a
-// second: the average number of statements at work.
+// sumRate returns the summed rate of a histogram's sum. For statement durations, this is the average
+// number of statements in progress.
 func sumRate(histogram, selector, by, window string) string {
 	return either(
 		rate(histogram+"_sum", selector, by, window),
@@ -46,34 +46,32 @@ func countRate(histogram, selector, by, window string) string {
 		fmt.Sprintf("sum by (%s) (histogram_count(rate(%s%s[%s])))", by, histogram, braces(selector), window))
 }
 
-// quantile is that of a histogram with classic buckets, native ones or both. The
-// native ones come first: they are exact to 9 %. Without observations it has no
-// value: a NaN would spoil every quantile over time that it is part of.
+// quantile returns a quantile of a classic or native histogram. It prefers native buckets, which are
+// accurate to 9%. Without observations, it has no value, because NaN would corrupt quantile_over_time.
 func quantile(q, histogram, selector, by, window string) string {
 	return either(
 		fmt.Sprintf("histogram_quantile(%s, sum by (%s) (rate(%s%s[%s]))) >= 0", q, by, histogram, braces(selector), window),
 		fmt.Sprintf("histogram_quantile(%s, %s) >= 0", q, rate(histogram+"_bucket", selector, by+", le", window)))
 }
 
-// withinShare is the share of a histogram's observations up to bound, which is
-// one of its classic bounds.
+// withinShare returns the fraction of observations up to bound, which must be a classic bucket bound.
 func withinShare(bound, histogram, selector, by, window string) string {
 	return either(
 		fmt.Sprintf("%s / %s", rate(histogram+"_bucket", and(selector, fmt.Sprintf("le=%q", bound)), by, window), rate(histogram+"_count", selector, by, window)),
 		fmt.Sprintf("histogram_fraction(0, %s, sum by (%s) (rate(%s%s[%s])))", bound, by, histogram, braces(selector), window))
 }
 
-// share is a part of a whole; no whole gives no value rather than NaN.
+// share divides part by whole. If whole is zero, it has no value instead of NaN.
 func share(part, whole string) string {
 	return fmt.Sprintf("(%s) / ((%s) > 0)", part, whole)
 }
 
-// withBatched adds the calls that have no time of their own. Most digests lack that series.
+// withBatched adds the batched calls, which are not timed individually. Most digests lack that series.
 func withBatched(timed, batched string) string {
 	return fmt.Sprintf("((%s) + %s or (%[1]s))", timed, batched)
 }
 
-// either is the first form where it has a value and the second elsewhere.
+// either returns first for the series where it has a value, and otherwise second.
 func either(first, second string) string { return first + " or " + second }
 
 func braces(selector string) string {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Where the rendered files go, below deploy.
+// The paths of the rendered files, relative to deploy.
 const (
 	recordingPath  = "monitoring/rules/recording.yaml"
 	alertsPath     = "monitoring/rules/alerts.yaml"
@@ -16,7 +16,7 @@ const (
 	chartPath      = "helm/mooring/files"
 )
 
-// Files renders everything, by its path below deploy.
+// Files renders all rules and dashboards, keyed by their paths relative to deploy.
 func Files() (map[string][]byte, error) {
 	files := map[string][]byte{}
 	for p, groups := range map[string][]Group{recordingPath: recordings(), alertsPath: alerts(), chartPath + "/rules.yaml": Groups()} {

@@ -2,17 +2,18 @@ package monitoring
 
 // These types describe what a dashboard shows. render.go builds it with the Grafana Foundation SDK.
 
-// Dashboard is one page.
+// Dashboard is a Grafana dashboard.
 type Dashboard struct {
 	UID, Title, Description string
 	Variables               []Variable
 	Rows                    []Row
 }
 
-// Variable is asked of Prometheus; All lets several or all values be chosen.
+// Variable is a dashboard variable whose values come from Prometheus. All allows selecting several or
+// all values.
 type Variable struct {
 	Name, Label string
-	// Metric and By are the series and the label whose values it has.
+	// The variable takes the values of the label By in the series Metric.
 	Metric, By string
 	All        bool
 }
@@ -34,20 +35,20 @@ const (
 	Heat  Kind = "heatmap"
 )
 
-// Panel is one picture.
+// Panel is one visualization on a dashboard.
 type Panel struct {
 	Title, Description string
 	Kind               Kind
 	Unit               string
 	Queries            []Query
-	// Width is in the 24 columns of a page; Height is in its rows, 0 for 8.
+	// Width and Height are in grid units. A dashboard is 24 units wide, and Height defaults to 8.
 	Width, Height int
-	// Steps are limits from which the value has another colour.
+	// Steps are the color thresholds.
 	Steps []Step
-	// Top is the upper end of the axis, 0 for what the values need.
+	// Top is the maximum of the axis, or 0 for automatic scaling.
 	Top   float64
 	Stack bool
-	// Link is where a click on a value leads; the labels of the value are handed over.
+	// Link is the dashboard that opens when the user clicks a value. It receives the value's labels.
 	Link *Link
 	// Hide lists columns of a table that are not shown.
 	Hide []string
@@ -55,40 +56,40 @@ type Panel struct {
 	Unknown bool
 }
 
-// Query is one expression. In a table Legend is the column of its values.
+// Query is a PromQL expression. In a table, Legend is the column's title.
 type Query struct {
 	Expr, Legend string
-	// Unit is that of a table's column.
+	// Unit is the unit of a table column.
 	Unit string
-	// Steps colour a table's column.
+	// Steps are the color thresholds of a table column.
 	Steps []Step
 }
 
-// Step is a colour that begins at a value.
+// Step is a threshold: values of From or more get Color.
 type Step struct {
 	From  float64
 	Color string
 }
 
-// Link leads to another of our dashboards; Vars are variables there, each with
-// the label that fills it.
+// Link points to another Mooring dashboard. Vars maps that dashboard's variables to the labels that
+// provide their values.
 type Link struct {
 	Title, UID string
 	Vars       map[string]string
 }
 
-// bad makes steps for a value that is good while it is small.
+// bad returns thresholds for a value where lower is better.
 func bad(orange, red float64) []Step { return []Step{{orange, "orange"}, {red, "red"}} }
 
-// good makes steps for a value that is good while it is large.
+// good returns thresholds for a value where higher is better.
 func good(orange, green float64) []Step {
 	return []Step{{-1e18, "red"}, {orange, "orange"}, {green, "green"}}
 }
 
-// exactlyOne makes steps for what should be there once: two are worse than none.
+// exactlyOne returns thresholds for a count that should be 1. Zero is orange, and two or more is red.
 func exactlyOne() []Step { return []Step{{-1e18, "orange"}, {1, "green"}, {2, "red"}} }
 
-// The selectors of pages that show chosen instances, one cluster, and agents.
+// Selectors for the instances, agents and digests that the dashboard variables choose.
 const (
 	chosen       = `node=~"$node",namespace=~"$namespace",instance=~"$instance"`
 	chosenAgent  = `instance=~"$agent"`
@@ -127,9 +128,8 @@ func column(expr, name, unit string, steps ...Step) Query {
 	return Query{Expr: expr, Legend: name, Unit: unit, Steps: steps}
 }
 
-// Links between the pages. An instance's id begins with its namespace and a
-// recorded cluster's name does, so neither needs more. A label that no series has
-// must not be in a link: Grafana would hand over the placeholder itself.
+// Links between dashboards. Instance IDs and recorded cluster names include the namespace, so the links
+// omit it. Use only labels that the series has: otherwise Grafana passes the unexpanded placeholder.
 func toCluster() Link { return Link{"Cluster", uidCluster, map[string]string{"cluster": "cluster"}} }
 func toInstance() Link {
 	return Link{"Instance", uidInstance, map[string]string{"instance": "instance"}}
@@ -139,7 +139,7 @@ func toDigest() Link {
 }
 func toAgent() Link { return Link{"Agent", uidAgents, map[string]string{"agent": "instance"}} }
 
-// The uids are in bookmarks and links of users: they never change.
+// These UIDs must never change, because users' bookmarks and links contain them.
 const (
 	uidFleet    = "mooring-fleet"
 	uidCluster  = "mooring-cluster"
@@ -148,12 +148,12 @@ const (
 	uidAgents   = "mooring-agents"
 )
 
-// Dashboards are all pages, from the whole to the parts.
+// Dashboards returns all dashboards, from the overview to the details.
 func Dashboards() []Dashboard {
 	return []Dashboard{fleetPage(), clusterPage(), instancePage(), digestPage(), agentsPage()}
 }
 
-// place are the variables that narrow the choice of instances.
+// place returns the node and namespace variables, which filter the instances.
 func place() []Variable {
 	return []Variable{
 		{Name: "node", Label: "Node", Metric: "mooring_instance_info", By: "node", All: true},

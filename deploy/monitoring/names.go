@@ -14,9 +14,8 @@ var (
 	number    = regexp.MustCompile(`\b[0-9][0-9.]*(e-?[0-9]+)?\b`)
 )
 
-// Names are the metrics that an expression of ours names, in order: the words that are
-// neither functions, keywords, labels nor text. It is no parser; promtool has checked
-// the syntax.
+// Names returns the metric names in one of this package's expressions, in order. It only strips
+// functions, keywords, labels and strings, and relies on promtool to check the syntax.
 func Names(expr string) []string {
 	for _, re := range []*regexp.Regexp{quoted, bracketed, grouping, earlier, number} {
 		expr = re.ReplaceAllString(expr, " ")

@@ -2,8 +2,7 @@ package monitoring
 
 import "fmt"
 
-// agentsPage is Mooring itself: can what the other pages show be believed, and
-// what does it cost?
+// agentsPage shows the agents' health and overhead, and whether their data is complete.
 func agentsPage() Dashboard {
 	each := func(metric string) string { return metric + braces(chosenAgent) }
 	name := "{{node}} {{instance}}"

@@ -1,7 +1,6 @@
 package monitoring
 
-// clusterPage is the members of a cluster beside one another: who is primary, who
-// lags, who is slower than the others?
+// clusterPage compares the roles, replication lag and latency of a cluster's members.
 func clusterPage() Dashboard {
 	probes := "Requires active probes (spec.probe in the DatabasePolicy)."
 	each := func(metric string) Query { return q(members(metric), "{{instance}}") }

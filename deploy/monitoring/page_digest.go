@@ -2,7 +2,7 @@ package monitoring
 
 import "fmt"
 
-// digestPage is one kind of statement, or several beside one another.
+// digestPage shows one statement digest, or compares several.
 func digestPage() Dashboard {
 	const byOne = "node, instance, digest"
 	name := "{{digest}} {{instance}}"
@@ -46,7 +46,7 @@ func digestPage() Dashboard {
 	}
 }
 
-// The totals of tables are those of the last hour.
+// hour is the window for the totals in tables.
 const hour = "1h"
 
 func increase(counter, selector, by string) string {

@@ -2,12 +2,12 @@ package monitoring
 
 import "fmt"
 
-// inFleet limits an expression by the fleet's variables, which the series carry.
+// inFleet selects series by the fleet dashboard's node and namespace variables.
 const inFleet = `node=~"$node",namespace=~"$namespace"`
 
 func top(n int, expr string) string { return fmt.Sprintf("topk(%d, %s)", n, expr) }
 
-// fleetPage is all databases at once: which cluster or instance needs a look?
+// fleetPage gives an overview of all databases, to find those that need attention.
 func fleetPage() Dashboard {
 	in := func(metric string) string { return metric + braces(inFleet) }
 	byCluster := func(how, expr string) string {
@@ -59,15 +59,15 @@ func fleetPage() Dashboard {
 	}
 }
 
-// errorShareOf is the share of errors of everything that a selector takes.
+// errorShareOf returns the combined error ratio of all selected instances.
 func errorShareOf(selector string) string {
 	all := sum(countRate(operations, selector, bySystem, window))
 	failed := sum(countRate(operations, and(selector, `error_type="error"`), bySystem, window))
 	return share(failed+" or vector(0)", all)
 }
 
-// plain keeps of a series what a table of instances shows: columns are joined by
-// equal labels, and the names of recorded series differ.
+// plain keeps only the labels that a table of instances shows. Grafana joins columns by equal labels, so
+// the metric names must be dropped.
 func plain(expr string) string {
 	return "max by (node, instance, db_system_name) (" + expr + ")"
 }

@@ -2,7 +2,7 @@ package monitoring
 
 import "fmt"
 
-// instancePage is one database server, from its statements to its disk.
+// instancePage shows the statements and resources of one database server.
 func instancePage() Dashboard {
 	return Dashboard{
 		UID: uidInstance, Title: "Mooring / Instance", Description: "One database server, from its statements to its disk.",
@@ -66,7 +66,7 @@ func latencyRow() Row {
 	}}
 }
 
-// waitRow tells a slow server from a slow network or client.
+// waitRow helps to distinguish a slow server from a slow network or client.
 func waitRow() Row {
 	byOperation := byInstance + ", db_operation_name"
 	return Row{"Server time and client wait", []Panel{
@@ -89,7 +89,7 @@ func waitRow() Row {
 func digestRow() Row {
 	const byOne = "node, instance, digest"
 	text := fmt.Sprintf("max by (%s, query) (db_query_digest_info{%s})", byOne, chosen)
-	// What has no text (other, unsampled, tls, none) may be the heaviest of all.
+	// Keep the digests without a text (other, unsampled, tls, none), which can have the highest load.
 	withText := func(expr string) string {
 		return fmt.Sprintf("(%[1]s) * on (%[2]s) group_left (query) (%[3]s) or on (%[2]s) (%[1]s)", expr, byOne, text)
 	}

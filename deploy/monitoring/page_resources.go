@@ -7,7 +7,7 @@ const (
 	blockHistogram = "mooring_instance_block_io_duration_seconds"
 )
 
-// resourceRows are what an instance has of its node, and what its node has left.
+// resourceRows shows the resource usage of an instance and its node.
 func resourceRows() []Row {
 	return []Row{cpuRow(), memoryRow(), diskRow(), networkRow(), probeRow(), mooringRow(), nodeRow()}
 }
@@ -79,7 +79,7 @@ func networkRow() Row {
 	}}
 }
 
-// nodeRow is the node that the instance runs on, by the agent's own figures.
+// nodeRow shows the instance's node, using the agent's own node metrics.
 func nodeRow() Row {
 	own := func(expr string) string {
 		return fmt.Sprintf("(%s) and on (node) mooring_instance_info{%s}", expr, chosen)
@@ -108,7 +108,7 @@ func nodeRow() Row {
 	}}
 }
 
-// probeRow is what active probes say; see the cluster's page for the members together.
+// probeRow shows the results of active probes. The cluster dashboard compares them across members.
 func probeRow() Row {
 	return Row{"Role and replication (active probes)", []Panel{
 		lines("Availability", "short", 6, q(one("db_up"), "up"), q(one("db_read_only"), "read only"), q(one(primary), "primary")).upTo(1).about("Requires active probes (spec.probe in the DatabasePolicy)."),
@@ -118,7 +118,7 @@ func probeRow() Row {
 	}}
 }
 
-// mooringRow is what Mooring does to the instance.
+// mooringRow shows the instance's probe coverage, placement and injected faults.
 func mooringRow() Row {
 	return Row{"Mooring", []Panel{
 		lines("Coverage", "percentunit", 6, q(one(coverage), "coverage")).upTo(1).about("Fraction of the instance's socket bytes seen by the probe."),

@@ -2,19 +2,20 @@ package monitoring
 
 import "fmt"
 
-// The service level that the burn-rate alerts guard: this share of statements
-// ends within this time. The bound is one of the histogram's classic ones.
+// The SLO of the burn-rate alerts: the fraction SLOObjective of statements completes within SLOBound
+// seconds. SLOBound must be a classic bucket bound.
 const (
 	SLOBound     = "0.1"
 	SLOObjective = 0.999
 )
 
-// statementsOnly leaves logins out, which take the client's own turns and a directory's as well.
+// statementsOnly excludes logins, whose duration includes waiting for the client and for directory
+// services.
 const statementsOnly = `db_operation_name!="auth"`
 
-// promptOnly leaves out as well what lasts as long as there is data: dumps and loads, changes of
-// tables, maintenance, and cursors that go on as their clients do. With them a quiet database would be
-// slow whenever its backup runs.
+// promptOnly also excludes operations whose duration depends on the data size or the client: dumps,
+// loads, DDL, maintenance and cursor fetches. Otherwise a quiet database would appear slow during every
+// backup.
 const promptOnly = `db_operation_name!~"auth|copy|ddl|admin|fetch"`
 
 // Names of recorded series that alerts and panels use.
@@ -38,12 +39,12 @@ const (
 	overheadCores = "node:db_probe_overhead_cores:rate5m"
 )
 
-// sloWindows are those of the two burn-rate alerts.
+// sloWindows returns the windows that the two burn-rate alerts use.
 func sloWindows() []string { return []string{"5m", "30m", "1h", "6h"} }
 
 func sloRatio(window string) string { return "db:slo_latency_good:ratio_rate" + window }
 
-// recordings are in the order of their dependence.
+// recordings returns the recording rules in dependency order.
 func recordings() []Group {
 	slo := Group{Name: "mooring-recording-slo", Interval: "1m"}
 	for _, w := range sloWindows() {
@@ -65,31 +66,31 @@ func recordings() []Group {
 		{Name: "mooring-recording-resources", Rules: []Rule{
 			record(fsyncP99, quantile("0.99", fsyncHistogram, "", byInstance, "5m")),
 			record(blockP99, quantile("0.99", blockHistogram, "", byInstance+", operation", "5m")),
-			// Of now: the ratio since the instance was found takes days to tell a change.
+			// Use recent rates, because the cumulative ratio can take days to show a change.
 			record(coverage, fmt.Sprintf("%s / (%s > 0)",
 				rate("db_probe_seen_bytes_total", "", byInstance, "5m"),
 				rate("db_probe_socket_bytes_total", "", byInstance, "5m"))),
-			// The agent's own CPU time has the scrape's instance label. Run time of programs
-			// is counted only while the kernel's BPF statistics are on.
+			// The agent's CPU time has the scrape address as its instance label. BPF run time exists
+			// only if the kernel's BPF statistics are enabled.
 			record(overheadCores, fmt.Sprintf("%[1]s + (%[2]s or 0 * %[1]s)",
 				rate("process_cpu_seconds_total", agentJob, byAgent, "5m"),
 				rate("db_probe_program_run_seconds_total", "", byAgent, "5m"))),
 		}},
 		{Name: "mooring-recording-replication", Rules: []Rule{
-			// A role that goes leaves its series behind as a gap, in which nothing changes.
+			// Record 0 for other roles, because changes() does not count a series that disappears.
 			record(primary, fmt.Sprintf(`max by (%[1]s) (db_role{role="primary"}) or 0 * max by (%[1]s) (db_role)`, byInstance)),
 			record(primaries, fmt.Sprintf(`count by (cluster) (%s{cluster!~"(.*/)?-"} and on (%s) (%s == 1))`, clusterInfo, byInstance, primary)),
 		}},
 		slo,
-		// A week is read for each series: seldom.
+		// This rule reads a week of data for each series, so it runs less often.
 		{Name: "mooring-recording-week", Interval: "5m", Rules: []Rule{
 			record(p99Week, fmt.Sprintf("quantile_over_time(0.5, %s[1w])", p99)),
 		}},
 	}
 }
 
-// errorShare is the share of operations that ended with an error: 0 where none
-// did, no value where nothing ran.
+// errorShare returns the fraction of operations that failed. It is 0 without errors, and absent without
+// operations.
 func errorShare(by, window string) string {
 	all := countRate(operations, statementsOnly, by, window)
 	failed := countRate(operations, and(statementsOnly, `error_type="error"`), by, window)

@@ -17,7 +17,7 @@ import (
 	"github.com/grafana/grafana-foundation-sdk/go/timeseries"
 )
 
-// schemaVersion is that of Grafana 9.0; later ones migrate it when they load it.
+// schemaVersion is the dashboard schema of Grafana 9.0. Later versions migrate it on load.
 const schemaVersion = 36
 
 // JSON renders the page for import and for Grafana's sidecar.
@@ -42,7 +42,8 @@ func (d Dashboard) JSON() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("build dashboard %s: %w", d.UID, err)
 	}
-	// The builders have no setters for the first two, and would move the links into a menu.
+	// Set these fields directly: the builders have no setters for SchemaVersion and Refresh, and would
+	// move the links into a menu.
 	page.SchemaVersion, page.Links = schemaVersion, d.navigation()
 	page.Templating.List[0].Refresh = new(dashboard.VariableRefreshOnDashboardLoad)
 	text, err := json.MarshalIndent(page, "", " ")

@@ -17,20 +17,20 @@ type Rule struct {
 	Annotations map[string]string `json:"annotations,omitempty"`
 }
 
-// Group is a list of rules that are evaluated in turn, at one moment.
+// Group is a list of rules that Prometheus evaluates in order, with the same timestamp.
 type Group struct {
 	Name     string `json:"name"`
 	Interval string `json:"interval,omitempty"`
 	Rules    []Rule `json:"rules"`
 }
 
-// Severities: page somebody now, or look at it today.
+// A critical alert should page the on-call engineer. A warning needs attention the same day.
 const (
 	critical = "critical"
 	warning  = "warning"
 )
 
-// alert makes an alert. The runbook line names the next step.
+// alert returns an alerting rule. runbook describes what to do next.
 func alert(name, severity string, hold time.Duration, expr, summary, description, runbook string) Rule {
 	r := Rule{
 		Alert: name, Expr: expr, Labels: map[string]string{"severity": severity},
@@ -44,10 +44,10 @@ func alert(name, severity string, hold time.Duration, expr, summary, description
 
 func record(name, expr string) Rule { return Rule{Record: name, Expr: expr} }
 
-// Groups is every rule: first what is recorded, then the alerts.
+// Groups returns all recording rules, followed by all alerts.
 func Groups() []Group { return append(recordings(), alerts()...) }
 
-// alerts are those on databases, resources, active probes and on Mooring itself.
+// alerts returns all groups of alerts.
 func alerts() []Group {
 	return []Group{
 		{Name: "mooring-statements", Rules: statementAlerts()},
@@ -68,7 +68,7 @@ func ruleFile(groups []Group) ([]byte, error) {
 	return b, nil
 }
 
-// ruleObject renders all groups as the object of the Prometheus operator.
+// ruleObject renders all groups as a PrometheusRule for the Prometheus Operator.
 func ruleObject() ([]byte, error) {
 	b, err := yaml.Marshal(map[string]any{
 		"apiVersion": "monitoring.coreos.com/v1",

@@ -4,7 +4,8 @@ import "fmt"
 
 const (
 	unreadRequests = "db_server_unread_requests_total"
-	// unreadLimit is state.UnreadLimit: from this share of unread requests, panels show no error ratio.
+	// unreadLimit must equal state.UnreadLimit. Panels show no error ratio if at least this fraction of
+	// requests is unread.
 	unreadLimit = 0.01
 	// recorded is the window of the recorded error ratio.
 	recorded = "5m"
