@@ -24,18 +24,18 @@ import (
 //go:generate go tool bpf2go -target amd64,arm64 -type clock_rule clockfault clockfault.bpf.c -- -O2 -g -Wall -Wextra -Werror -Wpadded -Iheaders -idirafter /usr/include/x86_64-linux-gnu -idirafter /usr/include/aarch64-linux-gnu
 
 const (
-	// programPatience is the timeout for reading a server's executable.
-	programPatience = 2 * time.Second
-	// mostSkewed is the maximum number of server processes when a clock fault starts. Twice as many are
+	// executableTimeout is the timeout for reading a server's executable.
+	executableTimeout = 2 * time.Second
+	// maxSkewedProcesses is the maximum number of server processes when a clock fault starts. Twice as many are
 	// allowed during the fault. Each time a process gains or loses a probe, the kernel scans all of them
 	// and blocks every fork on the node (register_for_each_vma in kernel/events/uprobes.c).
-	mostSkewed = 250
+	maxSkewedProcesses = 250
 )
 
-// untilTimeOfDay lists the functions that wait until an absolute wall-clock time. The server would
+// absoluteWaitFunctions lists the functions that wait until an absolute wall-clock time. The server would
 // compute that time from the skewed clock while the kernel uses the real one. The wait would then be
 // longer by the offset, or end immediately.
-var untilTimeOfDay = []string{
+var absoluteWaitFunctions = []string{
 	"pthread_cond_timedwait", "pthread_mutex_timedlock", "pthread_rwlock_timedrdlock", "pthread_rwlock_timedwrlock",
 	"pthread_timedjoin_np", "sem_timedwait", "cnd_timedwait", "mtx_timedlock", "mq_timedreceive", "mq_timedsend",
 }
@@ -51,9 +51,9 @@ var untilTimeOfDay = []string{
 // definitions stay in tracefs. A leftover definition affects no process, but keeps the executable's file
 // system in kernel memory. Any process can delete it with Remove.
 type ClockFaults struct {
-	proc  procfs
-	files peek.Files
-	tried atomic.Bool // the self-test has passed
+	proc       procfs
+	files      peek.Files
+	selfTested atomic.Bool // the self-test has passed
 
 	mu    sync.Mutex // held during map access, but not while probes attach or detach
 	skews map[string]*skew
@@ -87,40 +87,40 @@ func (f *ClockFaults) Check(r change.ClockRule) error {
 // Try skews a test function of this process, unless that has succeeded before. The kernel logs a
 // warning, so call it only before such a fault starts.
 func (f *ClockFaults) Try() error {
-	if f.tried.Load() {
+	if f.selfTested.Load() {
 		return nil
 	}
-	if err := tryClock(); err != nil {
+	if err := clockSelfTest(); err != nil {
 		return fmt.Errorf("clock skew self-test: %w", err)
 	}
-	f.tried.Store(true)
+	f.selfTested.Store(true)
 	return nil
 }
 
 // Crowded returns an error if the server now has so many processes that the fault must end.
 func (f *ClockFaults) Crowded(r change.ClockRule) error {
 	children, _ := f.proc.children(r.PID) // empty if the server has exited
-	return few(children, 2*mostSkewed)
+	return checkProcessCount(children, 2*maxSkewedProcesses)
 }
 
-func few(children []int, most int) error {
-	if len(children) >= most {
-		return fmt.Errorf("the server has %d processes, and probing more than %d would stall the whole node: retry when it has fewer connections", 1+len(children), most)
+func checkProcessCount(children []int, limit int) error {
+	if len(children) >= limit {
+		return fmt.Errorf("the server has %d processes, and probing more than %d would stall the whole node: retry when it has fewer connections", 1+len(children), limit)
 	}
 	return nil
 }
 
 // stub opens a server's executable and locates its PLT stub for gettimeofday.
-func (f *ClockFaults) stub(r change.ClockRule) (*probePlace, error) {
-	if err := errors.Join(f.runs(r), f.proc.returnsSafely(r.PID)); err != nil {
+func (f *ClockFaults) stub(r change.ClockRule) (*probeLocation, error) {
+	if err := errors.Join(f.checkRunning(r), f.proc.checkUretprobeSafe(r.PID)); err != nil {
 		return nil, err
 	}
 	children, err := f.proc.children(r.PID)
-	if err := errors.Join(err, few(children, mostSkewed)); err != nil {
+	if err := errors.Join(err, checkProcessCount(children, maxSkewedProcesses)); err != nil {
 		return nil, err
 	}
 	exe := f.proc.path(r.PID, "exe")
-	return peek.Await(&f.files, programPatience, "open "+exe, func() (*probePlace, error) {
+	return peek.Await(&f.files, executableTimeout, "open "+exe, func() (*probeLocation, error) {
 		file, err := openCode(exe)
 		if err != nil {
 			return nil, fmt.Errorf("open the server's program: %w", err)
@@ -129,7 +129,7 @@ func (f *ClockFaults) stub(r change.ClockRule) (*probePlace, error) {
 		if err != nil {
 			return nil, errors.Join(err, file.Close())
 		}
-		return &probePlace{file, offset}, nil
+		return &probeLocation{file, offset}, nil
 	})
 }
 
@@ -140,7 +140,7 @@ func timeStub(program io.ReaderAt) (uint64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("read the server's program: %w", err)
 	}
-	for _, name := range untilTimeOfDay {
+	for _, name := range absoluteWaitFunctions {
 		if image.imported(name) != 0 {
 			return 0, fmt.Errorf("the server waits for absolute times (%s), as Redis with built-in jemalloc does: "+
 				"with a skewed clock, its threads would sleep past the end of the fault, or not at all", name)
@@ -158,8 +158,8 @@ func timeStub(program io.ReaderAt) (uint64, error) {
 	return offset, nil
 }
 
-// runs checks that the rule's process is still running and its PID has not been reused.
-func (f *ClockFaults) runs(r change.ClockRule) error {
+// checkRunning checks that the rule's process is still running and its PID has not been reused.
+func (f *ClockFaults) checkRunning(r change.ClockRule) error {
 	started, err := proc.Started(f.proc.root, r.PID)
 	if err == nil && started != r.Started {
 		err = proc.ErrEnded
@@ -182,7 +182,7 @@ func (f *ClockFaults) Set(r change.ClockRule) error {
 	return f.set(skewName(r), r, at)
 }
 
-func (f *ClockFaults) set(name string, r change.ClockRule, at *probePlace) error {
+func (f *ClockFaults) set(name string, r change.ClockRule, at *probeLocation) error {
 	spec, err := loadClockfault()
 	if err != nil {
 		return err
@@ -191,7 +191,7 @@ func (f *ClockFaults) set(name string, r change.ClockRule, at *probePlace) error
 	if err != nil {
 		return err
 	}
-	if err := f.spread(s.probes, r); err != nil {
+	if err := f.attachToProcesses(s.probes, r); err != nil {
 		return errors.Join(err, s.close())
 	}
 	f.mu.Lock()
@@ -208,7 +208,7 @@ func (f *ClockFaults) set(name string, r change.ClockRule, at *probePlace) error
 }
 
 // newSkew loads the programs and defines their probes without attaching them to a process.
-func newSkew(spec *ebpf.CollectionSpec, name string, r change.ClockRule, at *probePlace) (*skew, error) {
+func newSkew(spec *ebpf.CollectionSpec, name string, r change.ClockRule, at *probeLocation) (*skew, error) {
 	if err := rlimit.RemoveMemlock(); err != nil {
 		return nil, fmt.Errorf("raise memlock limit: %w", err)
 	}
@@ -217,23 +217,23 @@ func newSkew(spec *ebpf.CollectionSpec, name string, r change.ClockRule, at *pro
 		return nil, fmt.Errorf("load the BPF programs for clock skew: %w", err)
 	}
 	var err error
-	if s.probes, err = describeProbes(name, at, s.objects.OnClockCall, s.objects.OnClockReturn); err != nil {
+	if s.probes, err = defineProbes(name, at, s.objects.OnClockCall, s.objects.OnClockReturn); err != nil {
 		return nil, errors.Join(err, s.objects.Close())
 	}
 	return s, nil
 }
 
-// spread attaches the probes to a server's main process and then to its existing children. It lists the
+// attachToProcesses attaches the probes to a server's main process and then to its existing children. It lists the
 // children repeatedly, because a list can be incomplete while processes start and exit, and because an
 // unrelated process can reuse a PID.
-func (f *ClockFaults) spread(p *inheritedProbes, r change.ClockRule) error {
-	if err := errors.Join(p.set(r.PID), f.runs(r)); err != nil {
+func (f *ClockFaults) attachToProcesses(p *inheritedProbes, r change.ClockRule) error {
+	if err := errors.Join(p.set(r.PID), f.checkRunning(r)); err != nil {
 		return err
 	}
 	const rounds = 2
 	for round := 0; ; round++ {
 		children, err := f.proc.children(r.PID)
-		if err := errors.Join(err, few(children, mostSkewed)); err != nil {
+		if err := errors.Join(err, checkProcessCount(children, maxSkewedProcesses)); err != nil {
 			return err
 		}
 		if err := p.keep(func(pid int) bool {
@@ -313,14 +313,14 @@ func (f *ClockFaults) remove(name string) error {
 	delete(f.skews, name)
 	f.mu.Unlock()
 	if s == nil {
-		return forgetProbes(name)
+		return deleteProbes(name)
 	}
 	return errors.Join(err, s.close())
 }
 
 // Remains lists the probes that are still defined in tracefs for the rule's server.
 func (f *ClockFaults) Remains(r change.ClockRule) ([]string, error) {
-	all, err := describedProbes()
+	all, err := definedProbes()
 	mine := probeNames(skewName(r))
 	return slices.DeleteFunc(all, func(name string) bool { return !slices.Contains(mine[:], name) }), err
 }

@@ -15,9 +15,9 @@ import (
 // Limits on the ELF tables that are read. For comparison, OpenSSL's libssl has 30 sections and 1,000
 // symbols with 20 KiB of names.
 const (
-	mostHeaders = 1 << 10
-	mostSymbols = 1 << 16
-	mostNames   = 4 << 20
+	maxELFHeaders   = 1 << 10
+	maxELFSymbols   = 1 << 16
+	maxELFNameBytes = 4 << 20
 )
 
 // image is a program or a shared library, as the dynamic linker sees it.
@@ -42,11 +42,11 @@ func readImage(file io.ReaderAt) (*image, error) {
 	if string(h.Ident[:elf.EI_VERSION]) != elf.ELFMAG+string([]byte{byte(elf.ELFCLASS64), byte(elf.ELFDATA2LSB)}) {
 		return nil, errors.New("not a 64-bit library")
 	}
-	sections, err := table[elf.Section64](file, h.Shoff, uint64(h.Shnum), mostHeaders)
+	sections, err := table[elf.Section64](file, h.Shoff, uint64(h.Shnum), maxELFHeaders)
 	if err != nil {
 		return nil, fmt.Errorf("read its sections: %w", err)
 	}
-	segments, err := table[elf.Prog64](file, h.Phoff, uint64(h.Phnum), mostHeaders)
+	segments, err := table[elf.Prog64](file, h.Phoff, uint64(h.Phnum), maxELFHeaders)
 	if err != nil {
 		return nil, fmt.Errorf("read its segments: %w", err)
 	}
@@ -54,12 +54,12 @@ func readImage(file io.ReaderAt) (*image, error) {
 	if i < 0 || int(sections[i].Link) >= len(sections) {
 		return nil, errors.New("the library exports no symbols")
 	}
-	symbols, err := table[elf.Sym64](file, sections[i].Off, sections[i].Size/elf.Sym64Size, mostSymbols)
+	symbols, err := table[elf.Sym64](file, sections[i].Off, sections[i].Size/elf.Sym64Size, maxELFSymbols)
 	if err != nil {
 		return nil, fmt.Errorf("read its symbols: %w", err)
 	}
 	text := sections[sections[i].Link]
-	names, err := table[byte](file, text.Off, text.Size, mostNames)
+	names, err := table[byte](file, text.Off, text.Size, maxELFNameBytes)
 	if err != nil {
 		return nil, fmt.Errorf("read the symbol names: %w", err)
 	}
@@ -102,8 +102,8 @@ func nameAt(names []byte, at uint32) string {
 }
 
 // table reads n entries at a file offset. It fails if n exceeds the limit.
-func table[T any](file io.ReaderAt, at, n, most uint64) ([]T, error) {
-	if n > most || at > math.MaxInt64 {
+func table[T any](file io.ReaderAt, at, n, limit uint64) ([]T, error) {
+	if n > limit || at > math.MaxInt64 {
 		return nil, fmt.Errorf("implausible table of %d entries at %#x", n, at)
 	}
 	entries := make([]T, n)

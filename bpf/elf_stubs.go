@@ -12,8 +12,8 @@ import (
 // Limits on what is read from an executable. For comparison, PostgreSQL has 11,000 relocations and 8 KiB
 // of PLT stubs.
 const (
-	mostRelocations = 1 << 18
-	mostStubs       = 1 << 20
+	maxELFRelocations = 1 << 18
+	maxPLTBytes       = 1 << 20
 )
 
 // imported returns the index of an imported symbol, or 0 if there is none with that name.
@@ -46,7 +46,7 @@ func (m *image) stub(function string) (uint64, error) {
 		return 0, errors.New("the program is for another architecture, or has no section names")
 	}
 	text := m.sections[m.head.Shstrndx]
-	names, err := table[byte](m.file, text.Off, text.Size, mostNames)
+	names, err := table[byte](m.file, text.Off, text.Size, maxELFNameBytes)
 	if err != nil {
 		return 0, fmt.Errorf("read the section names: %w", err)
 	}
@@ -56,7 +56,7 @@ func (m *image) stub(function string) (uint64, error) {
 			continue
 		}
 		s := m.sections[i]
-		code, err := table[byte](m.file, s.Off, s.Size, mostStubs)
+		code, err := table[byte](m.file, s.Off, s.Size, maxPLTBytes)
 		if err != nil {
 			return 0, fmt.Errorf("read its stubs: %w", err)
 		}
@@ -73,7 +73,7 @@ func (m *image) stub(function string) (uint64, error) {
 // slots returns the addresses at which the dynamic linker stores a symbol's address.
 func (m *image) slots(symbol int) ([]uint64, error) {
 	var slots []uint64
-	left := uint64(mostRelocations)
+	left := uint64(maxELFRelocations)
 	for _, s := range m.sections {
 		if elf.SectionType(s.Type) != elf.SHT_RELA || elf.SectionFlag(s.Flags)&elf.SHF_ALLOC == 0 {
 			continue

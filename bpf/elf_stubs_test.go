@@ -60,10 +60,10 @@ func TestAServerWithTooManyProcessesKeepsItsClock(t *testing.T) {
 		require.NoError(t, os.WriteFile(root+"/7/task/7/children", []byte(strings.Repeat("8 ", n-1)), 0o644))
 	}
 	f, r := NewClockFaults(root), change.ClockRule{PID: 7, Started: 5}
-	has(mostSkewed + 1)
+	has(maxSkewedProcesses + 1)
 	require.ErrorContains(t, f.Check(r), "the server has 251 processes")
 	require.NoError(t, f.Crowded(r))
-	has(2*mostSkewed + 1)
+	has(2*maxSkewedProcesses + 1)
 	require.ErrorContains(t, f.Crowded(r), "the server has 501 processes")
 }
 
@@ -81,7 +81,7 @@ func TestKernelsThatKillAFilteredProcessAtAReturnAreKnown(t *testing.T) {
 		"5.10.0-32-amd64": false, "6.10.14": false, "6.11.0-19-generic": true, "6.12.13": true, "6.12.14": false,
 		"6.12.95+deb12-amd64": false, "6.13-rc1": true, "6.13.3": false, "6.14.0": false,
 	} {
-		require.Equal(t, kills, filtersReturns("amd64", release), release)
-		require.False(t, filtersReturns("arm64", release))
+		require.Equal(t, kills, seccompBlocksUretprobes("amd64", release), release)
+		require.False(t, seccompBlocksUretprobes("arm64", release))
 	}
 }

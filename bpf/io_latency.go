@@ -72,7 +72,7 @@ func OpenIOLatency(dir string) (*IOLatency, error) {
 	}
 	t := &IOLatency{watched: map[uint64]IOWatch{}}
 	t.block, t.fsync = t.load()
-	block, fsync := halves()
+	block, fsync := ioProgramNames()
 	if t.block == nil {
 		t.block = t.attach(block...)
 	}
@@ -108,8 +108,8 @@ func (t *IOLatency) FsyncMode() Mode {
 	return ModeTracepoint
 }
 
-// halves returns the names of the block programs and of the fsync programs.
-func halves() (block, fsync []string) {
+// ioProgramNames returns the names of the block programs and of the fsync programs.
+func ioProgramNames() (block, fsync []string) {
 	return []string{"on_rq_issue", "on_rq_complete"}, []string{"on_sync", "on_synced", "on_datasync", "on_datasynced", "on_io_fork", "on_io_exit"}
 }
 
@@ -137,7 +137,7 @@ func (t *IOLatency) load() (block, fsync error) {
 		t.syncs = t.coll
 		return nil
 	}
-	blockPrograms, fsyncPrograms := halves()
+	blockPrograms, fsyncPrograms := ioProgramNames()
 	first, block := queueFirst()
 	if block == nil {
 		block = spec.Variables["queue_first"].Set(first)
@@ -298,7 +298,7 @@ func (t *IOLatency) Lost() (map[string]uint64, error) {
 			if name == "" {
 				continue
 			}
-			n, err := counted(coll, uint32(number))
+			n, err := readIOCounter(coll, uint32(number))
 			if err != nil {
 				return nil, fmt.Errorf("read losses %s: %w", name, err)
 			}
@@ -308,7 +308,7 @@ func (t *IOLatency) Lost() (map[string]uint64, error) {
 	return lost, nil
 }
 
-func counted(coll *ebpf.Collection, number uint32) (uint64, error) {
+func readIOCounter(coll *ebpf.Collection, number uint32) (uint64, error) {
 	var perCPU []uint64
 	if err := coll.Maps["io_counts"].Lookup(number, &perCPU); err != nil {
 		return 0, err
@@ -373,7 +373,7 @@ func (t *IOLatency) verifyFsync() error {
 
 // verifyBlock writes a file in dir and checks that the programs see a block request.
 func (t *IOLatency) verifyBlock(dir string) error {
-	before, err := counted(t.coll, 0)
+	before, err := readIOCounter(t.coll, 0)
 	if err != nil {
 		return fmt.Errorf("verify: %w", err)
 	}
@@ -392,7 +392,7 @@ func (t *IOLatency) verifyBlock(dir string) error {
 	if err := f.Sync(); err != nil {
 		return fmt.Errorf("verify: sync a file in %q: %w", dir, err)
 	}
-	after, err := counted(t.coll, 0)
+	after, err := readIOCounter(t.coll, 0)
 	if err != nil {
 		return fmt.Errorf("verify: %w", err)
 	}

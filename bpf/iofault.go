@@ -60,11 +60,11 @@ type IOFaults struct {
 	links   map[string]link.Link // by program; none while no rule is set
 
 	mu    sync.Mutex
-	rules map[string]ioHeld
+	rules map[string]activeIORule
 }
 
-// ioHeld is an active rule with its map key.
-type ioHeld struct {
+// activeIORule is an active rule with its map key.
+type activeIORule struct {
 	key  iofaultIoKey
 	rule change.IORule
 }
@@ -136,7 +136,7 @@ func (f *IOFaults) Set(uid string, r change.IORule) error {
 	} else if r.Deadline <= now {
 		err = fmt.Errorf("file fault %q: the deadline has passed (%v ago)", uid, (now - r.Deadline).Round(time.Millisecond))
 	} else {
-		err = f.arm(uid, ioHeld{key, r}, val)
+		err = f.arm(uid, activeIORule{key, r}, val)
 	}
 	if err != nil {
 		return errors.Join(err, f.drop(uid, key))
@@ -199,7 +199,7 @@ func (f *IOFaults) Close() error {
 	return errors.Join(f.detach(f.unused()), f.maps.Close())
 }
 
-func (f *IOFaults) arm(uid string, h ioHeld, val iofaultIoRule) error {
+func (f *IOFaults) arm(uid string, h activeIORule, val iofaultIoRule) error {
 	if err := f.renew(Lease); err != nil {
 		return err
 	}
@@ -221,7 +221,7 @@ func (f *IOFaults) arm(uid string, h ioHeld, val iofaultIoRule) error {
 	return nil
 }
 
-func (f *IOFaults) get(h ioHeld) (change.IORule, uint64, error) {
+func (f *IOFaults) get(h activeIORule) (change.IORule, uint64, error) {
 	var val iofaultIoRule
 	if err := f.maps.IoRules.Lookup(h.key, &val); err != nil {
 		return change.IORule{}, 0, fmt.Errorf("read file fault: %w", err)

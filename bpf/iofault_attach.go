@@ -43,7 +43,7 @@ func (f *IOFaults) unused() []string {
 // a program each time, because a detached program cannot be attached again before Linux 5.13.
 func (f *IOFaults) attach(r change.IORule) error {
 	for _, o := range ioOperations {
-		hook := o.by(f.hook)
+		hook := o.hookFor(f.hook)
 		program := hook.prefix + o.program
 		if !o.needed(r) || f.links[program] != nil {
 			continue

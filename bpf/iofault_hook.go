@@ -51,8 +51,8 @@ var ioOperations = []ioOperation{
 // exitPrefix starts the names of the programs that corrupt reads.
 const exitPrefix = "on_exit_"
 
-// by returns the hook that the program of an operation needs.
-func (o ioOperation) by(h ioHook) ioHook {
+// hookFor returns the hook that the program of an operation needs.
+func (o ioOperation) hookFor(h ioHook) ioHook {
 	if !o.after {
 		return h
 	}
@@ -85,7 +85,7 @@ func ioHooks() []ioHook {
 
 // openIOHook creates the maps and runs the self-test with one hook.
 func openIOHook(h ioHook) (*IOFaults, error) {
-	f := &IOFaults{hook: h, links: make(map[string]link.Link), rules: make(map[string]ioHeld)}
+	f := &IOFaults{hook: h, links: make(map[string]link.Link), rules: make(map[string]activeIORule)}
 	if err := loadIofaultObjects(&f.maps, nil); err != nil {
 		return nil, fmt.Errorf("create maps: %w", err)
 	}
@@ -183,7 +183,7 @@ func (f *IOFaults) tryRule(rule change.IORule, file *os.File, want error) error 
 		return err
 	}
 	key, val := encodeIORule(rule)
-	err := f.arm(selfTestUID, ioHeld{key, rule}, val)
+	err := f.arm(selfTestUID, activeIORule{key, rule}, val)
 	if err == nil {
 		_, got := file.WriteAt([]byte{1}, 0)
 		switch {

@@ -257,7 +257,7 @@ func testIOHold(t *testing.T, f *IOFaults, lab *ioLab) {
 		for _, h := range ioHooks() {
 			with := &IOFaults{hook: h, maps: f.maps}
 			for _, o := range ioOperations {
-				program := o.by(h).prefix + o.program
+				program := o.hookFor(h).prefix + o.program
 				prog, err := with.load(program)
 				if o.since != "" && errors.Is(err, ebpf.ErrNotSupported) || o.program == "start" && !starts {
 					require.Error(t, err)

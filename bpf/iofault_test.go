@@ -122,7 +122,7 @@ func TestFaultObjects(t *testing.T) {
 		require.NoError(t, err)
 		for _, h := range ioHooks() {
 			for _, o := range ioOperations {
-				require.Contains(t, spec.Programs, o.by(h).prefix+o.program)
+				require.Contains(t, spec.Programs, o.hookFor(h).prefix+o.program)
 			}
 		}
 	})

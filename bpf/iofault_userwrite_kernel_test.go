@@ -46,7 +46,7 @@ func TestOnlyFaultsLoadProgramsThatWriteUserMemory(t *testing.T) {
 	require.Len(t, f.links, 1, "the other fault continues")
 
 	// The warning is rate-limited, so one load might not be logged.
-	for name, try := range map[string]func() error{"reads": TryAlteredReads, "clock": tryClock} {
+	for name, try := range map[string]func() error{"reads": TryAlteredReads, "clock": clockSelfTest} {
 		log()
 		for deadline := time.Now().Add(2 * time.Minute); !strings.Contains(log(), warning); time.Sleep(time.Second) {
 			require.True(t, time.Now().Before(deadline), "the kernel logs no warning for %s", name)

@@ -8,9 +8,9 @@ import (
 	"github.com/cilium/ebpf/btf"
 )
 
-// kernelTypesKept is how long the kernel's BTF stays cached after its last use. It takes several MiB and
+// kernelTypesTTL is how long the kernel's BTF stays cached after its last use. It takes several MiB and
 // is rarely needed after the agent has started.
-const kernelTypesKept = 30 * time.Second
+const kernelTypesTTL = 30 * time.Second
 
 // kernelTypes caches the BTF from /sys/kernel/btf. Decoding it takes longer than loading any of the
 // programs.
@@ -26,12 +26,12 @@ func sharedKernelTypes() *btf.Cache {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.cache != nil && t.forget.Stop() {
-		t.forget.Reset(kernelTypesKept)
+		t.forget.Reset(kernelTypesTTL)
 		return t.cache
 	}
 	cache := btf.NewCache()
 	t.cache = cache
-	t.forget = time.AfterFunc(kernelTypesKept, func() {
+	t.forget = time.AfterFunc(kernelTypesTTL, func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		if t.cache == cache {

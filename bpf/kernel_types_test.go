@@ -17,11 +17,11 @@ func TestKernelTypesAreSharedForAWhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		defer func() { kernelTypes.cache, kernelTypes.forget = nil, nil }()
 		first := sharedKernelTypes()
-		time.Sleep(kernelTypesKept - time.Second)
+		time.Sleep(kernelTypesTTL - time.Second)
 		require.Same(t, first, sharedKernelTypes())
-		time.Sleep(kernelTypesKept - time.Second)
+		time.Sleep(kernelTypesTTL - time.Second)
 		require.Same(t, first, sharedKernelTypes(), "each use keeps them")
-		time.Sleep(kernelTypesKept + time.Second)
+		time.Sleep(kernelTypesTTL + time.Second)
 		kernelTypes.mu.Lock()
 		kept := kernelTypes.cache
 		kernelTypes.mu.Unlock()

@@ -125,7 +125,7 @@ func (n *NetFaults) Set(r change.NetRule) error {
 		return n.renew(Lease)
 	}
 	n.forget(at)
-	if err := n.takeOff(at, time.Now()); err != nil {
+	if err := n.uninstall(at, time.Now()); err != nil {
 		return fmt.Errorf("remove leftover network fault from %q: %w", r.Name, err)
 	}
 	g, err := n.build(r, netem)
@@ -134,7 +134,7 @@ func (n *NetFaults) Set(r change.NetRule) error {
 	}
 	if err := g.arm(r.Deadline); err != nil {
 		n.forget(at)
-		return errors.Join(err, n.takeOff(at, time.Now()))
+		return errors.Join(err, n.uninstall(at, time.Now()))
 	}
 	return nil
 }
@@ -216,7 +216,7 @@ func (n *NetFaults) build(r change.NetRule, netem netemBand) (*netGate, error) {
 	if err := n.tc.build(r.Link, netem, g); err != nil {
 		return nil, errors.Join(
 			fmt.Errorf("network fault on %q: %w", r.Name, err),
-			n.takeOff(netPlace{r.Link, r.Place}, time.Now()), g.objs.Close())
+			n.uninstall(netPlace{r.Link, r.Place}, time.Now()), g.objs.Close())
 	}
 	n.gates[netPlace{r.Link, r.Place}] = g
 	return g, nil
@@ -251,7 +251,7 @@ func loadGate(r change.NetRule, queue int) (*netGate, error) {
 	if err := spec.LoadAndAssign(&g.objs, nil); err != nil {
 		return nil, fmt.Errorf("load classifier: %w", err)
 	}
-	if err := g.fill(); err != nil {
+	if err := g.storeSelectors(); err != nil {
 		return nil, errors.Join(fmt.Errorf("network fault on %s: %w", r.Where(), err), g.objs.Close())
 	}
 	return g, nil
@@ -266,8 +266,8 @@ func lostPPM(r change.NetRule) uint32 {
 	return r.LossPPM
 }
 
-// fill writes the selected and the excluded peers and ports to the classifiers' maps.
-func (g *netGate) fill() error {
+// storeSelectors writes the selected and the excluded peers and ports to the classifiers' maps.
+func (g *netGate) storeSelectors() error {
 	for _, p := range g.rule.Peers {
 		if err := g.objs.NetPeers.Put(addressKey(p), peerChosen); err != nil {
 			return fmt.Errorf("choose peer %v: %w", p, err)
@@ -342,11 +342,11 @@ func (g *netGate) arm(deadline time.Duration) error {
 	if err := g.renew(Lease); err != nil {
 		return err
 	}
-	return g.until(deadline)
+	return g.setDeadline(deadline)
 }
 
-// until sets the fault's deadline. A deadline in the past deactivates the fault.
-func (g *netGate) until(deadline time.Duration) error {
+// setDeadline sets the fault's deadline. A deadline in the past deactivates the fault.
+func (g *netGate) setDeadline(deadline time.Duration) error {
 	if err := putUint64(g.objs.NetGate, gateDeadline, uint64(deadline)); err != nil {
 		return fmt.Errorf("write deadline of network fault on %s: %w", g.rule.Where(), err)
 	}
@@ -362,5 +362,5 @@ func (g *netGate) renew(lease time.Duration) error {
 }
 
 func (g *netGate) disarm() error {
-	return g.until(0)
+	return g.setDeadline(0)
 }

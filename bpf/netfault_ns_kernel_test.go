@@ -388,7 +388,7 @@ func TestNamespaceFaultsEndWithoutTheAgent(t *testing.T) {
 	// A killed process closes its descriptors and writes nothing more.
 	deadline = BootTime() + silence
 	for _, f := range dead.active {
-		require.NoError(t, f.until(deadline))
+		require.NoError(t, f.setDeadline(deadline))
 		f.close()
 	}
 	sleepUntil(t, deadline)

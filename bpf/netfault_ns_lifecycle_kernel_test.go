@@ -51,7 +51,7 @@ func TestNamespaceFaultLease(t *testing.T) {
 	require.NoError(t, n.Renew(time.Hour))
 	u.requireDelays(t, faultDelay, 0)
 	// A renewal does not extend the deadline.
-	require.NoError(t, errors.Join(fault.until(BootTime()), n.Renew(time.Hour)))
+	require.NoError(t, errors.Join(fault.setDeadline(BootTime()), n.Renew(time.Hour)))
 	requireInactive()
 	require.NoError(t, n.Remove(r))
 	require.Zero(t, hitsOf(t, n, r))

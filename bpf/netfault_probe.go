@@ -20,16 +20,16 @@ const (
 	// datagram. After that datagram, the remaining time is shortened to probeShut.
 	probeOpen = 2 * time.Second
 	probeShut = 10 * time.Millisecond
-	// probeAnswer is how long a datagram may take on a very busy machine.
-	probeAnswer = 5 * time.Second
-	probeTries  = 5
+	// probeReceiveTimeout is how long a datagram may take on a very busy machine.
+	probeReceiveTimeout = 5 * time.Second
+	probeTries          = 5
 )
 
 // probeDelay checks that a datagram is delayed during a test fault, but not afterwards.
 func probeDelay(ctx context.Context) (string, error) {
 	var during time.Duration
 	after := time.Duration(1<<63 - 1)
-	err := throughGate(ctx, change.NetRule{Delay: probeDelayed}, func(p *netPair) (err error) {
+	err := withTestFault(ctx, change.NetRule{Delay: probeDelayed}, func(p *netPair) (err error) {
 		during, err = p.send(ctx)
 		if err == nil && during < probeDelayed {
 			err = fmt.Errorf("a delay of %v was requested, but the test packet took only %v", probeDelayed, during)
@@ -55,7 +55,7 @@ func probeDelay(ctx context.Context) (string, error) {
 func probeLoss(ctx context.Context) (string, error) {
 	const lost, kept = 1, 2
 	rule := change.NetRule{LossPPM: 1_000_000, Sent: change.Drop, SentPPM: 1_000_000}
-	err := throughGate(ctx, rule, func(p *netPair) error {
+	err := withTestFault(ctx, rule, func(p *netPair) error {
 		return p.write(lost)
 	}, func(p *netPair) error {
 		if err := p.write(kept); err != nil {
@@ -76,9 +76,9 @@ func probeLoss(ctx context.Context) (string, error) {
 	return "a test packet was dropped in each direction, and the next one arrived after the deadline", err
 }
 
-// throughGate injects a fault in a temporary network. It calls during while the fault is active, and
+// withTestFault injects a fault in a temporary network. It calls during while the fault is active, and
 // after once the deadline has passed.
-func throughGate(ctx context.Context, rule change.NetRule, during, after func(*netPair) error) error {
+func withTestFault(ctx context.Context, rule change.NetRule, during, after func(*netPair) error) error {
 	return inNetPair(func(p *netPair) error {
 		ns, err := openNamespace(fmt.Sprintf("/proc/self/fd/%d", p.far))
 		if err != nil {
@@ -109,7 +109,7 @@ func (p *netPair) probe(ctx context.Context, ns *namespace, rule change.NetRule,
 		return fmt.Errorf("send a test packet during the fault: %w", err)
 	}
 	deadline := BootTime() + probeShut
-	if err := gate.until(deadline); err != nil {
+	if err := gate.setDeadline(deadline); err != nil {
 		return err
 	}
 	select {
@@ -243,7 +243,7 @@ func (p *netPair) write(content byte) error {
 
 // receive waits for a datagram and returns its one-byte payload.
 func receive(c *net.UDPConn) (content byte, err error) {
-	if err := c.SetReadDeadline(time.Now().Add(probeAnswer)); err != nil {
+	if err := c.SetReadDeadline(time.Now().Add(probeReceiveTimeout)); err != nil {
 		return 0, err
 	}
 	b := make([]byte, 1)

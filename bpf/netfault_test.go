@@ -29,7 +29,7 @@ func TestNetemOptions(t *testing.T) {
 		"duplicates, corruption": {change.NetRule{DuplicatePPM: 1_000_000, CorruptPPM: 1}, netemBand{duplicate: math.MaxUint32, corrupt: 4294, limit: netemLimit}},
 		"another order":          {change.NetRule{Delay: 64 * time.Nanosecond, ReorderPPM: 250_000}, netemBand{latency: 1, reorder: math.MaxUint32 / 4, limit: netemLimit}},
 		"a slow line":            {change.NetRule{BytesPerSecond: 3_000_000}, netemBand{rate: 3_000_000, limit: 200}},
-		"a very slow line":       {change.NetRule{BytesPerSecond: 1024}, netemBand{rate: 1024, limit: fewPackets}},
+		"a very slow line":       {change.NetRule{BytesPerSecond: 1024}, netemBand{rate: 1024, limit: minQueuePackets}},
 		"a slow and late line":   {change.NetRule{BytesPerSecond: 3_000_000, Delay: time.Second, Jitter: 400 * time.Millisecond}, netemBand{rate: 3_000_000, latency: 15_625_000, jitter: 6_250_000, limit: 3000}},
 		"sent packets alone":     {change.NetRule{Sent: change.Drop, SentPPM: 1}, netemBand{limit: netemLimit}},
 	} {

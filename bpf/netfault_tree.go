@@ -37,10 +37,10 @@ const (
 	plainLimit = 10_000
 	// netemLimit is the maximum number of delayed packets: 100 ms at a million packets per second.
 	netemLimit = 100_000
-	// slowest is how much traffic a bandwidth limit queues, as transmission time.
-	slowest     = 100 * time.Millisecond
-	packetBytes = 1500
-	fewPackets  = 50
+	// maxRateBacklog is how much traffic a bandwidth limit queues, as transmission time.
+	maxRateBacklog  = 100 * time.Millisecond
+	packetBytes     = 1500
+	minQueuePackets = 50
 
 	dumpTries = 10
 
@@ -102,8 +102,8 @@ func netemOptions(r change.NetRule, perMicrosecond float64) (netemBand, error) {
 	}
 	if b.rate > 0 {
 		// Delayed packets occupy the same queue.
-		held := b.rate * uint64((slowest+r.Delay+r.Jitter)/time.Millisecond) / 1000 / packetBytes
-		b.limit = uint32(min(max(held, fewPackets), netemLimit))
+		held := b.rate * uint64((maxRateBacklog+r.Delay+r.Jitter)/time.Millisecond) / 1000 / packetBytes
+		b.limit = uint32(min(max(held, minQueuePackets), netemLimit))
 	}
 	return b, nil
 }
@@ -387,7 +387,7 @@ func (c *trafficControl) remove(link int, shut time.Time) error {
 // drain waits until a slot's queue is empty, or until drainLimit after the time shut. Deleting the queue
 // earlier would drop the delayed packets.
 func (c *trafficControl) drain(link, place int, shut time.Time) {
-	for time.Since(shut) < drainLimit && c.holds(link, place) {
+	for time.Since(shut) < drainLimit && c.hasQueuedPackets(link, place) {
 		time.Sleep(drainTick)
 	}
 }

@@ -191,7 +191,7 @@ func (s *Statements) attachServer(server *served) (tlsTarget, error) {
 	}
 	probes, ok := s.tls.attached[target]
 	if !ok {
-		if err := s.proc.returnsSafely(target.pid); err != nil {
+		if err := s.proc.checkUretprobeSafe(target.pid); err != nil {
 			return tlsTarget{}, err
 		}
 		code, err := s.tls.open(lib)

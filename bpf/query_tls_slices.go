@@ -73,7 +73,7 @@ func (s *Statements) pauseTLS(p *tlsProbes) error {
 
 // resumeTLS undoes pauseTLS. After an error the probes are still paused.
 func (s *Statements) resumeTLS(p *tlsProbes) error {
-	if err := s.proc.returnsSafely(p.pid); err != nil {
+	if err := s.proc.checkUretprobeSafe(p.pid); err != nil {
 		return err
 	}
 	if err := p.attach(s.tls.coll); err != nil {

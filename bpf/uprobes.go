@@ -19,8 +19,8 @@ import (
 // probeGroup is the tracefs event group of Mooring's uprobes.
 const probeGroup = "mooring"
 
-// probePlace is the offset of a function in an open file.
-type probePlace struct {
+// probeLocation is the offset of a function in an open file.
+type probeLocation struct {
 	file   *os.File
 	offset uint64
 }
@@ -43,20 +43,20 @@ type inheritedProbes struct {
 
 func probeNames(name string) [2]string { return [2]string{name + "_return", name + "_call"} }
 
-// describeProbes defines the probes in tracefs without attaching them.
-func describeProbes(name string, at *probePlace, call, back *ebpf.Program) (*inheritedProbes, error) {
+// defineProbes defines the probes in tracefs without attaching them.
+func defineProbes(name string, at *probeLocation, call, back *ebpf.Program) (*inheritedProbes, error) {
 	// The kernel would append the location to a leftover definition with the same name.
-	if err := forgetProbes(name); err != nil {
+	if err := deleteProbes(name); err != nil {
 		return nil, err
 	}
 	p := &inheritedProbes{name: name, programs: [2]*ebpf.Program{back, call}, events: map[int][]int{}}
 	for i, event := range probeNames(name) {
-		err := tellTracefs(fmt.Sprintf("%c:%s/%s %s:%#x", "rp"[i], probeGroup, event, ownFile(int(at.file.Fd())), at.offset))
+		err := writeUprobeEvents(fmt.Sprintf("%c:%s/%s %s:%#x", "rp"[i], probeGroup, event, ownFile(int(at.file.Fd())), at.offset))
 		if err == nil {
 			p.ids[i], err = probeID(event)
 		}
 		if err != nil {
-			return nil, errors.Join(err, forgetProbes(name))
+			return nil, errors.Join(err, deleteProbes(name))
 		}
 	}
 	return p, nil
@@ -134,19 +134,19 @@ func (p *inheritedProbes) keep(wanted func(pid int) bool) error {
 }
 
 func (p *inheritedProbes) close() error {
-	return errors.Join(p.keep(func(int) bool { return false }), forgetProbes(p.name))
+	return errors.Join(p.keep(func(int) bool { return false }), deleteProbes(p.name))
 }
 
-// forgetProbes deletes probe definitions from tracefs, if they exist. It retries for two seconds while
+// deleteProbes deletes probe definitions from tracefs, if they exist. It retries for two seconds while
 // they are busy, because an exiting process briefly keeps its probes.
-func forgetProbes(name string) error {
+func deleteProbes(name string) error {
 	var errs []error
-	patience := time.Now().Add(2 * time.Second)
+	deadline := time.Now().Add(2 * time.Second)
 	for _, event := range probeNames(name) {
-		err := tellTracefs("-:" + probeGroup + "/" + event)
-		for errors.Is(err, unix.EBUSY) && time.Now().Before(patience) {
+		err := writeUprobeEvents("-:" + probeGroup + "/" + event)
+		for errors.Is(err, unix.EBUSY) && time.Now().Before(deadline) {
 			time.Sleep(10 * time.Millisecond)
-			err = tellTracefs("-:" + probeGroup + "/" + event)
+			err = writeUprobeEvents("-:" + probeGroup + "/" + event)
 		}
 		if !errors.Is(err, unix.ENOENT) {
 			errs = append(errs, err)
@@ -155,9 +155,9 @@ func forgetProbes(name string) error {
 	return errors.Join(errs...)
 }
 
-// describedProbes lists the names of Mooring's probes in tracefs. It parses lines such as
+// definedProbes lists the names of Mooring's probes in tracefs. It parses lines such as
 // "p:mooring/NAME /proc/self/fd/7:0x0cebb0".
-func describedProbes() ([]string, error) {
+func definedProbes() ([]string, error) {
 	name, err := tracefsFile("uprobe_events")
 	if err != nil {
 		return nil, err
@@ -176,7 +176,7 @@ func describedProbes() ([]string, error) {
 	return all, nil
 }
 
-func tellTracefs(line string) error {
+func writeUprobeEvents(line string) error {
 	name, err := tracefsFile("uprobe_events")
 	if err != nil {
 		return err
@@ -205,14 +205,14 @@ func tracefsFile(parts ...string) (string, error) {
 	return filepath.Join(append([]string{dir}, parts...)...), nil
 }
 
-// returnsSafely returns an error if a uretprobe could kill the process. A pid of 0 means any process.
-func (p procfs) returnsSafely(pid int) error {
+// checkUretprobeSafe returns an error if a uretprobe could kill the process. A pid of 0 means any process.
+func (p procfs) checkUretprobeSafe(pid int) error {
 	var name unix.Utsname
 	if err := unix.Uname(&name); err != nil {
 		return fmt.Errorf("get the kernel release: %w", err)
 	}
 	release := unix.ByteSliceToString(name.Release[:])
-	if !filtersReturns(runtime.GOARCH, release) {
+	if !seccompBlocksUretprobes(runtime.GOARCH, release) {
 		return nil
 	}
 	if pid != 0 {
@@ -223,10 +223,10 @@ func (p procfs) returnsSafely(pid int) error {
 	return fmt.Errorf("on Linux %s, a uretprobe can kill a process that has a seccomp profile: upgrade to 6.12.14, 6.13.3 or later", release)
 }
 
-// filtersReturns reports whether the kernel implements uretprobes with a system call that seccomp
+// seccompBlocksUretprobes reports whether the kernel implements uretprobes with a system call that seccomp
 // filters can block (added in ff474a78cef5, fixed in cf6cb56ef244). It checks the version, because a
 // test of that system call would kill the process, either on affected or on fixed kernels.
-func filtersReturns(arch, release string) bool {
+func seccompBlocksUretprobes(arch, release string) bool {
 	var major, minor, patch int
 	_, _ = fmt.Sscanf(release, "%d.%d.%d", &major, &minor, &patch) // missing parts stay 0
 	return arch == "amd64" && major == 6 && (minor == 11 || minor == 12 && patch < 14 || minor == 13 && patch < 3)

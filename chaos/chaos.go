@@ -161,12 +161,12 @@ type Target struct {
 
 // Validate runs the checks that do not depend on the node, and returns all errors joined.
 func Validate(spec Spec) error {
-	_, _, err := read(spec)
+	_, _, err := parseSpec(spec)
 	return err
 }
 
-// read finds the kind of spec and reads its parameters.
-func read(spec Spec) (Kind, build, error) {
+// parseSpec finds the kind of spec and reads its parameters.
+func parseSpec(spec Spec) (Kind, build, error) {
 	k, err := Find(spec.Kind)
 	if err != nil {
 		return Kind{}, nil, err
@@ -195,7 +195,7 @@ func read(spec Spec) (Kind, build, error) {
 // returns the node's capabilities. The duration starts at now, a CLOCK_BOOTTIME value. An error explains
 // why the fault is impossible or unsafe, and what to do.
 func Plan(spec Spec, t Target, active []state.Fault, caps func(string) state.Capability, now time.Duration) ([]change.Change, error) {
-	k, b, err := read(spec)
+	k, b, err := parseSpec(spec)
 	if err != nil {
 		return nil, err
 	}
@@ -205,7 +205,7 @@ func Plan(spec Spec, t Target, active []state.Fault, caps func(string) state.Cap
 	if c := caps(k.Needs); !k.ByController && !c.OK {
 		return nil, fmt.Errorf("%s is not supported on this node (capability %s): %s", k.Name, k.Needs, c.Detail)
 	}
-	if err := k.fits(t); err != nil {
+	if err := k.checkTarget(t); err != nil {
 		return nil, err
 	}
 	if err := k.conflicts(t.Instance, active); err != nil {
@@ -216,7 +216,7 @@ func Plan(spec Spec, t Target, active []state.Fault, caps func(string) state.Cap
 		err = checkNoSync(changes, caps)
 	}
 	if err == nil {
-		err = k.apart(changes, t, active)
+		err = k.checkOverlap(changes, t, active)
 	}
 	if err != nil {
 		return nil, err

@@ -46,7 +46,7 @@ func planClockSkew(p *params) build {
 			return nil, fmt.Errorf("instance %q runs %s, but clock-skew supports only PostgreSQL and Redis: other servers read the time without libc, "+
 				"or use wall-clock timers that would make their threads sleep past the end of the fault", in.ID, in.Engine)
 		}
-		if err := knowsServer(in); err != nil {
+		if err := checkMainProcess(in); err != nil {
 			return nil, err
 		}
 		return []change.Change{{Class: change.Clock, Clock: &change.ClockRule{

@@ -41,7 +41,7 @@ func connectionFlood() Kind {
 }
 
 func planConnectionFlood(p *params) build {
-	count := p.whole("connections", 1, maxConnections)
+	count := p.integer("connections", 1, maxConnections)
 	return func(t Target, deadline time.Duration) ([]change.Change, error) {
 		if !t.Address.IsValid() {
 			return nil, fmt.Errorf("the TCP listen address of instance %q is unknown: configure the server to listen on a port, or retry after the next discovery scan", t.Instance.ID)

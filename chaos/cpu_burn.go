@@ -26,17 +26,17 @@ func cpuBurn() Kind {
 
 func planCPUBurn(p *params) build {
 	ppm := p.percent("percent")
-	var most int64
+	var maxMillicores int64
 	if p.given("cpu") {
-		most = p.cores("cpu")
+		maxMillicores = p.cores("cpu")
 	}
 	return func(t Target, deadline time.Duration) ([]change.Change, error) {
-		if err := fitsCPU(t); err != nil {
+		if err := checkCPULimit(t); err != nil {
 			return nil, err
 		}
 		limit := min(t.CPUMillicores, int64(t.CPUs)*1000)
-		if most > 0 {
-			limit = min(limit, most)
+		if maxMillicores > 0 {
+			limit = min(limit, maxMillicores)
 		}
 		return []change.Change{{Class: change.Load, Load: &change.LoadRule{
 			Resource: change.Processor,

@@ -26,7 +26,7 @@ func cpuThrottle() Kind {
 	}
 }
 
-// sharePeriod is the CPU quota period, and leastShare is the lowest allowed limit in millicores.
+// quotaPeriod is the CPU quota period, and minMillicores is the lowest allowed limit in millicores.
 //
 // Before Linux 6.18, a process can be throttled inside the kernel. During a fork or an exit, it holds
 // cgroup_threadgroup_rwsem. A container runtime that moves a process between cgroups then waits for that
@@ -37,13 +37,13 @@ func cpuThrottle() Kind {
 // quota (sched_cfs_period_timer in kernel/sched/fair.c). The agent would take that for a change by
 // another program and would not roll the limit back.
 const (
-	sharePeriod = 100 * time.Millisecond
-	leastShare  = 100
+	quotaPeriod   = 100 * time.Millisecond
+	minMillicores = 100
 )
 
 func planCPUThrottle(p *params) build {
-	millicores := p.thousandths("cpu", leastShare, 1_024_000)
-	if d, err := time.ParseDuration(p.values["period"]); err != nil || d != sharePeriod {
+	millicores := p.thousandths("cpu", minMillicores, 1_024_000)
+	if d, err := time.ParseDuration(p.values["period"]); err != nil || d != quotaPeriod {
 		p.malformed("period", "100ms, because longer throttling can stall the whole node; use scheduling-delay for longer pauses that affect only the instance")
 	}
 	return func(t Target, _ time.Duration) ([]change.Change, error) {
@@ -54,13 +54,13 @@ func planCPUThrottle(p *params) build {
 		if millicores >= c.Millicores {
 			return nil, fmt.Errorf("instance %q is already limited to %dm CPU, so a limit of %dm has no effect: specify a lower value", t.Instance.ID, c.Millicores, millicores)
 		}
-		c.File.New = strconv.FormatInt(millicores*sharePeriod.Microseconds()/1000, 10)
+		c.File.New = strconv.FormatInt(millicores*quotaPeriod.Microseconds()/1000, 10)
 		switch {
 		case t.Instance.Cgroup.Version == 2:
-			c.File.New += " " + strconv.FormatInt(sharePeriod.Microseconds(), 10)
-		case c.PeriodMicros != sharePeriod.Microseconds():
+			c.File.New += " " + strconv.FormatInt(quotaPeriod.Microseconds(), 10)
+		case c.PeriodMicros != quotaPeriod.Microseconds():
 			return nil, fmt.Errorf("the CPU quota period of instance %q is %v, but this fault requires %v and cannot change the period on cgroup v1: change it where the instance's limits are configured",
-				t.Instance.ID, time.Duration(c.PeriodMicros)*time.Microsecond, sharePeriod)
+				t.Instance.ID, time.Duration(c.PeriodMicros)*time.Microsecond, quotaPeriod)
 		}
 		return []change.Change{{Class: change.File, File: &c.File}}, nil
 	}

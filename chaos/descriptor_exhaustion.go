@@ -21,6 +21,6 @@ func descriptorExhaustion() Kind {
 			{Name: "percent", Help: "percentage of new file descriptors that fail, from 0.0001 to 100", Default: "100", Example: "50"},
 			rowsParam(),
 		},
-		plan: func(p *params) build { return unreachable(p, syscall.EMFILE, change.IORule{Descriptors: true}) },
+		plan: func(p *params) build { return tableFileRule(p, syscall.EMFILE, change.IORule{Descriptors: true}) },
 	}
 }

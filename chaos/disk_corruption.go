@@ -30,10 +30,10 @@ func diskCorruption() Kind {
 	}
 }
 
-// tables is the directory in which PostgreSQL and compatible engines store checksummed files.
+// tablesDirectory is the directory in which PostgreSQL and compatible engines store checksummed files.
 // Transaction status files have no checksums. For all engines, the log is excluded unless the path names
 // it: recovery treats a corrupted byte as the end of the log and loses later commits.
-const tables = "base"
+const tablesDirectory = "base"
 
 func planDiskCorruption(p *params) build {
 	p.choice("accept", damage)
@@ -51,14 +51,14 @@ func planDiskCorruption(p *params) build {
 			if !postgres {
 				return nil, fmt.Errorf("instance %q keeps its log in the data directory, so corruption could lose committed transactions: set path to a database directory or a file", in.ID)
 			}
-			below = tables
+			below = tablesDirectory
 		}
 		// The table directories also contain spilled sorts, which have no checksums. Exclude them,
 		// because an index built from one would be permanently corrupt.
 		top, _, _ := strings.Cut(below, "/")
 		return []change.Change{{Class: change.IO, IO: &change.IORule{
 			CgroupID: in.Cgroup.ID, Major: in.DataDevice.Major, Minor: in.DataDevice.Minor,
-			Path: path.Join(in.DataDir, below), PID: in.MainPID, Alter: true, Numbered: postgres && (top == tables || top == "pg_tblspc"), PPM: ppm, Deadline: deadline,
+			Path: path.Join(in.DataDir, below), PID: in.MainPID, Alter: true, Numbered: postgres && (top == tablesDirectory || top == "pg_tblspc"), PPM: ppm, Deadline: deadline,
 		}}}, nil
 	}
 }

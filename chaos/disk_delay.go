@@ -31,7 +31,7 @@ func planDiskDelay(p *params) build {
 	}
 	operations, directory := p.choice("operations", "read", "write", "all"), p.directory("directory")
 	return func(t Target, _ time.Duration) ([]change.Change, error) {
-		v, err := ownVolume(t, directory, "slow", insteadOfSlow(t))
+		v, err := dedicatedVolume(t, directory, "slow", slowDiskAlternatives(t))
 		if err != nil {
 			return nil, err
 		}

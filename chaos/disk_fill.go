@@ -27,7 +27,7 @@ func diskFill() Kind {
 func planDiskFill(p *params) build {
 	free, directory := p.size("free"), p.directory("directory")
 	return func(t Target, deadline time.Duration) ([]change.Change, error) {
-		v, err := ownVolume(t, directory, "full", ", or use disk-full, which affects only the target")
+		v, err := dedicatedVolume(t, directory, "full", ", or use disk-full, which affects only the target")
 		if err != nil {
 			return nil, err
 		}

@@ -37,11 +37,11 @@ type diskRate struct {
 
 func planDiskThrottle(p *params) build {
 	// io.max rejects the value 1 (tg_set_limit in block/blk-throttle.c).
-	const least, most, minBytes, mostBytes = 2, 1_000_000, 64 << 10, 1_000_000_000_000
+	const minIOPS, maxIOPS, minBytes, maxBytes = 2, 1_000_000, 64 << 10, 1_000_000_000_000
 	var rates []diskRate
 	for _, r := range []diskRate{
-		{"riops", p.rate("riops", least, most)}, {"wiops", p.rate("wiops", least, most)},
-		{"rbps", p.rate("rbps", minBytes, mostBytes)}, {"wbps", p.rate("wbps", minBytes, mostBytes)},
+		{"riops", p.rate("riops", minIOPS, maxIOPS)}, {"wiops", p.rate("wiops", minIOPS, maxIOPS)},
+		{"rbps", p.rate("rbps", minBytes, maxBytes)}, {"wbps", p.rate("wbps", minBytes, maxBytes)},
 	} {
 		if r.value > 0 {
 			rates = append(rates, r)
@@ -57,11 +57,11 @@ func planDiskThrottle(p *params) build {
 func throttleDisk(t Target, directory string, rates []diskRate) ([]change.Change, error) {
 	c := t.Controls.Disk
 	if c.Err != nil {
-		return nil, fmt.Errorf("cannot throttle the disk of instance %q: %w%s", t.Instance.ID, c.Err, insteadOfSlow(t))
+		return nil, fmt.Errorf("cannot throttle the disk of instance %q: %w%s", t.Instance.ID, c.Err, slowDiskAlternatives(t))
 	}
 	// The file system's journal can wait for throttled requests, which blocks all other writers. On
 	// ext4, a limit of two reads per second can delay a neighbor's fsync by ten seconds.
-	if _, err := ownVolume(t, directory, "slow", insteadOfSlow(t)); err != nil {
+	if _, err := dedicatedVolume(t, directory, "slow", slowDiskAlternatives(t)); err != nil {
 		return nil, err
 	}
 	if t.Instance.Cgroup.Version == 2 {

@@ -7,7 +7,7 @@ const dnsPort = 53
 func dnsDelay() Kind {
 	return Kind{
 		Name:        "dns-delay",
-		Help:        "Delays the responses to the instance's DNS queries." + heldBack,
+		Help:        "Delays the responses to the instance's DNS queries." + drainHelp,
 		Family:      Net,
 		Symptom:     FailedLogins,
 		actions:     []action{holdPackets},

@@ -35,7 +35,7 @@ func (e Explanation) String() string {
 // whose values are known only when the fault starts. Unlike Plan, Explain does not consider the node. It
 // returns the same errors as Validate.
 func Explain(spec Spec, chosen map[string]string) (Explanation, error) {
-	k, _, err := read(spec)
+	k, _, err := parseSpec(spec)
 	if err != nil {
 		return Explanation{}, err
 	}
@@ -75,13 +75,13 @@ func Explain(spec Spec, chosen map[string]string) (Explanation, error) {
 		return e, nil
 	}
 	if k.Recoverable() {
-		e.Beside = k.beside()
+		e.Beside = k.describeConflicts()
 	}
 	return e, nil
 }
 
-// beside describes which faults cannot run on an instance at the same time as k.
-func (k Kind) beside() string {
+// describeConflicts describes which faults cannot run on an instance at the same time as k.
+func (k Kind) describeConflicts() string {
 	var never, apart, all []string
 	for _, other := range Kinds() {
 		switch {

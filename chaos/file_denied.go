@@ -18,7 +18,7 @@ func fileDenied() Kind {
 		MaxDuration: MaxDuration,
 		Params:      []Param{pathParam(), directoryParam(), rowsParam()},
 		plan: func(p *params) build {
-			return unreachable(p, syscall.EACCES, change.IORule{Open: true})
+			return tableFileRule(p, syscall.EACCES, change.IORule{Open: true})
 		},
 	}
 }

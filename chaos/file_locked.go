@@ -18,7 +18,7 @@ func fileLocked() Kind {
 		MaxDuration: MaxDuration,
 		Params:      []Param{pathParam(), directoryParam(), rowsParam()},
 		plan: func(p *params) build {
-			return unreachable(p, syscall.EPERM, change.IORule{Delete: true, Truncate: true})
+			return tableFileRule(p, syscall.EPERM, change.IORule{Delete: true, Truncate: true})
 		},
 	}
 }

@@ -18,7 +18,7 @@ func fileMissing() Kind {
 		MaxDuration: MaxDuration,
 		Params:      []Param{pathParam(), directoryParam(), rowsParam()},
 		plan: func(p *params) build {
-			return unreachable(p, syscall.ENOENT, change.IORule{Open: true})
+			return tableFileRule(p, syscall.ENOENT, change.IORule{Open: true})
 		},
 	}
 }

@@ -25,7 +25,7 @@ func freeze() Kind {
 
 func planFreeze(*params) build {
 	return func(t Target, _ time.Duration) ([]change.Change, error) {
-		if err := fitsFreeze(t); err != nil {
+		if err := checkFreezer(t); err != nil {
 			return nil, err
 		}
 		f := t.Freezer

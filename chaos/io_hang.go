@@ -37,7 +37,7 @@ func planIOHang(*params) build {
 		return []change.Change{{Class: change.Load, Load: &change.LoadRule{
 			Resource: change.Reads,
 			PID:      in.MainPID, Life: in.MainPID,
-			Major: in.DataDevice.Major, Minor: in.DataDevice.Minor, Directory: dataElsewhere(in),
+			Major: in.DataDevice.Major, Minor: in.DataDevice.Minor, Directory: separateDataDir(in),
 			Deadline: deadline,
 		}}}, nil
 	}

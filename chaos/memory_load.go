@@ -27,7 +27,7 @@ func planMemoryLoad(p *params) build {
 	ppm := p.percent("percent")
 	free := p.size("free")
 	return func(t Target, deadline time.Duration) ([]change.Change, error) {
-		if err := fitsMemory(t); err != nil {
+		if err := checkMemoryLimit(t); err != nil {
 			return nil, err
 		}
 		return []change.Change{{Class: change.Load, Load: &change.LoadRule{

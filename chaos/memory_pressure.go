@@ -25,7 +25,7 @@ func memoryPressure() Kind {
 }
 
 func planMemoryPressure(p *params) build {
-	percent := p.whole("percent", 50, 99)
+	percent := p.integer("percent", 50, 99)
 	return func(t Target, _ time.Duration) ([]change.Change, error) {
 		c := t.Controls.Memory
 		if c.Err != nil {

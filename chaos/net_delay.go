@@ -13,14 +13,14 @@ const (
 	maxDelay = time.Minute
 )
 
-// heldBack is the help text about packets that are still queued when a fault ends. See drainLimit in
+// drainHelp is the help text about packets that are still queued when a fault ends. See drainLimit in
 // package bpf.
-const heldBack = " When the fault ends, delayed packets have up to 2s to drain; any that remain are dropped."
+const drainHelp = " When the fault ends, delayed packets have up to 2s to drain; any that remain are dropped."
 
 func netDelay() Kind {
 	return Kind{
 		Name:        "net-delay",
-		Help:        "Delays the instance's incoming or outgoing packets." + heldBack,
+		Help:        "Delays the instance's incoming or outgoing packets." + drainHelp,
 		Family:      Net,
 		Symptom:     MeasuredSymptom,
 		actions:     []action{holdPackets},

@@ -9,7 +9,7 @@ import (
 func netImpair() Kind {
 	return Kind{
 		Name:        "net-impair",
-		Help:        "Combines delay, loss, duplication, corruption, reordering and a bandwidth limit on the instance's incoming packets." + heldBack,
+		Help:        "Combines delay, loss, duplication, corruption, reordering and a bandwidth limit on the instance's incoming packets." + drainHelp,
 		Family:      Net,
 		Symptom:     LostRequests,
 		actions:     []action{holdPackets, losePackets, refuseConnections, answerDNS},

@@ -22,11 +22,11 @@ func netLoss() Kind {
 }
 
 func planNetLoss(p *params) build {
-	return netRule(p, p.lost(p.percent("percent")))
+	return netRule(p, p.lossRule(p.percent("percent")))
 }
 
-// lost returns a rule that drops a ratio of packets in the requested direction.
-func (p *params) lost(ppm uint32) change.NetRule {
+// lossRule returns a rule that drops a ratio of packets in the requested direction.
+func (p *params) lossRule(ppm uint32) change.NetRule {
 	var r change.NetRule
 	direction := p.choice("direction", "to", "from", "both")
 	if direction != "from" {

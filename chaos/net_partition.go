@@ -14,6 +14,6 @@ func netPartition() Kind {
 		Params: append([]Param{
 			{Name: "direction", Help: "packets to drop: to (incoming), from (outgoing) or both", Default: "both", Example: "from"},
 		}, trafficParams()...),
-		plan: func(p *params) build { return netRule(p, p.lost(1_000_000)) },
+		plan: func(p *params) build { return netRule(p, p.lossRule(1_000_000)) },
 	}
 }

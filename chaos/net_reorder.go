@@ -5,7 +5,7 @@ import "github.com/mooring-dev/mooring/agent/change"
 func netReorder() Kind {
 	return Kind{
 		Name:        "net-reorder",
-		Help:        "Reorders the instance's incoming packets: a percentage passes immediately and the rest are delayed." + heldBack,
+		Help:        "Reorders the instance's incoming packets: a percentage passes immediately and the rest are delayed." + drainHelp,
 		Family:      Net,
 		Symptom:     LostRequests,
 		actions:     []action{holdPackets},

@@ -82,7 +82,7 @@ func (p *params) percent(name string) uint32 {
 	if !ok {
 		return 0
 	}
-	ppm, ok := fixed(value, decimals)
+	ppm, ok := parseFixedPoint(value, decimals)
 	if !ok || ppm == 0 || ppm > 1_000_000 {
 		p.malformed(name, "a percentage such as 10 or 0.5, from 0.0001 to 100")
 		return 0
@@ -90,8 +90,8 @@ func (p *params) percent(name string) uint32 {
 	return uint32(ppm)
 }
 
-// fixed parses a decimal number and returns it multiplied by 10^decimals.
-func fixed(value string, decimals int) (int64, bool) {
+// parseFixedPoint parses a decimal number and returns it multiplied by 10^decimals.
+func parseFixedPoint(value string, decimals int) (int64, bool) {
 	whole, fraction, _ := strings.Cut(value, ".")
 	digits := whole + fraction + strings.Repeat("0", max(0, decimals-len(fraction)))
 	n, err := strconv.ParseUint(digits, 10, 32)
@@ -104,7 +104,7 @@ func (p *params) thousandths(name string, low, high int64) int64 {
 	if !ok {
 		return 0
 	}
-	n, ok := fixed(value, 3)
+	n, ok := parseFixedPoint(value, 3)
 	if !ok || n < low || n > high {
 		p.malformed(name, fmt.Sprintf("a number such as 2 or 0.5, from %g to %g", float64(low)/1000, float64(high)/1000))
 		return 0
@@ -112,8 +112,8 @@ func (p *params) thousandths(name string, low, high int64) int64 {
 	return n
 }
 
-// whole reads a whole number from low to high.
-func (p *params) whole(name string, low, high int64) int64 {
+// integer reads a whole number from low to high.
+func (p *params) integer(name string, low, high int64) int64 {
 	value, ok := p.values[name]
 	if !ok {
 		return 0
@@ -131,7 +131,7 @@ func (p *params) rate(name string, low, high int64) int64 {
 	if !p.given(name) {
 		return 0
 	}
-	return p.whole(name, low, high)
+	return p.integer(name, low, high)
 }
 
 // choice parses a value that must be one of words.

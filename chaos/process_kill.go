@@ -30,7 +30,7 @@ func planProcessKill(p *params) build {
 	signal := p.choice("signal", signals...)
 	return func(t Target, _ time.Duration) ([]change.Change, error) {
 		in := t.Instance
-		if err := knowsServer(in); err != nil {
+		if err := checkMainProcess(in); err != nil {
 			return nil, err
 		}
 		return []change.Change{{Class: change.Signal, Signal: &change.SignalSent{PID: in.MainPID, Started: in.MainStarted, Signal: signal}}}, nil

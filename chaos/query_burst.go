@@ -34,11 +34,11 @@ func queryBurst() Kind {
 }
 
 func planQueryBurst(p *params) build {
-	rate := p.whole("rate", 1, maxRate)
-	sessions := p.whole("sessions", 1, maxSessions)
+	rate := p.integer("rate", 1, maxRate)
+	sessions := p.integer("sessions", 1, maxSessions)
 	heavy := p.choice("weight", "light", "heavy") == "heavy"
 	return func(t Target, deadline time.Duration) ([]change.Change, error) {
-		if err := fitsLogin(t); err != nil {
+		if err := checkLogin(t); err != nil {
 			return nil, err
 		}
 		if heavy && t.CPUMillicores == 0 {

@@ -35,7 +35,7 @@ func planSchedulingDelay(p *params) build {
 	// If the delay is invalid, accept any interval that could be valid.
 	every := p.duration("every", 2*max(delay, minStall), maxEvery)
 	return func(t Target, _ time.Duration) ([]change.Change, error) {
-		if err := fitsFreeze(t); err != nil {
+		if err := checkFreezer(t); err != nil {
 			return nil, err
 		}
 		return []change.Change{{Class: change.Stall, Stall: &change.StallRule{File: t.Freezer, For: delay, Every: every}}}, nil

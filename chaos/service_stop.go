@@ -34,9 +34,9 @@ func planServiceStop(*params) build {
 	}
 }
 
-// vital lists the services that a node needs to run or to be reachable for repair. The services of
+// criticalServices lists the services that a node needs to run or to be reachable for repair. The services of
 // systemd and Mooring are recognized by prefix instead.
-var vital = []string{
+var criticalServices = []string{
 	"kubelet", "containerd", "docker", "cri-docker", "crio", "k3s", "k3s-agent", "rke2-server", "rke2-agent", "k0scontroller", "k0sworker",
 	"ssh", "sshd", "dbus", "dbus-broker", "NetworkManager", "networking",
 }
@@ -58,7 +58,7 @@ func serviceOf(in state.Instance) (string, error) {
 	}
 	// Ignore the instance name of a template unit.
 	base, _, _ := strings.Cut(name, "@")
-	if slices.Contains(vital, base) || strings.HasPrefix(base, "systemd-") || strings.HasPrefix(base, "mooring") {
+	if slices.Contains(criticalServices, base) || strings.HasPrefix(base, "systemd-") || strings.HasPrefix(base, "mooring") {
 		return "", fmt.Errorf("cannot stop %s, the service of instance %q: the node depends on it", unit, in.ID)
 	}
 	return unit, nil

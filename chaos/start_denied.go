@@ -21,7 +21,7 @@ func startDenied() Kind {
 		MaxDuration: MaxDuration,
 		plan: func(*params) build {
 			return func(t Target, deadline time.Duration) ([]change.Change, error) {
-				if err := fitsPod(t); err != nil {
+				if err := checkPodCgroup(t); err != nil {
 					return nil, err
 				}
 				return []change.Change{{Class: change.IO, IO: &change.IORule{

@@ -10,13 +10,13 @@ import (
 	"github.com/mooring-dev/mooring/agent/request"
 )
 
-// unseen is appended to the help text of statement faults.
-const unseen = " Statements whose text the agent cannot see are not affected: those sent with TLS or compression, and those prepared before the agent observed the connection or while it could not read statement texts."
+// unmatchedHelp is appended to the help text of statement faults.
+const unmatchedHelp = " Statements whose text the agent cannot see are not affected: those sent with TLS or compression, and those prepared before the agent observed the connection or while it could not read statement texts."
 
 func statementDelay() Kind {
 	return Kind{
 		Name:   "statement-delay",
-		Help:   "Delays one statement on its way to the instance. Other statements run at full speed." + heldBack + unseen,
+		Help:   "Delays one statement on its way to the instance. Other statements run at full speed." + drainHelp + unmatchedHelp,
 		Family: Net,
 		// A statement that another fault has altered can no longer be recognized.
 		actions:     []action{holdPackets, alterStatements},
@@ -36,7 +36,7 @@ func statementDelay() Kind {
 func statementError() Kind {
 	return Kind{
 		Name:        "statement-error",
-		Help:        "Fails one statement with the server's own syntax error by corrupting its text in transit, so no part of it is executed. Other statements run normally." + unseen,
+		Help:        "Fails one statement with the server's own syntax error by corrupting its text in transit, so no part of it is executed. Other statements run normally." + unmatchedHelp,
 		Family:      Net,
 		actions:     []action{alterStatements},
 		Needs:       "net-loss",
@@ -62,8 +62,8 @@ func (k Kind) forStatement() bool {
 	return slices.ContainsFunc(k.Params, func(p Param) bool { return p.Name == "statement" })
 }
 
-// fitsStatement rejects a target whose clients encrypt their statements.
-func fitsStatement(t Target) error {
+// checkPlaintextClients rejects a target whose clients encrypt their statements.
+func checkPlaintextClients(t Target) error {
 	if t.Sealed != nil && t.Sealed() {
 		return fmt.Errorf("recent clients of instance %q used TLS, so the agent cannot match their statements: "+
 			"use a network fault such as net-delay, or connect the clients under test without TLS", t.Instance.ID)

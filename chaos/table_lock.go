@@ -42,7 +42,7 @@ func planTableLock(p *params) build {
 	schema, table := p.table("table")
 	blocks := p.choice("blocks", "writes", "all")
 	return func(t Target, deadline time.Duration) ([]change.Change, error) {
-		if err := fitsLogin(t); err != nil {
+		if err := checkLogin(t); err != nil {
 			return nil, err
 		}
 		own := []string{"pg_catalog", "pg_toast", "information_schema"}

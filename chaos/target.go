@@ -6,20 +6,20 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// fits rejects a target if the fault would miss it or would affect other workloads.
-func (k Kind) fits(t Target) error {
+// checkTarget rejects a target if the fault would miss it or would affect other workloads.
+func (k Kind) checkTarget(t Target) error {
 	in := t.Instance
 	if in.Cgroup.Shared != "" {
 		return fmt.Errorf("instance %q shares its cgroup %q (%s): run it in its own container or service", in.ID, in.Cgroup.Path, in.Cgroup.Shared)
 	}
 	switch k.Family {
 	case Net:
-		if err := fitsNet(in, t.Others); err != nil || !k.forStatement() {
+		if err := checkNetTarget(in, t.Others); err != nil || !k.forStatement() {
 			return err
 		}
-		return fitsStatement(t)
+		return checkPlaintextClients(t)
 	case IO:
-		return fitsIO(in)
+		return checkIOTarget(in)
 	case Process, Start, Clock, Node:
 		return nil // each kind checks its own requirements
 	case CPU, Memory, Threads, Disk, Connections, Locks:
@@ -30,8 +30,8 @@ func (k Kind) fits(t Target) error {
 	return fmt.Errorf("%s: fault family %q has no target check", k.Name, k.Family)
 }
 
-// knowsServer requires the PID and start time of the server's main process, which identify it uniquely.
-func knowsServer(in state.Instance) error {
+// checkMainProcess requires the PID and start time of the server's main process, which identify it uniquely.
+func checkMainProcess(in state.Instance) error {
 	// PID 1 is the node's init process, and kill(2) treats lower values as process groups.
 	if in.MainPID <= 1 || in.MainStarted == 0 {
 		return fmt.Errorf("the main process of instance %q is not identified: retry after the next discovery scan", in.ID)
@@ -39,8 +39,8 @@ func knowsServer(in state.Instance) error {
 	return nil
 }
 
-// fitsNet requires traffic that is the instance's alone: its own network namespace, or its own sockets on the host.
-func fitsNet(in state.Instance, others []state.Instance) error {
+// checkNetTarget requires traffic that is the instance's alone: its own network namespace, or its own sockets on the host.
+func checkNetTarget(in state.Instance, others []state.Instance) error {
 	if err := identifiesTraffic(in); err != nil || in.HostNetwork {
 		return err
 	}
@@ -52,8 +52,8 @@ func fitsNet(in state.Instance, others []state.Instance) error {
 	return nil
 }
 
-// fitsIO requires the cgroup ID and the device that the BPF programs match.
-func fitsIO(in state.Instance) error {
+// checkIOTarget requires the cgroup ID and the device that the BPF programs match.
+func checkIOTarget(in state.Instance) error {
 	if in.Cgroup.ID == 0 {
 		return fmt.Errorf("the cgroup ID of instance %q is unknown, so the kernel cannot identify its processes: retry after the next discovery scan", in.ID)
 	}
@@ -63,8 +63,8 @@ func fitsIO(in state.Instance) error {
 	return nil
 }
 
-// fitsFreeze requires a cgroup that can be frozen without affecting other processes.
-func fitsFreeze(t Target) error {
+// checkFreezer requires a cgroup that can be frozen without affecting other processes.
+func checkFreezer(t Target) error {
 	in := t.Instance
 	if t.Freezer.Path == "" {
 		return fmt.Errorf("cannot freeze the cgroup of instance %q: this requires the cgroup v1 freezer controller, or cgroup v2 on Linux 5.2 or later", in.ID)

@@ -33,8 +33,8 @@ type Charge struct {
 	Taken map[state.Device]string
 }
 
-// fitsCPU requires a dedicated CPU cgroup with a limit, so that the load cannot starve other workloads.
-func fitsCPU(t Target) error {
+// checkCPULimit requires a dedicated CPU cgroup with a limit, so that the load cannot starve other workloads.
+func checkCPULimit(t Target) error {
 	if len(t.Processor) == 0 {
 		return fmt.Errorf("instance %q shares its CPU cgroup, so the load would take CPU time from other processes: run it in a container", t.Instance.ID)
 	}
@@ -47,9 +47,9 @@ func fitsCPU(t Target) error {
 	return nil
 }
 
-// fitsMemory requires a pod memory limit, so that the load cannot exhaust the node's memory.
-func fitsMemory(t Target) error {
-	if err := fitsPod(t); err != nil {
+// checkMemoryLimit requires a pod memory limit, so that the load cannot exhaust the node's memory.
+func checkMemoryLimit(t Target) error {
+	if err := checkPodCgroup(t); err != nil {
 		return err
 	}
 	if t.PodMemoryBytes == 0 {
@@ -58,8 +58,8 @@ func fitsMemory(t Target) error {
 	return nil
 }
 
-// fitsPod requires an instance whose parent cgroup is that of its pod.
-func fitsPod(t Target) error {
+// checkPodCgroup requires an instance whose parent cgroup is that of its pod.
+func checkPodCgroup(t Target) error {
 	in := t.Instance
 	if in.PodUID == "" {
 		return fmt.Errorf("instance %q is not in a Kubernetes pod, and this fault needs a pod cgroup to protect the rest of the node: choose an instance in a pod", in.ID)
@@ -71,8 +71,8 @@ func fitsPod(t Target) error {
 	return nil
 }
 
-// fitsLogin requires a supported protocol and credentials for the server.
-func fitsLogin(t Target) error {
+// checkLogin requires a supported protocol and credentials for the server.
+func checkLogin(t Target) error {
 	if in := t.Instance; in.Engine.Wire() == "" {
 		return fmt.Errorf("this fault needs a database session, but instance %q runs %s, whose protocol Mooring does not support: choose a network, disk or process fault", in.ID, in.Engine)
 	}
@@ -83,9 +83,9 @@ func fitsLogin(t Target) error {
 	return nil
 }
 
-// dataElsewhere returns the data directory if it is not the server's working directory, and otherwise
+// separateDataDir returns the data directory if it is not the server's working directory, and otherwise
 // "".
-func dataElsewhere(in state.Instance) string {
+func separateDataDir(in state.Instance) string {
 	if in.Engine.DataLock() == "" {
 		return ""
 	}

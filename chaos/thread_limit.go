@@ -25,7 +25,7 @@ func threadLimit() Kind {
 }
 
 func planThreadLimit(p *params) build {
-	spare := p.whole("spare", 0, 100_000)
+	spare := p.integer("spare", 0, 100_000)
 	return func(t Target, _ time.Duration) ([]change.Change, error) {
 		c := t.Controls.Threads
 		if c.Err != nil {

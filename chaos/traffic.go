@@ -64,7 +64,7 @@ func identifiesTraffic(in state.Instance) error {
 		return fmt.Errorf("instance %q uses the host network and its cgroup ID is unknown: "+
 			"retry after the next discovery scan", in.ID)
 	}
-	return knowsServer(in)
+	return checkMainProcess(in)
 }
 
 // peers parses addresses and CIDR ranges. It returns nil for all peers.

@@ -32,20 +32,20 @@ type volume struct {
 	folder string
 }
 
-// insteadOfSlow names the faults that work where a volume cannot be slowed down. Only a container has a mount of
+// slowDiskAlternatives names the faults that work where a volume cannot be slowed down. Only a container has a mount of
 // its own, which io-hang needs.
-func insteadOfSlow(t Target) string {
+func slowDiskAlternatives(t Target) string {
 	if t.Instance.PodUID == "" {
 		return ", or use io-error, which affects only the target"
 	}
 	return ", or use io-hang or io-error, which affect only the target"
 }
 
-// ownVolume returns the volume of a directory, which must be a block device that only the target uses.
+// dedicatedVolume returns the volume of a directory, which must be a block device that only the target uses.
 // In error messages, others describes the effect, such as "slow", and instead suggests an alternative.
-func ownVolume(t Target, directory, others, instead string) (volume, error) {
+func dedicatedVolume(t Target, directory, others, instead string) (volume, error) {
 	in := t.Instance
-	v := volume{in.DataDevice, "the data", dataElsewhere(in)}
+	v := volume{in.DataDevice, "the data", separateDataDir(in)}
 	if directory != dataDirectory {
 		folder, err := folderOf(in, directory)
 		if err != nil {

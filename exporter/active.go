@@ -82,15 +82,15 @@ func active() family {
 				s.set(stopped, boolean(a.Stopped != ""), labels...)
 				for _, p := range a.Probes {
 					s.set(success, boolean(p.Err == ""), labelValues(&in.Instance, p.Kind)...)
-					probed(s, took, failures, in, p)
+					collectActiveProbe(s, took, failures, in, p)
 				}
 			}
 		},
 	}
 }
 
-// probed adds the duration and failure series of one kind of probe.
-func probed(s *scrape, took, failures *metric, in *state.InstanceStatus, p state.ActiveProbe) {
+// collectActiveProbe adds the duration and failure series of one kind of probe.
+func collectActiveProbe(s *scrape, took, failures *metric, in *state.InstanceStatus, p state.ActiveProbe) {
 	s.set(took, p.Took.Seconds(), labelValues(&in.Instance, p.Kind)...)
 	for reason, n := range p.Failures {
 		s.set(failures, float64(n), labelValues(&in.Instance, p.Kind, reason)...)

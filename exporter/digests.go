@@ -11,11 +11,11 @@ import (
 // the whole scrape. mooringctl shows the full text.
 const maxQueryBytes = 256
 
-// emptyFor is how long a new digest or error code is exported as zero. Prometheus does not count a
+// initialZeroPeriod is how long a new digest or error code is exported as zero. Prometheus does not count a
 // series' first value as an increase, so it would otherwise miss a statement that runs once a night. The
 // period must exceed the scrape interval (docs/monitoring.md). A digest that is evicted sooner, for
 // example when the node gains instances, shows no increase.
-const emptyFor = 30 * time.Second
+const initialZeroPeriod = 30 * time.Second
 
 // digests exports each instance's statement metrics by digest.
 func digests() family {
@@ -49,14 +49,14 @@ func digests() family {
 				s.set(slow, float64(in.Statements.Slow), labelValues(&in.Instance, engine)...)
 				for j := range in.Statements.Digests {
 					d := &in.Statements.Digests[j]
-					if s.snap.Time.Sub(d.Since) < emptyFor {
+					if s.snap.Time.Sub(d.Since) < initialZeroPeriod {
 						d = &state.Digest{ID: d.ID, Operation: d.Operation, Text: d.Text}
 					}
 					l := labelValues(&in.Instance, engine, d.ID)
-					s.spread(duration, &d.Duration, l...)
+					s.nativeHistogram(duration, &d.Duration, l...)
 					s.set(failed, float64(d.Errors), l...)
 					s.set(rows, float64(d.Rows), l...)
-					if !standsForOthers(d.ID) { // a normalized text has no line breaks
+					if !isSpecialDigest(d.ID) { // a normalized text has no line breaks
 						s.set(info, 1, labelValues(&in.Instance, engine, d.ID, d.Operation, sqltext.Shorten(d.Text, maxQueryBytes))...)
 					}
 				}
@@ -65,8 +65,8 @@ func digests() family {
 	}
 }
 
-// standsForOthers reports whether a digest is a special one, such as "other", that has no single text.
-func standsForOthers(id string) bool {
+// isSpecialDigest reports whether a digest is a special one, such as "other", that has no single text.
+func isSpecialDigest(id string) bool {
 	switch id {
 	case state.DigestOther, state.DigestUnsampled, state.DigestTLS, state.DigestNone, state.DigestBatch:
 		return true

@@ -42,7 +42,7 @@ func TestDistributionsEqualTheLibrarys(t *testing.T) {
 func spreadOf(d *state.Distribution, native bool) (*dto.Metric, error) {
 	s := newScrape(nil, taken(), native)
 	m := nativeOnly("x_seconds", "X.")
-	s.spread(m, d)
+	s.nativeHistogram(m, d)
 	if s.served[m] == nil {
 		return nil, s.first
 	}
@@ -65,5 +65,5 @@ func TestDistributionsThatContradictThemselvesAreRefused(t *testing.T) {
 
 func TestASumOfMonthsDoesNotTurnNegative(t *testing.T) {
 	long := 250 * 365 * 24 * time.Hour
-	require.InEpsilon(t, 2*long.Seconds(), unsigned(long+long), 1e-9)
+	require.InEpsilon(t, 2*long.Seconds(), unsignedSeconds(long+long), 1e-9)
 }

@@ -115,11 +115,11 @@ func (e *Exporter) Handler() http.Handler {
 		}
 	})
 	for _, f := range e.families {
-		mux.Handle("GET /metrics/"+f.name, e.serve(alone{e, f}))
+		mux.Handle("GET /metrics/"+f.name, e.serve(familyGatherer{e, f}))
 	}
 	mux.Handle("GET /healthz", health(e.Live))
 	mux.Handle("GET /readyz", health(e.Ready))
-	return &turns{Handler: mux, by: map[string]*queue{}}
+	return &scrapeLimiter{Handler: mux, byClient: map[string]*queue{}}
 }
 
 // metrics returns the handler for one kind of format.
@@ -163,14 +163,14 @@ func (g gatherer) Gather() ([]*dto.MetricFamily, error) {
 	return all, errors.Join(err, processErr)
 }
 
-// alone gathers the metrics of a single family.
-type alone struct {
+// familyGatherer gathers the metrics of a single family.
+type familyGatherer struct {
 	e *Exporter
 	f family
 }
 
 // Gather returns one snapshot's series of the family.
-func (a alone) Gather() ([]*dto.MetricFamily, error) {
+func (a familyGatherer) Gather() ([]*dto.MetricFamily, error) {
 	s := newScrape(a.e.src.Snapshot(), a.e.now(), false)
 	if s.snap == nil {
 		return nil, nil

@@ -284,7 +284,7 @@ func TestADeclaredInstanceThatIsGoneKeepsItsLabels(t *testing.T) {
 	snap.Instances, snap.Missing = snap.Instances[1:], []state.Declared{gone}
 	require.Equal(t, strings.Replace(found, " 1\n", " 0\n", 1), series())
 
-	require.Equal(t, "db/pg-0", missing(&state.Declared{Namespace: "db", Pod: "pg-0"}).ID)
+	require.Equal(t, "db/pg-0", placeholderInstance(&state.Declared{Namespace: "db", Pod: "pg-0"}).ID)
 }
 
 func TestTextsOfStatementsFitALabel(t *testing.T) {

@@ -27,7 +27,7 @@ func faults() family {
 			"Faults that reached this phase since the agent started. Every fault becomes active, then ended or stuck.",
 			"kind", "phase")
 	)
-	l := &ledger{
+	l := &faultCounters{
 		seen:   make(map[string]seenFault),
 		hits:   make(map[faultKey]uint64),
 		phases: make(map[phaseKey]uint64),
@@ -90,10 +90,10 @@ func faultsNow(snap *state.Snapshot) map[faultKey]faultNow {
 	return all
 }
 
-// ledger accumulates fault counters, so that they do not decrease when an ended fault leaves the
+// faultCounters accumulates fault counters, so that they do not decrease when an ended fault leaves the
 // snapshot. It is updated on each scrape. That is often enough, because ended faults stay in the
 // snapshot for longer than a scrape interval.
-type ledger struct {
+type faultCounters struct {
 	mu     sync.Mutex
 	last   time.Time // time of the newest observed snapshot
 	seen   map[string]seenFault
@@ -108,7 +108,7 @@ type seenFault struct {
 
 // observe adds the changes since the previous snapshot. It ignores an older snapshot, because concurrent
 // scrapes can finish in any order. The caller holds mu.
-func (l *ledger) observe(snap *state.Snapshot) {
+func (l *faultCounters) observe(snap *state.Snapshot) {
 	if snap.Time.Before(l.last) {
 		return
 	}
@@ -132,7 +132,7 @@ func (l *ledger) observe(snap *state.Snapshot) {
 	}
 }
 
-func (l *ledger) add(f *state.Fault) {
+func (l *faultCounters) add(f *state.Fault) {
 	before, known := l.seen[f.UID]
 	if !known {
 		before.phase = state.FaultActive

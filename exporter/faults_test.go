@@ -10,8 +10,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-func newLedger() *ledger {
-	return &ledger{
+func newLedger() *faultCounters {
+	return &faultCounters{
 		seen:   make(map[string]seenFault),
 		hits:   make(map[faultKey]uint64),
 		phases: make(map[phaseKey]uint64),

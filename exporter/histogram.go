@@ -42,7 +42,7 @@ func newHistogram(bounds []float64, op *state.Operation, native bool) (*dto.Hist
 	}
 	h := &dto.Histogram{
 		SampleCount: &op.Count,
-		SampleSum:   new(unsigned(op.Sum)),
+		SampleSum:   new(unsignedSeconds(op.Sum)),
 		Bucket:      buckets,
 	}
 	if op.Native == nil {

@@ -52,7 +52,7 @@ func instances() family {
 			}
 			for i := range s.snap.Missing {
 				d := &s.snap.Missing[i]
-				s.set(found, 0, labelValues(missing(d), string(d.Engine), d.Policy)...)
+				s.set(found, 0, labelValues(placeholderInstance(d), string(d.Engine), d.Policy)...)
 			}
 			for g, n := range groups {
 				s.set(count, float64(n), g.engine, g.source)
@@ -63,9 +63,9 @@ func instances() family {
 	}
 }
 
-// missing returns a placeholder instance for a declared pod without a server, so that its series keeps
+// placeholderInstance returns a placeholder instance for a declared pod without a server, so that its series keeps
 // the same labels. If the container is unknown, the ID names only the pod.
-func missing(d *state.Declared) *state.Instance {
+func placeholderInstance(d *state.Declared) *state.Instance {
 	id := d.Namespace + "/" + d.Pod
 	if d.Container != "" {
 		id += "/" + d.Container

@@ -16,7 +16,7 @@ func machine() family {
 	disks := diskColumns()
 	return family{
 		name:    "machine",
-		metrics: append(declared(columns), declared(disks)...),
+		metrics: append(columnMetrics(columns), columnMetrics(disks)...),
 		collect: func(s *scrape) {
 			m := s.snap.Machine
 			if m == nil {
@@ -38,7 +38,7 @@ func untyped(name, help string, labels ...string) *metric {
 func machineCPU() []column[*state.Machine] {
 	type node = *state.Machine
 	load := func(name, minutes string, i int) column[node] {
-		return one(gauge(name, "Load average over "+minutes+" (loadavg)."),
+		return singleValue(gauge(name, "Load average over "+minutes+" (loadavg)."),
 			func(m node) float64 { return m.Load[i] })
 	}
 	return []column[node]{
@@ -51,10 +51,10 @@ func machineCPU() []column[*state.Machine] {
 				}
 			}},
 		load("node_load1", "one minute", 0), load("node_load5", "five minutes", 1), load("node_load15", "fifteen minutes", 2),
-		one(counter("node_context_switches_total", "Context switches (ctxt of /proc/stat)."),
+		singleValue(counter("node_context_switches_total", "Context switches (ctxt of /proc/stat)."),
 			func(m node) float64 { return float64(m.ContextSwitches) }),
-		one(gauge("node_procs_running", "Tasks that are running or waiting for a CPU."), func(m node) float64 { return float64(m.Running) }),
-		one(gauge("node_procs_blocked", "Tasks blocked on I/O."), func(m node) float64 { return float64(m.Blocked) }),
+		singleValue(gauge("node_procs_running", "Tasks that are running or waiting for a CPU."), func(m node) float64 { return float64(m.Running) }),
+		singleValue(gauge("node_procs_blocked", "Tasks blocked on I/O."), func(m node) float64 { return float64(m.Blocked) }),
 		sinceEpoch(gauge("node_boot_time_seconds", "Unix time at which the node booted."),
 			func(m node) time.Time { return m.BootTime }),
 	}
@@ -165,7 +165,7 @@ func machineClock() []column[*state.Machine] {
 func diskColumns() []column[*state.DiskStats] {
 	type disk = *state.DiskStats
 	n := func(name, help string, of func(disk) uint64) column[disk] {
-		return one(counter("node_disk_"+name+"_total", help, "device"), func(d disk) float64 { return float64(of(d)) })
+		return singleValue(counter("node_disk_"+name+"_total", help, "device"), func(d disk) float64 { return float64(of(d)) })
 	}
 	t := func(name, help string, of func(disk) time.Duration) column[disk] {
 		return duration(counter("node_disk_"+name+"_seconds_total", help, "device"), of)
@@ -190,6 +190,6 @@ func diskColumns() []column[*state.DiskStats] {
 			func(d disk) float64 { return float64(d.Flushes) }),
 		flush(counter("node_disk_flush_requests_time_seconds_total", "Time spent on all flushes.", "device"),
 			func(d disk) float64 { return d.FlushTime.Seconds() }),
-		one(gauge("node_disk_io_now", "Requests in progress.", "device"), func(d disk) float64 { return float64(d.InFlight) }),
+		singleValue(gauge("node_disk_io_now", "Requests in progress.", "device"), func(d disk) float64 { return float64(d.InFlight) }),
 	}
 }

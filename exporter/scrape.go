@@ -27,8 +27,8 @@ type scrape struct {
 	omitted int
 	first   error // why the first omitted series was left out
 
-	// twice is the error for the first duplicate series. Duplicates are omitted.
-	twice error
+	// duplicateErr is the error for the first duplicate series. Duplicates are omitted.
+	duplicateErr error
 }
 
 // served contains the series collected for one metric.
@@ -51,7 +51,7 @@ func (s *scrape) result() ([]*dto.MetricFamily, error) {
 	for _, f := range s.served {
 		all = append(all, f.MetricFamily)
 	}
-	return all, s.twice
+	return all, s.duplicateErr
 }
 
 // run collects one family and returns an error if it is incomplete. It recovers from panics, so that one
@@ -108,8 +108,8 @@ func (s *scrape) send(m *metric, kind dto.MetricType, series *dto.Metric, values
 	if _, ok := f.seen[hash]; ok {
 		err := fmt.Errorf("%s of %q is there twice", m.name, values)
 		s.omit(err)
-		if s.twice == nil {
-			s.twice = err
+		if s.duplicateErr == nil {
+			s.duplicateErr = err
 		}
 		return
 	}

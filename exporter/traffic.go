@@ -44,7 +44,7 @@ func traffic() family {
 				}
 				for _, op := range mergedOperations(d.Operations) {
 					l := labelValues(&d.Instance, engine, op.Name)
-					s.spread(ttfb, &op.FirstByte, l...)
+					s.nativeHistogram(ttfb, &op.FirstByte, l...)
 					s.set(blocked, op.Blocked.Seconds(), l...)
 					s.set(in, float64(op.RequestBytes), l...)
 					s.set(out, float64(op.ResponseBytes), l...)
@@ -62,7 +62,7 @@ func traffic() family {
 				s.set(stream, float64(t.StreamInBytes), labelValues(&d.Instance, engine, "in")...)
 				s.set(stream, float64(t.StreamOutBytes), labelValues(&d.Instance, engine, "out")...)
 				for _, e := range d.Statements.Errors {
-					if s.snap.Time.Sub(e.Since) < emptyFor {
+					if s.snap.Time.Sub(e.Since) < initialZeroPeriod {
 						e.Count = 0
 					}
 					s.set(failed, float64(e.Count), labelValues(&d.Instance, engine, e.Code)...)

@@ -33,7 +33,7 @@ func transactions() family {
 				engine := string(in.Engine)
 				for j := range st.Transactions {
 					t := &st.Transactions[j]
-					s.spread(duration, &t.Duration, labelValues(&in.Instance, engine, t.Outcome)...)
+					s.nativeHistogram(duration, &t.Duration, labelValues(&in.Instance, engine, t.Outcome)...)
 				}
 				l := labelValues(&in.Instance, engine)
 				s.set(open, float64(st.OpenTransactions), l...)

@@ -23,8 +23,8 @@ func send[V any](s *scrape, columns []column[V], v V, labels []string) {
 	}
 }
 
-// declared returns the metrics of columns.
-func declared[V any](columns []column[V]) []*metric {
+// columnMetrics returns the metrics of columns.
+func columnMetrics[V any](columns []column[V]) []*metric {
 	var out []*metric
 	for _, c := range columns {
 		out = append(out, c.metric)
@@ -32,14 +32,14 @@ func declared[V any](columns []column[V]) []*metric {
 	return out
 }
 
-// one returns a column with a single series and no additional labels.
-func one[V any](m *metric, value func(V) float64) column[V] {
+// singleValue returns a column with a single series and no additional labels.
+func singleValue[V any](m *metric, value func(V) float64) column[V] {
 	return column[V]{m, func(v V, put func(float64, ...string)) { put(value(v)) }}
 }
 
 // duration returns a column that exports a duration in seconds.
 func duration[V any](m *metric, value func(V) time.Duration) column[V] {
-	return one(m, func(v V) float64 { return value(v).Seconds() })
+	return singleValue(m, func(v V) float64 { return value(v).Seconds() })
 }
 
 // usage exports the resource usage of each instance's cgroup and threads. It uses cAdvisor's metric
@@ -50,7 +50,7 @@ func usage() family {
 	tasks := taskColumns()
 	return family{
 		name:    "usage",
-		metrics: append(declared(group), declared(tasks)...),
+		metrics: append(columnMetrics(group), columnMetrics(tasks)...),
 		collect: func(s *scrape) {
 			for i := range s.snap.Instances {
 				in := &s.snap.Instances[i]
@@ -79,10 +79,10 @@ func groupCPU() []column[*state.GroupUsage] {
 		duration(counter("container_cpu_system_seconds_total",
 			"CPU time used in the kernel (system_usec of cpu.stat, or cpuacct.stat).", instanceLabels()...),
 			func(g group) time.Duration { return g.CPU.System }),
-		one(counter("container_cpu_cfs_periods_total",
+		singleValue(counter("container_cpu_cfs_periods_total",
 			"CPU quota periods in which the instance ran (nr_periods of cpu.stat).", instanceLabels()...),
 			func(g group) float64 { return float64(g.CPU.Periods) }),
-		one(counter("container_cpu_cfs_throttled_periods_total",
+		singleValue(counter("container_cpu_cfs_throttled_periods_total",
 			"CPU quota periods in which the instance was throttled (nr_throttled of cpu.stat).", instanceLabels()...),
 			func(g group) float64 { return float64(g.CPU.ThrottledPeriods) }),
 		duration(counter("container_cpu_cfs_throttled_seconds_total",
@@ -107,13 +107,13 @@ func groupMemory() []column[*state.GroupUsage] {
 		}}
 	}
 	return []column[group]{
-		one(gauge("container_memory_usage_bytes", "Memory charged, page cache included (memory.current or memory.usage_in_bytes).", instanceLabels()...),
+		singleValue(gauge("container_memory_usage_bytes", "Memory charged, page cache included (memory.current or memory.usage_in_bytes).", instanceLabels()...),
 			func(g group) float64 { return float64(g.MemoryBytes) }),
-		one(gauge("container_memory_working_set_bytes", "Memory charged without inactive file pages, as the kubelet counts it.", instanceLabels()...),
+		singleValue(gauge("container_memory_working_set_bytes", "Memory charged without inactive file pages, as the kubelet counts it.", instanceLabels()...),
 			func(g group) float64 { return float64(g.WorkingSetBytes) }),
 		kind(gauge("container_memory_rss", "Anonymous memory in bytes (anon or total_rss of memory.stat).", instanceLabels()...), "anon"),
 		kind(gauge("container_memory_cache", "Page cache in bytes, shared memory included (file or total_cache of memory.stat).", instanceLabels()...), "file"),
-		one(gauge("container_memory_swap", "Swap in use in bytes (memory.swap.current, or total_swap of memory.stat).", instanceLabels()...),
+		singleValue(gauge("container_memory_swap", "Swap in use in bytes (memory.swap.current, or total_swap of memory.stat).", instanceLabels()...),
 			func(g group) float64 { return float64(g.SwapBytes) }),
 		{gauge("mooring_instance_memory_kind_bytes",
 			"Charged memory by kind, named as in memory.stat of cgroup v2. file includes shmem and file_*, and kernel includes slab_*.", instanceLabels("kind")...),
@@ -195,9 +195,9 @@ func groupDisks() []column[*state.GroupUsage] {
 func taskColumns() []column[*state.TaskUsage] {
 	type tasks = *state.TaskUsage
 	return []column[tasks]{
-		one(gauge("container_processes", "Processes of the instance.", instanceLabels()...),
+		singleValue(gauge("container_processes", "Processes of the instance.", instanceLabels()...),
 			func(t tasks) float64 { return float64(t.Processes) }),
-		one(gauge("container_threads", "Threads of the instance.", instanceLabels()...),
+		singleValue(gauge("container_threads", "Threads of the instance.", instanceLabels()...),
 			func(t tasks) float64 { return float64(t.Threads) }),
 		{gauge("container_tasks_state", "Threads in this state at the last poll. Only uninterruptible (D) is counted.", instanceLabels("state")...),
 			func(t tasks, put func(float64, ...string)) { put(float64(t.Uninterruptible), "uninterruptible") }},

@@ -42,7 +42,7 @@ func waits() family {
 				}
 				engine, t := string(in.Engine), in.Statements.Time
 				for _, class := range state.WaitClasses() {
-					s.set(split, unsigned(t.Of(class)), labelValues(&in.Instance, engine, string(class))...)
+					s.set(split, unsignedSeconds(t.Of(class)), labelValues(&in.Instance, engine, string(class))...)
 				}
 				s.set(read, float64(t.DiskReadBytes), labelValues(&in.Instance, engine)...)
 				s.set(abandoned, float64(in.Statements.Abandoned), labelValues(&in.Instance, engine)...)
@@ -71,7 +71,7 @@ func (m digestDetail) send(s *scrape, in *state.Instance, d *state.Digest) {
 		return
 	}
 	set := func(m *metric, value float64, more ...string) {
-		if s.snap.Time.Sub(d.Since) < emptyFor {
+		if s.snap.Time.Sub(d.Since) < initialZeroPeriod {
 			value = 0
 		}
 		s.set(m, value, append(labelValues(in, string(in.Engine), d.ID), more...)...)
@@ -86,7 +86,7 @@ func (m digestDetail) send(s *scrape, in *state.Instance, d *state.Digest) {
 	}
 	for _, class := range classes {
 		if t := d.Time.Of(class); t != 0 {
-			set(m.split, unsigned(t), string(class))
+			set(m.split, unsignedSeconds(t), string(class))
 		}
 	}
 }

@@ -208,7 +208,7 @@ func (c *compiler) build() (*Automaton, error) {
 		a.Rows = append(a.Rows, row)
 	}
 	a.Cut = c.cut
-	a.settle(len(c.samples))
+	a.mergeAcceptingStates(len(c.samples))
 	return a, nil
 }
 
@@ -241,9 +241,9 @@ func (c *compiler) row(from subset) (row [Width]uint16, err error) {
 	return row, nil
 }
 
-// settle replaces the states that accept any remaining input with Matched, so that matching can stop
+// mergeAcceptingStates replaces the states that accept any remaining input with Matched, so that matching can stop
 // early.
-func (a *Automaton) settle(classes int) {
+func (a *Automaton) mergeAcceptingStates(classes int) {
 	for i := range a.Rows[Matched] {
 		a.Rows[Matched][i] = Matched
 	}
@@ -271,7 +271,7 @@ func (a *Automaton) Finds(p Protocol, shown string) bool {
 	if p == PostgreSQL {
 		frame, end = "Q\x00\x00\x00\x00", "\x00"
 	}
-	parts := strings.Split(shown, open)
+	parts := strings.Split(shown, ellipsis)
 	if len(parts) == 1 {
 		_, ok := a.Match([]byte(frame + shown + end))
 		return ok

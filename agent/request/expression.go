@@ -25,8 +25,8 @@ const MaxStatement = 4096
 
 // Either form of the ellipsis at the end of a statement requests a prefix match.
 const (
-	open      = "…"
-	openPlain = "..."
+	ellipsis      = "…"
+	asciiEllipsis = "..."
 )
 
 // dialects maps the SQL protocols to sqltext dialects. Backslashes and double quotes follow the servers'
@@ -39,7 +39,7 @@ var dialects = map[Protocol]sqltext.Dialect{
 // Open reports whether a statement ends with an ellipsis and therefore matches by prefix.
 func Open(statement string) bool {
 	text := strings.TrimSpace(statement)
-	return strings.HasSuffix(text, open) || strings.HasSuffix(text, openPlain)
+	return strings.HasSuffix(text, ellipsis) || strings.HasSuffix(text, asciiEllipsis)
 }
 
 // Expression returns a regular expression for Compile that matches the requests containing a statement.
@@ -47,10 +47,10 @@ func Open(statement string) bool {
 func Expression(p Protocol, statement string) (string, error) {
 	text := strings.TrimSpace(statement)
 	if len(text) > MaxStatement {
-		return "", fmt.Errorf("the statement has %d bytes, and at most %d can be matched: specify its beginning, followed by %s", len(text), MaxStatement, open)
+		return "", fmt.Errorf("the statement has %d bytes, and at most %d can be matched: specify its beginning, followed by %s", len(text), MaxStatement, ellipsis)
 	}
 	begins := Open(text)
-	text = strings.TrimSpace(strings.TrimSuffix(strings.TrimSuffix(text, open), openPlain))
+	text = strings.TrimSpace(strings.TrimSuffix(strings.TrimSuffix(text, ellipsis), asciiEllipsis))
 	if text == "" {
 		return "", errors.New("the statement is empty")
 	}
@@ -96,25 +96,25 @@ func sqlTokens(p Protocol, text string, begins bool) ([]token, error) {
 		normalized = normalized[:at]
 	}
 	tokens := tokensOf(normalized)
-	marked := len(tokens) > 0 && tokens[len(tokens)-1].text == open
+	marked := len(tokens) > 0 && tokens[len(tokens)-1].text == ellipsis
 	switch {
-	case marked && strings.Contains(text, open), omits(tokens):
+	case marked && strings.Contains(text, ellipsis), hasEllipsis(tokens):
 		return nil, errors.New("the statement has an omission in the middle: " +
-			"specify the part before the first omission, followed by " + open)
+			"specify the part before the first omission, followed by " + ellipsis)
 	case marked:
 		return nil, errors.New("the statement cannot be parsed completely: " +
-			"specify the part before its first backslash, followed by " + open)
+			"specify the part before its first backslash, followed by " + ellipsis)
 	case strings.ContainsRune(normalized, utf8.RuneError):
 		return nil, errors.New("the statement has a name that is not UTF-8: " +
-			"specify the part before that name, followed by " + open)
+			"specify the part before that name, followed by " + ellipsis)
 	case len(tokens) == 0 || tokens[0].kind != word && tokens[0].text != "(":
 		return nil, errors.New("a statement must start with a keyword, such as select")
 	}
 	return tokens, nil
 }
 
-// omits reports whether the tokens contain three consecutive dots.
-func omits(tokens []token) bool {
+// hasEllipsis reports whether the tokens contain three consecutive dots.
+func hasEllipsis(tokens []token) bool {
 	for i := range tokens {
 		if startsWith(tokens[i:], ".", ".", ".") {
 			return true

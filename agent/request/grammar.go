@@ -33,8 +33,8 @@ func tokensOf(text string) []token {
 			i++
 			all = append(all, token{literal, "?"})
 			continue
-		case strings.HasPrefix(text[i:], open):
-			return append(all, token{sign, open})
+		case strings.HasPrefix(text[i:], ellipsis):
+			return append(all, token{sign, ellipsis})
 		case c == '"' || c == '`':
 			for i++; i < len(text); i++ {
 				if text[i] != c {
@@ -53,7 +53,7 @@ func tokensOf(text string) []token {
 			all = append(all, token{sign, text[from:i]})
 			continue
 		}
-		for i < len(text) && inWord(text[i]) && !strings.HasPrefix(text[i:], open) {
+		for i < len(text) && inWord(text[i]) && !strings.HasPrefix(text[i:], ellipsis) {
 			i++
 		}
 		all = append(all, token{word, text[from:i]})
@@ -73,13 +73,13 @@ func startsWith(tokens []token, texts ...string) bool {
 
 // grammar contains a dialect's regular expressions for the text that normalization removes.
 type grammar struct {
-	gap      string // optional whitespace and comments
-	apart    string // required whitespace or comments
-	literal  string // one or more literals in a row
-	unsigned string // literals after a minus; they have no sign, because "--" starts a comment
-	list     string // the rows of a list after the first
-	arrays   string // the rows of an array after the first
-	values   string // the values of a list after the first one with a cast
+	gap       string // optional whitespace and comments
+	separator string // required whitespace or comments
+	literal   string // one or more literals in a row
+	unsigned  string // literals after a minus; they have no sign, because "--" starts a comment
+	list      string // the rows of a list after the first
+	arrays    string // the rows of an array after the first
+	values    string // the values of a list after the first one with a cast
 }
 
 // Patterns for the names that package sqltext replaces with placeholders, without their quotes.
@@ -108,12 +108,12 @@ var grammars = map[Protocol]grammar{
 func newGrammar(lineComment, plain, text string) grammar {
 	var g grammar
 	blank := `(?:[ \t\r\n\f\v]|/\*(?:[^*]|\*+[^*/])*\*+/|` + lineComment + `)`
-	g.gap, g.apart = blank+`*`, blank+`+`
+	g.gap, g.separator = blank+`*`, blank+`+`
 	one := `(?:[0-9][0-9a-zA-Z_]*(?:\.[0-9a-zA-Z_]*)?|\.[0-9][0-9a-zA-Z_]*)(?:[eE][+-][0-9]+)?` +
 		`|(?i:null|true|false)|\\N|\?|\$[0-9]+|[:@][a-zA-Z0-9_]+|` + text
 	// Literals need a separator, because two adjacent quoted strings form one literal. The bounds of an
 	// array slice are the exception.
-	more := `(?:(?:` + g.apart + `|` + g.gap + `,` + g.gap + `)[+-]?(?:` + one + `)|:[0-9]+)*`
+	more := `(?:(?:` + g.separator + `|` + g.gap + `,` + g.gap + `)[+-]?(?:` + one + `)|:[0-9]+)*`
 	g.unsigned = `(?:` + one + `)` + more
 	g.literal = `[+-]?` + g.unsigned
 	// Match any content in these rows; only their end matters.
@@ -132,7 +132,7 @@ func (g grammar) write(b *strings.Builder, tokens []token) {
 	var ends []ending // one for each open bracket
 	for i, t := range tokens {
 		if bare, quoted := foldedName(tokens, i); bare != "" {
-			b.WriteString(`(?:` + g.apart + `(?:` + bare + `)|` + g.gap + `(?:\?|"(?:` + quoted + `)"|\x60(?:` + quoted + `)\x60))`)
+			b.WriteString(`(?:` + g.separator + `(?:` + bare + `)|` + g.gap + `(?:\?|"(?:` + quoted + `)"|\x60(?:` + quoted + `)\x60))`)
 			continue
 		}
 		var end ending
@@ -150,7 +150,7 @@ func (g grammar) write(b *strings.Builder, tokens []token) {
 		case t.kind == literal && tokens[i-1].text == "-":
 			s = g.unsigned
 		}
-		b.WriteString(s + end.behind)
+		b.WriteString(s + end.after)
 		if t.text == "(" || t.text == "[" {
 			ends = append(ends, g.ending(tokens, i))
 		}
@@ -158,16 +158,16 @@ func (g grammar) write(b *strings.Builder, tokens []token) {
 }
 
 // ending contains the patterns for text that normalization removes before and after a closing bracket.
-type ending struct{ before, behind string }
+type ending struct{ before, after string }
 
 // ending returns the patterns for the bracket that opens at token i.
 func (g grammar) ending(tokens []token, i int) ending {
 	switch {
 	case i == 0:
 	case tokens[i].text == "[" && tokens[i-1].text == "[":
-		return ending{behind: g.arrays}
-	case tokens[i].text == "(" && holdsRow(tokens[:i]):
-		return ending{behind: g.list}
+		return ending{after: g.arrays}
+	case tokens[i].text == "(" && opensRow(tokens[:i]):
+		return ending{after: g.list}
 	case (tokens[i-1].text == "in" || tokens[i-1].text == "array") && startsWithCast(tokens[i+1:]):
 		return ending{before: g.values}
 	}
@@ -209,9 +209,9 @@ func foldedName(tokens []token, i int) (bare, quoted string) {
 	return "", ""
 }
 
-// holdsRow reports whether a parenthesis after these tokens opens a row of VALUES, ROW or IN ((..),
+// opensRow reports whether a parenthesis after these tokens opens a row of VALUES, ROW or IN ((..),
 // (..)). Normalization keeps only the first such row.
-func holdsRow(before []token) bool {
+func opensRow(before []token) bool {
 	n := len(before)
 	if n == 0 {
 		return false
@@ -223,7 +223,7 @@ func holdsRow(before []token) bool {
 
 func (g grammar) between(left, right token) string {
 	if right.kind == word && (left.kind == word || left.kind == literal) {
-		return g.apart
+		return g.separator
 	}
 	return g.gap
 }

@@ -11,8 +11,8 @@ const onNode = "on {{ $labels.node }} ({{ $labels.instance }})"
 // reasons mean a missing text, a missing record or an ordinary disconnect.
 const statementsLost = `reason=~"connections_full|operations_full|pids_full|unreadable"`
 
-// asksAPI returns a label matcher, with the given operator, for the collectors that use the API server.
-func asksAPI(operator string) string {
+// apiCollectors returns a label matcher, with the given operator, for the collectors that use the API server.
+func apiCollectors(operator string) string {
 	return "collector" + operator + `"api-server|pods"`
 }
 
@@ -104,7 +104,7 @@ func agentAlerts() []Rule {
 			"Search the agent's log for \"metric family incomplete\". The cause is logged once, when the problem "+
 				"starts."),
 		alert("MooringSourceFailing", warning, 10*time.Minute,
-			fmt.Sprintf("mooring_collector_success{%s} == 0", asksAPI("!~")),
+			fmt.Sprintf("mooring_collector_success{%s} == 0", apiCollectors("!~")),
 			"Collector {{ $labels.collector }} is failing "+onNode,
 			"This collector has failed on every tick for 10 minutes. Its metrics are stale or missing. Other "+
 				"metrics are unaffected.",
@@ -112,7 +112,7 @@ func agentAlerts() []Rule {
 				"`--records`, and the events collector reads statement texts and records from the kernel."),
 		alert("MooringAPIServerUnreachable", warning, 10*time.Minute,
 			// Fire one alert for all nodes instead of one for each.
-			fmt.Sprintf("count by (collector) (mooring_collector_success{%s} == 0)", asksAPI("=~")),
+			fmt.Sprintf("count by (collector) (mooring_collector_success{%s} == 0)", apiCollectors("=~")),
 			"{{ $value }} agents cannot use the API server: {{ $labels.collector }}",
 			"For 10 minutes these agents have not reached the API server (api-server), or have not received "+
 				"their node's pods since startup (pods). Databases, placements and sizes are unaffected, and faults "+

@@ -12,7 +12,7 @@ func replicationAlerts() []Rule {
 	no := func(metric string) string { return fmt.Sprintf("max by (%s) (%s) == 0", byInstance, metric) }
 	// An instance that has never served is initializing or catching up. DBNotServing covers it after a
 	// longer delay.
-	noMore := func(metric string) string {
+	wentDown := func(metric string) string {
 		return fmt.Sprintf("%s and max by (%s) (max_over_time(%s[1h])) == 1", no(metric), byInstance, metric)
 	}
 	// If the cluster has a primary, a member that reports starting or stopping is in a rolling restart
@@ -30,8 +30,8 @@ func replicationAlerts() []Rule {
 	return []Rule{
 		alert("DBDown", critical, 2*time.Minute,
 			either(either(
-				fmt.Sprintf("%s unless on (%s) %s", noMore(up), byInstance, restarting),
-				fmt.Sprintf("%s unless on (%s) %s", noMore(found), byInstance, opening)), ended),
+				fmt.Sprintf("%s unless on (%s) %s", wentDown(up), byInstance, restarting),
+				fmt.Sprintf("%s unless on (%s) %s", wentDown(found), byInstance, opening)), ended),
 			"{{ $labels.instance }} is not responding or has exited",
 			"The instance was up within the last hour. For 2 minutes, the active probe has had no answer, or no "+
 				"server has listened in its declared, running pod or in its systemd service. If another member is "+

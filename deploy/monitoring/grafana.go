@@ -78,11 +78,11 @@ type Link struct {
 	Vars       map[string]string
 }
 
-// bad returns thresholds for a value where lower is better.
-func bad(orange, red float64) []Step { return []Step{{orange, "orange"}, {red, "red"}} }
+// lowerIsBetter returns thresholds for a value where lower is better.
+func lowerIsBetter(orange, red float64) []Step { return []Step{{orange, "orange"}, {red, "red"}} }
 
-// good returns thresholds for a value where higher is better.
-func good(orange, green float64) []Step {
+// higherIsBetter returns thresholds for a value where higher is better.
+func higherIsBetter(orange, green float64) []Step {
 	return []Step{{-1e18, "red"}, {orange, "orange"}, {green, "green"}}
 }
 
@@ -153,8 +153,8 @@ func Dashboards() []Dashboard {
 	return []Dashboard{fleetPage(), clusterPage(), instancePage(), digestPage(), agentsPage()}
 }
 
-// place returns the node and namespace variables, which filter the instances.
-func place() []Variable {
+// locationVariables returns the node and namespace variables, which filter the instances.
+func locationVariables() []Variable {
 	return []Variable{
 		{Name: "node", Label: "Node", Metric: "mooring_instance_info", By: "node", All: true},
 		{Name: "namespace", Label: "Namespace", Metric: `mooring_instance_info{node=~"$node"}`, By: "namespace", All: true},

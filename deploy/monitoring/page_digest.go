@@ -10,7 +10,7 @@ func digestPage() Dashboard {
 	calls, seconds := countRate(digests, chosenDigest, byOne, window), sumRate(digests, chosenDigest, byOne, window)
 	return Dashboard{
 		UID: uidDigest, Title: "Mooring / Digest", Description: "Call rate and duration of one statement digest, by instance.",
-		Variables: append(place(),
+		Variables: append(locationVariables(),
 			Variable{Name: "instance", Label: "Instance", Metric: `mooring_instance_info{node=~"$node",namespace=~"$namespace"}`, By: "instance", All: true},
 			Variable{Name: "digest", Label: "Digest", Metric: fmt.Sprintf("%s{%s}", digestLoad, chosen), By: "digest", All: true}),
 		Rows: []Row{
@@ -37,9 +37,9 @@ func digestPage() Dashboard {
 				table("Totals for the last hour", 24,
 					column(withBatched(countIncrease(digests, chosenDigest, byOne), increase(batched, chosenDigest, byOne)), "Calls", "short"),
 					column(sumIncrease(digests, chosenDigest, byOne), "Time", "s"),
-					column(share(sumIncrease(digests, chosenDigest, byOne), countIncrease(digests, chosenDigest, byOne)), "Mean", "s", bad(0.1, 1)...),
+					column(share(sumIncrease(digests, chosenDigest, byOne), countIncrease(digests, chosenDigest, byOne)), "Mean", "s", lowerIsBetter(0.1, 1)...),
 					column(increase("db_query_digest_rows_total", chosenDigest, byOne), "Rows", "short"),
-					column(knownDigestErrors(increase("db_query_digest_errors_total", chosenDigest, byOne), byOne), "Errors", "short", bad(1, 100)...),
+					column(knownDigestErrors(increase("db_query_digest_errors_total", chosenDigest, byOne), byOne), "Errors", "short", lowerIsBetter(1, 100)...),
 				).orUnknown().linked(toInstance()).tall(12),
 			}},
 		},

@@ -14,31 +14,31 @@ func fleetPage() Dashboard {
 		return fmt.Sprintf(`%s by (cluster) ((%s) * on (%s) group_left (cluster) %s)`, how, expr, byInstance, clusterInfo)
 	}
 	return Dashboard{
-		UID: uidFleet, Title: "Mooring / Fleet", Description: "Overview of all databases.", Variables: place(),
+		UID: uidFleet, Title: "Mooring / Fleet", Description: "Overview of all databases.", Variables: locationVariables(),
 		Rows: []Row{
 			{"Overview", []Panel{
 				stat("Instances", "short", 4, fmt.Sprintf("count(mooring_instance_info{%s})", inFleet)),
 				stat("Operations/s", "ops", 4, fmt.Sprintf("sum(%s)", in(rate1m))),
 				errorStat(inFleet),
-				stat("Slowest p99", "s", 4, fmt.Sprintf("max(%s)", in(p99)), bad(0.1, 1)...),
-				stat("Alerts firing", "short", 4, `count(ALERTS{alertname=~"(DB|Mooring).+",alertstate="firing"}) or vector(0)`, bad(1, 5)...),
-				stat("Agents not scraped", "short", 4, "count(up{"+agentJob+"} == 0) or vector(0)", bad(1, 2)...),
+				stat("Slowest p99", "s", 4, fmt.Sprintf("max(%s)", in(p99)), lowerIsBetter(0.1, 1)...),
+				stat("Alerts firing", "short", 4, `count(ALERTS{alertname=~"(DB|Mooring).+",alertstate="firing"}) or vector(0)`, lowerIsBetter(1, 5)...),
+				stat("Agents not scraped", "short", 4, "count(up{"+agentJob+"} == 0) or vector(0)", lowerIsBetter(1, 2)...),
 			}},
 			{"Clusters and instances", []Panel{
 				table("Clusters", 12,
 					column(byCluster("sum", in(rate1m)), "Operations/s", "ops"),
 					column(byCluster("sum", in(load5m)), "Load", "short"),
-					column(byCluster("max", in(p99)), "Worst p99", "s", bad(0.1, 1)...),
+					column(byCluster("max", in(p99)), "Worst p99", "s", lowerIsBetter(0.1, 1)...),
 					column(byCluster("max", in(errorRatio))+" unless "+byCluster("max", unreadable(inFleet, bySystem)),
-						"Highest error ratio", "percentunit", bad(0.01, 0.05)...),
+						"Highest error ratio", "percentunit", lowerIsBetter(0.01, 0.05)...),
 				).orUnknown().linked(toCluster()).tall(10).about("A cluster is named after its namespace and DatabasePolicy. Instances without a policy appear as -. Load is the average number of statements in progress."),
 				table("Instances", 12,
-					column(plain(in(load5m)), "Load", "short"),
-					column(plain(in(rate1m)), "Operations/s", "ops"),
-					column(plain(in(p99)), "p99", "s", bad(0.1, 1)...),
-					column(plain(knownErrorRatio(inFleet)), "Errors", "percentunit", bad(0.01, 0.05)...),
+					column(tableLabels(in(load5m)), "Load", "short"),
+					column(tableLabels(in(rate1m)), "Operations/s", "ops"),
+					column(tableLabels(in(p99)), "p99", "s", lowerIsBetter(0.1, 1)...),
+					column(tableLabels(knownErrorRatio(inFleet)), "Errors", "percentunit", lowerIsBetter(0.01, 0.05)...),
 					unreadColumn(unreadShare(inFleet, bySystem, recorded)),
-					column(plain(in(blockedShare)), "Client wait", "percentunit", bad(0.3, 0.5)...),
+					column(tableLabels(in(blockedShare)), "Client wait", "percentunit", lowerIsBetter(0.3, 0.5)...),
 				).orUnknown().linked(toInstance()).tall(10).about(aboutUnread),
 			}},
 			{"Over time", []Panel{
@@ -49,7 +49,7 @@ func fleetPage() Dashboard {
 					linked(toInstance()).orUnknown().about(aboutUnread),
 				lines("Latency SLO", "percentunit", 12, q(fmt.Sprintf("bottomk(10, %s)", in(sloRatio("1h"))), "{{instance}}")).
 					linked(toInstance()).upTo(1).about("Fraction of the last hour's statements that completed within 100 ms. The objective is 99.9%. Dumps, loads, DDL, maintenance and cursors are excluded."),
-				lines("Replication lag, top 10", "s", 12, q(top(10, in("db_replication_lag_seconds")), "{{instance}}")).linked(toInstance()).limits(bad(10, 30)).
+				lines("Replication lag, top 10", "s", 12, q(top(10, in("db_replication_lag_seconds")), "{{instance}}")).linked(toInstance()).limits(lowerIsBetter(10, 30)).
 					about("Requires active probes (spec.probe in the DatabasePolicy)."),
 				lines("CPU usage, top 10", "short", 12, q(top(10, rate("mooring_instance_cpu_usage_seconds_total", inFleet, byInstance, window)), "{{instance}}")).linked(toInstance()).about("In CPU cores."),
 				lines("Injected faults", "short", 12, q(fmt.Sprintf("sum by (kind) (mooring_fault_active{%s}) or vector(0)", inFleet), "{{kind}}")).
@@ -66,9 +66,9 @@ func errorShareOf(selector string) string {
 	return share(failed+" or vector(0)", all)
 }
 
-// plain keeps only the labels that a table of instances shows. Grafana joins columns by equal labels, so
+// tableLabels keeps only the labels that a table of instances shows. Grafana joins columns by equal labels, so
 // the metric names must be dropped.
-func plain(expr string) string {
+func tableLabels(expr string) string {
 	return "max by (node, instance, db_system_name) (" + expr + ")"
 }
 

@@ -6,23 +6,23 @@ import "fmt"
 func instancePage() Dashboard {
 	return Dashboard{
 		UID: uidInstance, Title: "Mooring / Instance", Description: "One database server, from its statements to its disk.",
-		Variables: append(place(),
+		Variables: append(locationVariables(),
 			Variable{Name: "instance", Label: "Instance", Metric: `mooring_instance_info{node=~"$node",namespace=~"$namespace"}`, By: "instance"}),
-		Rows: append([]Row{nowRow(), loadRow(), latencyRow(), waitRow(), digestRow(), transactionRow(), clientRow()}, resourceRows()...),
+		Rows: append([]Row{overviewRow(), loadRow(), latencyRow(), waitRow(), digestRow(), transactionRow(), clientRow()}, resourceRows()...),
 	}
 }
 
-func one(metric string) string { return metric + braces(chosen) }
+func ofInstance(metric string) string { return metric + braces(chosen) }
 
-func nowRow() Row {
+func overviewRow() Row {
 	return Row{"Overview", []Panel{
-		stat("Operations/s", "ops", 4, sum(one(rate1m))),
-		stat("p99", "s", 4, "max("+one(p99)+")", bad(0.1, 1)...),
+		stat("Operations/s", "ops", 4, sum(ofInstance(rate1m))),
+		stat("p99", "s", 4, "max("+ofInstance(p99)+")", lowerIsBetter(0.1, 1)...),
 		errorStat(chosen),
-		stat("Load", "short", 4, sum(one(load5m))).about("Average number of statements in progress (average active sessions)."),
-		stat("Oldest transaction", "s", 4, "max("+one("db_server_transaction_open_age_seconds")+")", bad(60, 300)...),
-		stat("Client wait", "percentunit", 4, "max("+one(blockedShare)+")", bad(0.3, 0.5)...).about("Fraction of statement time spent waiting for clients to read replies."),
-		stat("Unread requests (TLS or compression)", "percentunit", 24, "max("+unreadShare(chosen, bySystem, window)+")", bad(unreadLimit, 0.5)...).
+		stat("Load", "short", 4, sum(ofInstance(load5m))).about("Average number of statements in progress (average active sessions)."),
+		stat("Oldest transaction", "s", 4, "max("+ofInstance("db_server_transaction_open_age_seconds")+")", lowerIsBetter(60, 300)...),
+		stat("Client wait", "percentunit", 4, "max("+ofInstance(blockedShare)+")", lowerIsBetter(0.3, 0.5)...).about("Fraction of statement time spent waiting for clients to read replies."),
+		stat("Unread requests (TLS or compression)", "percentunit", 24, "max("+unreadShare(chosen, bySystem, window)+")", lowerIsBetter(unreadLimit, 0.5)...).
 			about(aboutUnread),
 	}}
 }
@@ -70,9 +70,9 @@ func latencyRow() Row {
 func waitRow() Row {
 	byOperation := byInstance + ", db_operation_name"
 	return Row{"Server time and client wait", []Panel{
-		lines("Time to first byte ratio", "percentunit", 8, q(one(ttfbShare), "first byte")).upTo(1).
+		lines("Time to first byte ratio", "percentunit", 8, q(ofInstance(ttfbShare), "first byte")).upTo(1).
 			about("Near 1, the time goes into executing statements. Near 0, it goes into sending large results."),
-		lines("Client wait ratio", "percentunit", 8, q(one(blockedShare), "blocked")).upTo(1).limits(bad(0.3, 0.5)).
+		lines("Client wait ratio", "percentunit", 8, q(ofInstance(blockedShare), "blocked")).upTo(1).limits(lowerIsBetter(0.3, 0.5)).
 			about("Fraction of statement time in which the server was blocked sending a reply. It indicates a slow client or network."),
 		lines("Mean time to first byte by operation", "s", 8,
 			q(share(sumRate(firstByte, chosen, byOperation, window), countRate(firstByte, chosen, byOperation, window)), "{{db_operation_name}}")),
@@ -101,9 +101,9 @@ func digestRow() Row {
 		table("Statements by load", 24,
 			column(withText(top(20, seconds)), "Load", "short"),
 			column(withText(allCalls), "Calls/s", "ops"),
-			column(withText(share(seconds, calls)), "Mean", "s", bad(0.1, 1)...),
+			column(withText(share(seconds, calls)), "Mean", "s", lowerIsBetter(0.1, 1)...),
 			column(withText(share(rate("db_query_digest_rows_total", chosen, byOne, window), calls)), "Rows/call", "short"),
-			column(withText(digestErrors), "Errors/s", "ops", bad(0.001, 1)...),
+			column(withText(digestErrors), "Errors/s", "ops", lowerIsBetter(0.001, 1)...),
 		).orUnknown().linked(toDigest()).tall(10).about("Load is the average number of these statements in progress. Sort by any column."),
 		lines("Load by digest", "short", 12, best(seconds)).stacked().linked(toDigest()).about("The 10 digests with the highest load."),
 		lines("Calls by digest", "ops", 12, best(allCalls)).linked(toDigest()),
@@ -118,16 +118,16 @@ func transactionRow() Row {
 	return Row{"Transactions", []Panel{
 		lines("Transactions/s", "ops", 6, q(count, "{{outcome}}")).stacked(),
 		lines("Mean duration", "s", 6, q(share(sumRate(txns, chosen, byOutcome, window), count), "{{outcome}}")),
-		lines("Open", "short", 6, q(one("db_server_transactions_open"), "open")),
-		lines("Oldest open", "s", 6, q(one("db_server_transaction_open_age_seconds"), "age")).limits(bad(60, 300)),
+		lines("Open", "short", 6, q(ofInstance("db_server_transactions_open"), "open")),
+		lines("Oldest open", "s", 6, q(ofInstance("db_server_transaction_open_age_seconds"), "age")).limits(lowerIsBetter(60, 300)),
 	}}
 }
 
 func clientRow() Row {
 	return Row{"Clients", []Panel{
-		lines("Connections", "short", 6, q(one("db_server_connections"), "connections")),
-		lines("In flight", "short", 6, q(one("db_server_requests_in_flight"), "requests"), q(one("db_server_requests_blocked"), "blocked on their client")),
-		lines("Oldest request in flight", "s", 6, q(one("db_server_request_open_age_seconds"), "age")).limits(bad(10, 60)),
+		lines("Connections", "short", 6, q(ofInstance("db_server_connections"), "connections")),
+		lines("In flight", "short", 6, q(ofInstance("db_server_requests_in_flight"), "requests"), q(ofInstance("db_server_requests_blocked"), "blocked on their client")),
+		lines("Oldest request in flight", "s", 6, q(ofInstance("db_server_request_open_age_seconds"), "age")).limits(lowerIsBetter(10, 60)),
 		lines("Logins", "ops", 6, q(rate("db_server_logins_total", chosen, byInstance+", result", window), "{{result}}")),
 		lines("Statements and requests", "ops", 12,
 			q(rate("db_server_statements_total", chosen, byInstance, window), "statements"),

@@ -13,10 +13,10 @@ const (
 // services.
 const statementsOnly = `db_operation_name!="auth"`
 
-// promptOnly also excludes operations whose duration depends on the data size or the client: dumps,
+// interactiveOnly also excludes operations whose duration depends on the data size or the client: dumps,
 // loads, DDL, maintenance and cursor fetches. Otherwise a quiet database would appear slow during every
 // backup.
-const promptOnly = `db_operation_name!~"auth|copy|ddl|admin|fetch"`
+const interactiveOnly = `db_operation_name!~"auth|copy|ddl|admin|fetch"`
 
 // Names of recorded series that alerts and panels use.
 const (
@@ -48,7 +48,7 @@ func sloRatio(window string) string { return "db:slo_latency_good:ratio_rate" + 
 func recordings() []Group {
 	slo := Group{Name: "mooring-recording-slo", Interval: "1m"}
 	for _, w := range sloWindows() {
-		slo.Rules = append(slo.Rules, record(sloRatio(w), withinShare(SLOBound, operations, promptOnly, bySystem, w)))
+		slo.Rules = append(slo.Rules, record(sloRatio(w), withinShare(SLOBound, operations, interactiveOnly, bySystem, w)))
 	}
 	return []Group{
 		{Name: "mooring-recording-statements", Rules: []Rule{
@@ -56,11 +56,11 @@ func recordings() []Group {
 			record(rate1m, countRate(operations, statementsOnly, bySystem, "1m")),
 			record(errorRatio, errorShare(bySystem, "5m")),
 			record(load5m, sumRate(operations, statementsOnly, bySystem, "5m")),
-			record(p50, quantile("0.5", operations, promptOnly, bySystem, "5m")),
-			record(p95, quantile("0.95", operations, promptOnly, bySystem, "5m")),
-			record(p99, quantile("0.99", operations, promptOnly, bySystem, "5m")),
+			record(p50, quantile("0.5", operations, interactiveOnly, bySystem, "5m")),
+			record(p95, quantile("0.95", operations, interactiveOnly, bySystem, "5m")),
+			record(p99, quantile("0.99", operations, interactiveOnly, bySystem, "5m")),
 			record(ttfbShare, share(sumRate(firstByte, statementsOnly, bySystem, "5m"), sumRate(operations, statementsOnly, bySystem, "5m"))),
-			record(blockedShare, share(rate("db_server_response_blocked_seconds_total", promptOnly, bySystem, "5m"), sumRate(operations, promptOnly, bySystem, "5m"))),
+			record(blockedShare, share(rate("db_server_response_blocked_seconds_total", interactiveOnly, bySystem, "5m"), sumRate(operations, interactiveOnly, bySystem, "5m"))),
 			record(digestLoad, sumRate(digests, "", byDigest, "5m")),
 		}},
 		{Name: "mooring-recording-resources", Rules: []Rule{

@@ -44,9 +44,9 @@ func knownDigestErrors(errors, by string) string {
 // errorStat is the error ratio of all selected instances, unknown if too many of their requests are unread.
 func errorStat(selector string) Panel {
 	expr := fmt.Sprintf("(%s) unless (%s)", errorShareOf(selector), unreadable(selector, ""))
-	return stat("Error ratio", "percentunit", 4, expr, bad(0.01, 0.05)...).orUnknown().about(aboutUnread)
+	return stat("Error ratio", "percentunit", 4, expr, lowerIsBetter(0.01, 0.05)...).orUnknown().about(aboutUnread)
 }
 
 func unreadColumn(share string) Query {
-	return column(plain(share), "Unread", "percentunit", bad(unreadLimit, 0.5)...)
+	return column(tableLabels(share), "Unread", "percentunit", lowerIsBetter(unreadLimit, 0.5)...)
 }

@@ -16,8 +16,8 @@ const allPlaces = -1
 // netPlace identifies a fault by its interface and slot.
 type netPlace struct{ link, place int }
 
-// isAt reports whether a slot number matches place, which can be allPlaces.
-func isAt(number uint32, place int) bool {
+// matchesSlot reports whether a slot number matches place, which can be allPlaces.
+func matchesSlot(number uint32, place int) bool {
 	return int64(number) == int64(place) || place == allPlaces && number < change.Places
 }
 
@@ -47,7 +47,7 @@ func (n *NetFaults) Drain(r change.NetRule) {
 	for {
 		n.mu.Lock()
 		g := n.gates[netPlace{r.Link, r.Place}]
-		wait := g != nil && !g.shut.IsZero() && time.Since(g.shut) < drainLimit && n.tc.holds(r.Link, r.Place)
+		wait := g != nil && !g.shut.IsZero() && time.Since(g.shut) < drainLimit && n.tc.hasQueuedPackets(r.Link, r.Place)
 		var since time.Duration
 		if wait {
 			since = time.Since(g.shut)
@@ -73,14 +73,14 @@ func (n *NetFaults) Remove(r change.NetRule) error {
 	if len(n.places(r.Link)) == 0 {
 		return n.tc.clear(r.Link, r.Name, shut)
 	}
-	return n.takeOff(at, shut)
+	return n.uninstall(at, shut)
 }
 
 // Disciplines is like LinkDisciplines, but omits the qdiscs and filters of this process's faults.
 func (n *NetFaults) Disciplines(link int, name string) ([]string, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return disciplines(link, name, n.places(link))
+	return listQdiscs(link, name, n.places(link))
 }
 
 // places returns the slots of an interface in which this process has a fault.
@@ -111,9 +111,9 @@ func (n *NetFaults) shut(at netPlace) (since time.Time, err error) {
 	return since, nil
 }
 
-// takeOff deletes the qdisc and filters of a slot, or the whole tree if no other slot is in use. shut is
+// uninstall deletes the qdisc and filters of a slot, or the whole tree if no other slot is in use. shut is
 // when the fault was deactivated.
-func (n *NetFaults) takeOff(at netPlace, shut time.Time) error {
+func (n *NetFaults) uninstall(at netPlace, shut time.Time) error {
 	if len(n.places(at.link)) == 0 {
 		return n.tc.remove(at.link, shut)
 	}
@@ -192,7 +192,7 @@ func (c *trafficControl) removeGates(link, place int) error {
 		return err
 	}
 	for _, f := range filters {
-		if !isAt(f.Attrs().Handle-gateHandle, place) {
+		if !matchesSlot(f.Attrs().Handle-gateHandle, place) {
 			continue
 		}
 		if err := c.handle.FilterDel(f); err != nil {
@@ -202,11 +202,11 @@ func (c *trafficControl) removeGates(link, place int) error {
 	return nil
 }
 
-// holds reports whether a slot's queue contains delayed packets.
-func (c *trafficControl) holds(link, place int) bool {
+// hasQueuedPackets reports whether a slot's queue contains delayed packets.
+func (c *trafficControl) hasQueuedPackets(link, place int) bool {
 	all, err := c.qdiscs(link)
 	return err == nil && slices.ContainsFunc(all, func(q netlink.Qdisc) bool {
 		s := q.Attrs().Statistics
-		return isAt((q.Attrs().Handle-netemHandle)>>16, place) && s != nil && s.Queue != nil && s.Queue.Qlen > 0
+		return matchesSlot((q.Attrs().Handle-netemHandle)>>16, place) && s != nil && s.Queue != nil && s.Queue.Qlen > 0
 	})
 }

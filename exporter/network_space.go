@@ -11,7 +11,7 @@ import (
 func network() family {
 	type netns = *state.NetworkUsage
 	value := func(name, help string, of func(netns) int64) column[netns] {
-		return one(counter(name, help, instanceLabels()...), func(n netns) float64 { return float64(of(n)) })
+		return singleValue(counter(name, help, instanceLabels()...), func(n netns) float64 { return float64(of(n)) })
 	}
 	counted := []column[netns]{
 		value("mooring_instance_tcp_sent_segments_total",
@@ -33,7 +33,7 @@ func network() family {
 	open := connectionColumns()
 	return family{
 		name:    "network",
-		metrics: append(declared(counted), declared(open)...),
+		metrics: append(columnMetrics(counted), columnMetrics(open)...),
 		collect: func(s *scrape) {
 			for i := range s.snap.Instances {
 				in := &s.snap.Instances[i]
@@ -55,7 +55,7 @@ func network() family {
 func connectionColumns() []column[*state.Connections] {
 	type open = *state.Connections
 	return []column[open]{
-		one(gauge("mooring_instance_tcp_connections", "Established TCP connections to the instance's ports. Connections are polled every 15s.", instanceLabels()...),
+		singleValue(gauge("mooring_instance_tcp_connections", "Established TCP connections to the instance's ports. Connections are polled every 15s.", instanceLabels()...),
 			func(c open) float64 { return float64(c.Count) }),
 		{gauge("mooring_instance_tcp_round_trip_seconds", "Smoothed round-trip time of the instance's TCP connections, as mean and max. Absent without connections.", instanceLabels("stat")...),
 			func(c open, put func(float64, ...string)) {
@@ -64,9 +64,9 @@ func connectionColumns() []column[*state.Connections] {
 					put(c.MaxRoundTrip.Seconds(), "max")
 				}
 			}},
-		one(gauge("mooring_instance_tcp_unacknowledged_segments", "Segments sent to the instance's clients and not yet acknowledged.", instanceLabels()...),
+		singleValue(gauge("mooring_instance_tcp_unacknowledged_segments", "Segments sent to the instance's clients and not yet acknowledged.", instanceLabels()...),
 			func(c open) float64 { return float64(c.Unacknowledged) }),
-		one(counter("mooring_instance_tcp_connection_retransmissions_total",
+		singleValue(counter("mooring_instance_tcp_connection_retransmissions_total",
 			"Segments retransmitted on the instance's connections. Only connections present in two consecutive polls count.", instanceLabels()...),
 			func(c open) float64 { return float64(c.Retransmissions) }),
 	}
@@ -81,7 +81,7 @@ func space() family {
 	contentsAge := gauge("mooring_instance_directory_contents_age_seconds", "Age of the last scan of the directory's size and inodes.", instanceLabels("directory")...)
 	return family{
 		name:    "space",
-		metrics: slices.Concat(declared(directories), declared(contents), []*metric{contentsAge}, declared(surveyed), []*metric{age}),
+		metrics: slices.Concat(columnMetrics(directories), columnMetrics(contents), []*metric{contentsAge}, columnMetrics(surveyed), []*metric{age}),
 		collect: func(s *scrape) {
 			for i := range s.snap.Instances {
 				in := &s.snap.Instances[i]
@@ -108,7 +108,7 @@ func space() family {
 func directoryColumns() []column[*state.Directory] {
 	type dir = *state.Directory
 	size := func(name, help string, of func(dir) int64) column[dir] {
-		return one(gauge(name, help, instanceLabels("directory")...), func(d dir) float64 { return float64(of(d)) })
+		return singleValue(gauge(name, help, instanceLabels("directory")...), func(d dir) float64 { return float64(of(d)) })
 	}
 	inodes := func(name, help string, of func(dir) int64) column[dir] {
 		return column[dir]{gauge(name, help, instanceLabels("directory")...), func(d dir, put func(float64, ...string)) {
@@ -135,10 +135,10 @@ func directoryColumns() []column[*state.Directory] {
 func contentsColumns() []column[*state.Contents] {
 	type contents = *state.Contents
 	return []column[contents]{
-		one(gauge("mooring_instance_directory_contents_bytes",
+		singleValue(gauge("mooring_instance_directory_contents_bytes",
 			"Space used by the directory tree on its mount. A log inside the data directory counts in both. Scanned slowly in the background, and absent until the first scan completes.",
 			instanceLabels("directory")...), func(c contents) float64 { return float64(c.Bytes) }),
-		one(gauge("mooring_instance_directory_contents_inodes", "Inodes used by the directory tree.", instanceLabels("directory")...),
+		singleValue(gauge("mooring_instance_directory_contents_inodes", "Inodes used by the directory tree.", instanceLabels("directory")...),
 			func(c contents) float64 { return float64(c.Inodes) }),
 	}
 }
@@ -146,15 +146,15 @@ func contentsColumns() []column[*state.Contents] {
 func surveyColumns() []column[*state.Survey] {
 	type survey = *state.Survey
 	return []column[survey]{
-		one(gauge("mooring_instance_deleted_open_bytes",
+		singleValue(gauge("mooring_instance_deleted_open_bytes",
 			"Space used by deleted files that the instance's processes still have open, excluding shared memory.", instanceLabels()...),
 			func(v survey) float64 { return float64(v.DeletedOpenBytes) }),
-		one(gauge("mooring_instance_file_descriptors_complete",
+		singleValue(gauge("mooring_instance_file_descriptors_complete",
 			"1 if all file descriptors were inspected. If 0, for example above 20,000 descriptors, the descriptor counts and deleted bytes are lower bounds.", instanceLabels()...),
 			func(v survey) float64 { return boolean(v.Complete) }),
-		one(gauge("container_file_descriptors", "Descriptors open in all processes of the instance, counted up to 20,000.", instanceLabels()...),
+		singleValue(gauge("container_file_descriptors", "Descriptors open in all processes of the instance, counted up to 20,000.", instanceLabels()...),
 			func(v survey) float64 { return float64(v.Descriptors) }),
-		one(gauge("mooring_instance_fullest_process_file_descriptors", "Open file descriptors in the instance's process that has the most.", instanceLabels()...),
+		singleValue(gauge("mooring_instance_fullest_process_file_descriptors", "Open file descriptors in the instance's process that has the most.", instanceLabels()...),
 			func(v survey) float64 { return float64(v.Fullest.Open) }),
 		{gauge("mooring_instance_fullest_process_file_descriptors_limit", "RLIMIT_NOFILE of the process with the most open file descriptors. Absent without a limit.", instanceLabels()...),
 			func(v survey, put func(float64, ...string)) {
@@ -167,5 +167,5 @@ func surveyColumns() []column[*state.Survey] {
 
 // sinceEpoch returns a column that exports a timestamp as Unix time.
 func sinceEpoch[V any](m *metric, value func(V) time.Time) column[V] {
-	return one(m, func(v V) float64 { return seconds(value(v)) })
+	return singleValue(m, func(v V) float64 { return seconds(value(v)) })
 }

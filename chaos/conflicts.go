@@ -40,7 +40,7 @@ func (k Kind) Excludes(other Kind) bool {
 		return true
 	case k.Family != other.Family:
 		return false
-	case k.actions == nil || other.actions == nil || k.Name == other.Name && !k.narrows():
+	case k.actions == nil || other.actions == nil || k.Name == other.Name && !k.hasSelector():
 		return true
 	}
 	return k.queues() && other.queues() && (k.duplicates() || other.duplicates())
@@ -52,8 +52,8 @@ func (k Kind) Meets(other Kind) bool {
 		slices.ContainsFunc(k.actions, func(a action) bool { return slices.Contains(other.actions, a) })
 }
 
-// narrows reports whether the fault can be limited to some packets or files.
-func (k Kind) narrows() bool {
+// hasSelector reports whether the fault can be limited to some packets or files.
+func (k Kind) hasSelector() bool {
 	return slices.ContainsFunc(k.Params, func(p Param) bool { return p.Name == "peers" || p.Name == "path" })
 }
 
@@ -90,15 +90,15 @@ func (k Kind) conflicts(in state.Instance, active []state.Fault) error {
 	return nil
 }
 
-// apart returns an error if the changes conflict with an active fault on the same packets or files.
-func (k Kind) apart(changes []change.Change, t Target, active []state.Fault) error {
+// checkOverlap returns an error if the changes conflict with an active fault on the same packets or files.
+func (k Kind) checkOverlap(changes []change.Change, t Target, active []state.Fault) error {
 	for _, f := range active {
 		other, err := Find(f.Kind)
 		if err != nil || f.Phase == state.FaultEnded || f.Instance != t.Instance.ID || !k.Meets(other) {
 			continue
 		}
 		var theirs []change.Change
-		_, b, err := read(Spec{UID: f.UID, Kind: f.Kind, Instance: f.Instance, Params: f.Params, Duration: 1})
+		_, b, err := parseSpec(Spec{UID: f.UID, Kind: f.Kind, Instance: f.Instance, Params: f.Params, Duration: 1})
 		if err == nil {
 			theirs, err = b(t, 0)
 		}

@@ -33,13 +33,13 @@ func (k Kind) MayDamage() string {
 }
 
 // tableFolders lists the PostgreSQL directories that contain rows or transaction status.
-var tableFolders = []string{"", tables, "global", "pg_tblspc", "pg_xact", "pg_clog", "pg_multixact", "pg_subtrans", "pg_commit_ts"}
+var tableFolders = []string{"", tablesDirectory, "global", "pg_tblspc", "pg_xact", "pg_clog", "pg_multixact", "pg_subtrans", "pg_commit_ts"}
 
-// unreachable is like fileRule, but requires confirmation if the errors can damage PostgreSQL tables. If
+// tableFileRule is like fileRule, but requires confirmation if the errors can damage PostgreSQL tables. If
 // PostgreSQL cannot open a table segment for writing, it assumes that the table ends there, whatever the
 // errno (mdnblocks in md.c). If it cannot truncate a table, deleted rows can reappear (release notes of
 // 17.3).
-func unreachable(p *params, errno syscall.Errno, r change.IORule) build {
+func tableFileRule(p *params, errno syscall.Errno, r change.IORule) build {
 	accepted := p.choice("accept", "none", damage) == damage
 	below, directory := p.path("path"), p.directory("directory")
 	plan := fileRule(p, errno, r)

@@ -16,8 +16,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/proc"
 )
 
-// trialPrefix and the PID form the name of a self-test's probes.
-const trialPrefix = "trial_"
+// selfTestPrefix and the PID form the name of a self-test's probes.
+const selfTestPrefix = "trial_"
 
 // ProbeClock checks whether the kernel accepts the programs and uprobes for clock skew. It loads no
 // program that writes to process memory. It sets no uprobe, because that briefly delays every fork on
@@ -32,12 +32,12 @@ func ProbeClock(ctx context.Context) Feature {
 			return "", err
 		}
 		removeUserWrites(spec)
-		at, err := trialPlace()
+		at, err := selfTestLocation()
 		if err != nil {
 			return "", err
 		}
 		defer at.file.Close() // read only
-		s, err := newSkew(spec, trialName(), change.ClockRule{}, at)
+		s, err := newSkew(spec, selfTestName(), change.ClockRule{}, at)
 		if err != nil {
 			return "", err
 		}
@@ -45,47 +45,47 @@ func ProbeClock(ctx context.Context) Feature {
 	})
 }
 
-func trialName() string { return trialPrefix + strconv.Itoa(os.Getpid()) }
+func selfTestName() string { return selfTestPrefix + strconv.Itoa(os.Getpid()) }
 
-// trialPlace locates tellTime in this process's executable.
-func trialPlace() (*probePlace, error) {
-	if err := errors.Join(procfs{root: "/proc"}.returnsSafely(os.Getpid()), forgetTrials()); err != nil {
+// selfTestLocation locates fakeGettimeofday in this process's executable.
+func selfTestLocation() (*probeLocation, error) {
+	if err := errors.Join(procfs{root: "/proc"}.checkUretprobeSafe(os.Getpid()), removeStaleSelfTests()); err != nil {
 		return nil, err
 	}
-	offset, err := fileOffset(uint64(reflect.ValueOf(tellTime).Pointer()))
+	offset, err := fileOffset(uint64(reflect.ValueOf(fakeGettimeofday).Pointer()))
 	if err != nil {
 		return nil, err
 	}
 	self, err := os.Open("/proc/self/exe")
-	return &probePlace{self, offset}, err
+	return &probeLocation{self, offset}, err
 }
 
-// tellTime replaces gettimeofday in the self-test. The register of the first C argument contains the
+// fakeGettimeofday replaces gettimeofday in the self-test. The register of the first C argument contains the
 // first Go argument on arm64 and the fourth on amd64. The function is nosplit, so that the Go runtime
 // never sees the return address that the uretprobe inserts.
 //
 //go:noinline
 //go:nosplit
-func tellTime(first *unix.Timeval, _, _ uintptr, _ *unix.Timeval) int32 {
+func fakeGettimeofday(first *unix.Timeval, _, _ uintptr, _ *unix.Timeval) int32 {
 	first.Sec, first.Usec = 100, 250_000
 	return 0
 }
 
-// tryClock checks that the result of tellTime can be skewed and restored.
-func tryClock() error {
-	f, pid, name := NewClockFaults("/proc"), os.Getpid(), trialName()
+// clockSelfTest checks that the result of fakeGettimeofday can be skewed and restored.
+func clockSelfTest() error {
+	f, pid, name := NewClockFaults("/proc"), os.Getpid(), selfTestName()
 	started, err := proc.Started(f.proc.root, pid)
 	if err != nil {
 		return err
 	}
-	at, err := trialPlace()
+	at, err := selfTestLocation()
 	if err != nil {
 		return err
 	}
 	defer at.file.Close() // read only
 	tells := func(seconds, microseconds int64) error {
 		var t unix.Timeval
-		if tellTime(&t, 0, 0, &t); t.Sec != seconds || t.Usec != microseconds {
+		if fakeGettimeofday(&t, 0, 0, &t); t.Sec != seconds || t.Usec != microseconds {
 			return fmt.Errorf("the self-test read the time %d.%06d, want %d.%06d", t.Sec, t.Usec, seconds, microseconds)
 		}
 		return nil
@@ -97,13 +97,13 @@ func tryClock() error {
 	return errors.Join(err, f.remove(name))
 }
 
-// forgetTrials deletes the probe definitions of processes that were killed during a self-test.
-func forgetTrials() error {
-	all, err := describedProbes()
+// removeStaleSelfTests deletes the probe definitions of processes that were killed during a self-test.
+func removeStaleSelfTests() error {
+	all, err := definedProbes()
 	for _, name := range all {
 		var pid int
-		if _, serr := fmt.Sscanf(name, trialPrefix+"%d_", &pid); serr == nil && errors.Is(unix.Kill(pid, 0), unix.ESRCH) {
-			err = errors.Join(err, forgetProbes(name[:strings.LastIndexByte(name, '_')]))
+		if _, serr := fmt.Sscanf(name, selfTestPrefix+"%d_", &pid); serr == nil && errors.Is(unix.Kill(pid, 0), unix.ESRCH) {
+			err = errors.Join(err, deleteProbes(name[:strings.LastIndexByte(name, '_')]))
 		}
 	}
 	return err

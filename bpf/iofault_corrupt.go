@@ -75,7 +75,7 @@ func (f *IOFaults) tryReads() error {
 		return err
 	}
 	key, val := encodeIORule(rule)
-	held := ioHeld{key, rule}
+	held := activeIORule{key, rule}
 	if err := f.arm(selfTestUID, held, val); err != nil {
 		return err
 	}

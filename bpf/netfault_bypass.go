@@ -7,11 +7,11 @@ import (
 )
 
 const (
-	// manySent is how many packets an instance must have sent before a low receive count is significant.
-	manySent = 10_000
-	// sentForOne is the highest plausible number of packets sent per packet received. A TCP peer
+	// minSentPackets is how many packets an instance must have sent before a low receive count is significant.
+	minSentPackets = 10_000
+	// maxSentPerReceived is the highest plausible number of packets sent per packet received. A TCP peer
 	// acknowledges at least every few packets.
-	sentForOne = 100
+	maxSentPerReceived = 100
 )
 
 // CheckReceived returns an error if the instance's incoming packets bypass the interface. This happens
@@ -25,13 +25,13 @@ func (n *NetFaults) CheckReceived(link int, name string) error {
 	if err != nil {
 		return fmt.Errorf("find interface %d (%q): %w", link, name, err)
 	}
-	return around(name, l.Attrs().Statistics)
+	return checkBypass(name, l.Attrs().Statistics)
 }
 
-// around compares the counters of the host's interface, whose received packets are those that the
+// checkBypass compares the counters of the host's interface, whose received packets are those that the
 // instance sent.
-func around(name string, s *netlink.LinkStatistics) error {
-	if s == nil || s.RxPackets < manySent || s.TxPackets > s.RxPackets/sentForOne {
+func checkBypass(name string, s *netlink.LinkStatistics) error {
+	if s == nil || s.RxPackets < minSentPackets || s.TxPackets > s.RxPackets/maxSentPerReceived {
 		return nil
 	}
 	return fmt.Errorf("the instance has sent %d packets through interface %q but received only %d there: its network plugin delivers packets directly, so they would bypass the fault; "+

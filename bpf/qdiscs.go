@@ -17,12 +17,12 @@ var ErrNoLink = errors.New("no such interface")
 // namespace, as sorted lines. It omits counters and program IDs, so two lists are equal unless the
 // configuration has changed. It changes nothing.
 func LinkDisciplines(link int, name string) ([]string, error) {
-	return disciplines(link, name, nil)
+	return listQdiscs(link, name, nil)
 }
 
-// disciplines is like LinkDisciplines, but omits the qdiscs and filters that the faults in the given
+// listQdiscs is like LinkDisciplines, but omits the qdiscs and filters that the faults in the given
 // slots use.
-func disciplines(link int, name string, but []int) ([]string, error) {
+func listQdiscs(link int, name string, omitted []int) ([]string, error) {
 	tc, err := openTrafficControl()
 	if err != nil {
 		return nil, err
@@ -52,7 +52,7 @@ func disciplines(link int, name string, but []int) ([]string, error) {
 			}
 			filters = append(filters, some...)
 		}
-		out = append(out, describeQdisc(q, filters, but)...)
+		out = append(out, describeQdisc(q, filters, omitted)...)
 	}
 	slices.Sort(out)
 	return slices.Compact(out), nil
@@ -72,20 +72,20 @@ func filterParents(q netlink.Qdisc) []uint32 {
 
 // describeQdisc returns one line for a qdisc and one for each filter. It omits those of the faults in
 // the given slots, and then reports Mooring's root qdisc as noqueue.
-func describeQdisc(q netlink.Qdisc, filters []netlink.Filter, but []int) (out []string) {
+func describeQdisc(q netlink.Qdisc, filters []netlink.Filter, omitted []int) (out []string) {
 	at := q.Attrs()
 	line := fmt.Sprintf("qdisc %s %s parent %s", q.Type(), netlink.HandleStr(at.Handle), netlink.HandleStr(at.Parent))
 	switch {
-	case len(but) == 0:
+	case len(omitted) == 0:
 	case isOurs(q):
 		line = "qdisc noqueue none parent root"
-	case at.Handle == plainHandle || slices.ContainsFunc(but, func(place int) bool { return at.Handle == netemOf(place) }):
+	case at.Handle == plainHandle || slices.ContainsFunc(omitted, func(place int) bool { return at.Handle == netemOf(place) }):
 		line = ""
 	}
 	for _, f := range filters {
 		b, ok := f.(*netlink.BpfFilter)
-		ours := ok && slices.ContainsFunc(but, func(place int) bool {
-			return isSent(b, place) || isOurs(q) && isAt(b.Handle-gateHandle, place)
+		ours := ok && slices.ContainsFunc(omitted, func(place int) bool {
+			return isSent(b, place) || isOurs(q) && matchesSlot(b.Handle-gateHandle, place)
 		})
 		if !ours {
 			out = append(out, describeFilter(f))

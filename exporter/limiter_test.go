@@ -31,6 +31,6 @@ func TestSlowReadersTakeNoOthersPlace(t *testing.T) {
 		require.Equal(t, http.StatusOK, health.Code)
 		close(letGo)
 		slow.Wait()
-		require.Empty(t, h.(*turns).by)
+		require.Empty(t, h.(*scrapeLimiter).byClient)
 	})
 }

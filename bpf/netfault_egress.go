@@ -96,7 +96,7 @@ func (c *trafficControl) sent(link int, hook netlink.Qdisc, place int) (ours []*
 }
 
 func isSent(f *netlink.BpfFilter, place int) bool {
-	return (f.Name == sentName || f.Name == ownSentName) && isAt(f.Handle-sentHandle, place)
+	return (f.Name == sentName || f.Name == ownSentName) && matchesSlot(f.Handle-sentHandle, place)
 }
 
 // clsact returns the qdisc that provides an interface's ingress and egress hooks.
