@@ -62,10 +62,9 @@ func (u *udpPath) ports() []uint16 {
 	return []uint16{u.client.RemoteAddr().(*net.UDPAddr).AddrPort().Port()}
 }
 
-// burst resets the count of received datagrams, and sends n without waiting for replies.
+// burst sends n datagrams without waiting for replies.
 func (u *udpPath) burst(t *testing.T, n int) {
 	t.Helper()
-	u.received.Store(0)
 	for range n {
 		_, err := u.client.Write([]byte{0})
 		require.NoError(t, err)

@@ -53,7 +53,12 @@ func TestNamespaceFaultRates(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			u := pod.path(t, "", podIP)
 			r := inject(t, n, pod.rule(r))
-			u.burst(t, sent)
+			u.received.Store(0)
+			// One burst could overflow the kernel's backlog of 1000 packets.
+			for total := uint64(500); total <= sent; total += 500 {
+				u.burst(t, 500)
+				awaitHits(t, n, r, total/2-tolerance)
+			}
 			if r.Sent != "" {
 				u.awaitReceived(t, sent)
 			}
@@ -79,6 +84,7 @@ func TestNamespaceFaultRates(t *testing.T) {
 	t.Run("delay, loss and bandwidth in one rule", func(t *testing.T) {
 		u := pod.path(t, "", podIP)
 		r := inject(t, n, pod.rule(change.NetRule{Delay: faultDelay, LossPPM: allPackets / 2, BytesPerSecond: 10 << 20}))
+		u.received.Store(0)
 		start := time.Now()
 		u.burst(t, 200)
 		u.awaitReceived(t, 1)
