@@ -86,6 +86,7 @@ func TestAFaultOfAnEarlierReleaseIsRemovedFromTheHostVeth(t *testing.T) {
 	rule := change.NetRule{
 		Link: link.Index, Name: "old0", Delay: time.Millisecond, Sent: change.Drop, SentPPM: 1, Deadline: bpf.BootTime() + time.Hour,
 	}
+	//lint:ignore SA1019 Earlier releases injected their faults with this type.
 	old, err := bpf.OpenNetFaults()
 	require.NoError(t, err)
 	require.NoError(t, old.Set(rule))

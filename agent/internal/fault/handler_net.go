@@ -130,6 +130,7 @@ func (h *netHandler) Revert(c change.Change) error {
 
 // removeFromHostLink removes a fault that an earlier release left on the host's end of a veth pair.
 func removeFromHostLink(r *change.NetRule) error {
+	//lint:ignore SA1019 Earlier releases injected their faults with this type.
 	f, err := bpf.OpenNetFaults()
 	if err != nil {
 		return fmt.Errorf("open network faults: %w", err)
