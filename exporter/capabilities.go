@@ -7,10 +7,10 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// maxDetailBytes bounds the text of a capability as a label value.
+// maxDetailBytes limits the length of the detail label.
 const maxDetailBytes = 200
 
-// capabilities is what this node can do.
+// capabilities exports the results of the node's capability probes.
 func capabilities() family {
 	var (
 		ok = gauge("mooring_capability",
@@ -31,8 +31,7 @@ func capabilities() family {
 	}
 }
 
-// sentence makes a text from outside fit a label: one line, at most longest
-// bytes, no rune cut in two.
+// sentence converts arbitrary text to one line of valid UTF-8, truncated to longest bytes.
 func sentence(text string, longest int) string {
 	text = strings.Join(strings.FieldsFunc(strings.ToValidUTF8(text, "\uFFFD"), func(r rune) bool {
 		return unicode.IsControl(r) || r == ' '

@@ -6,11 +6,11 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// maxListBytes bounds a kernel list as a label value. An alternating list on a
-// machine of many CPUs is longer than Prometheus servers commonly accept.
+// maxListBytes limits the length of a CPU or NUMA node list in a label. On a large machine, a list such
+// as "0,2,4,..." can exceed common label length limits.
 const maxListBytes = 256
 
-// placement is where an instance was asked to be and where its memory is.
+// placement exports each instance's assigned NUMA nodes and the actual location of its memory.
 func placement() family {
 	var (
 		memory = gauge("mooring_instance_numa_memory_bytes",
@@ -38,12 +38,12 @@ func placement() family {
 				if p := in.Placement; p != nil {
 					node := numaNode(p.Node)
 					if len(p.Others) > 0 {
-						node = cut(in.Resources.MemoryNodes) // which it was derived from
+						node = cut(in.Resources.MemoryNodes) // the placement was derived from this list
 					}
 					s.set(placed, 1, labelValues(&in.Instance, p.Policy, node)...)
 				}
 				wrong := in.PlacementErr != "" || in.CoresErr != ""
-				if in.Declared.Placed() || wrong { // else somebody has pinned it by hand
+				if in.Declared.Placed() || wrong { // otherwise no policy places the instance
 					s.set(misplaced, boolean(wrong), labelValues(&in.Instance)...)
 				}
 				if !wasRead(in) {
