@@ -25,14 +25,14 @@ func capabilities() family {
 		collect: func(s *scrape) {
 			for _, c := range s.snap.Capabilities {
 				s.set(ok, boolean(c.OK), c.Name)
-				s.set(info, 1, c.Name, sentence(c.Detail, maxDetailBytes))
+				s.set(info, 1, c.Name, labelText(c.Detail, maxDetailBytes))
 			}
 		},
 	}
 }
 
-// sentence converts arbitrary text to one line of valid UTF-8, truncated to longest bytes.
-func sentence(text string, longest int) string {
+// labelText converts arbitrary text to one line of valid UTF-8, truncated to longest bytes.
+func labelText(text string, longest int) string {
 	text = strings.Join(strings.FieldsFunc(strings.ToValidUTF8(text, "\uFFFD"), func(r rune) bool {
 		return unicode.IsControl(r) || r == ' '
 	}), " ")

@@ -384,8 +384,8 @@ func TestLabelsThatAreNotUTF8AreReplaced(t *testing.T) {
 }
 
 func TestALongListOfCPUsIsCut(t *testing.T) {
-	require.Equal(t, "0-3", cut("0-3"))
-	require.Len(t, cut(string(bytes.Repeat([]byte("0,"), 400))), maxListBytes+len("..."))
+	require.Equal(t, "0-3", truncateList("0-3"))
+	require.Len(t, truncateList(string(bytes.Repeat([]byte("0,"), 400))), maxListBytes+len("..."))
 }
 
 func TestNewRefusesBoundsThatDoNotAscend(t *testing.T) {

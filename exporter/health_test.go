@@ -121,6 +121,6 @@ func TestACapabilitysReasonFitsALabel(t *testing.T) {
 		"bytes that are not": {"a\xffb", "a\uFFFDb"},
 		"no rune is cut":     {strings.Repeat("x", 199) + "é", strings.Repeat("x", 199) + "..."},
 	} {
-		t.Run(name, func(t *testing.T) { require.Equal(t, c.want, sentence(c.text, maxDetailBytes)) })
+		t.Run(name, func(t *testing.T) { require.Equal(t, c.want, labelText(c.text, maxDetailBytes)) })
 	}
 }

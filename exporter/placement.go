@@ -38,7 +38,7 @@ func placement() family {
 				if p := in.Placement; p != nil {
 					node := numaNode(p.Node)
 					if len(p.Others) > 0 {
-						node = cut(in.Resources.MemoryNodes) // the placement was derived from this list
+						node = truncateList(in.Resources.MemoryNodes) // the placement was derived from this list
 					}
 					s.set(placed, 1, labelValues(&in.Instance, p.Policy, node)...)
 				}
@@ -56,7 +56,7 @@ func placement() family {
 					s.set(local, share, labelValues(&in.Instance)...)
 				}
 				if r := &in.Resources; r.CPUs != "" || r.MemoryNodes != "" {
-					s.set(cpuset, 1, labelValues(&in.Instance, cut(r.CPUs), cut(r.MemoryNodes))...)
+					s.set(cpuset, 1, labelValues(&in.Instance, truncateList(r.CPUs), truncateList(r.MemoryNodes))...)
 				}
 			}
 		},
@@ -70,4 +70,4 @@ func numaNode(n int) string {
 	return strconv.Itoa(n)
 }
 
-func cut(list string) string { return state.Truncate(list, maxListBytes, "...") }
+func truncateList(list string) string { return state.Truncate(list, maxListBytes, "...") }

@@ -226,7 +226,7 @@ func ioLatency(classicBounds []time.Duration) family {
 		collect: func(s *scrape) {
 			if m := s.snap.Machine; m != nil {
 				for _, p := range m.IOProbes {
-					s.set(info, 1, p.Name, p.Mode, sentence(p.Detail, maxDetailBytes))
+					s.set(info, 1, p.Name, p.Mode, labelText(p.Detail, maxDetailBytes))
 				}
 				for reason, n := range m.IOLost {
 					s.set(lost, float64(n), reason)
