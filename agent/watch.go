@@ -18,9 +18,8 @@ const (
 	maxInterval = time.Hour
 )
 
-// Watch implements agentpb.AgentServer. A reader that is slower than the
-// replies misses those in between: one reply is made at a time, from the newest
-// snapshot, after the one before was handed on.
+// Watch implements agentpb.AgentServer. A slow reader skips snapshots: each reply is built from the
+// newest snapshot after the previous reply was sent.
 func (s *Server) Watch(r *agentpb.WatchRequest, stream grpc.ServerStreamingServer[agentpb.StatusReply]) error {
 	interval := r.GetInterval().AsDuration()
 	if r.Interval != nil && (r.Interval.CheckValid() != nil || interval < minInterval || interval > maxInterval) {
@@ -46,16 +45,15 @@ func (s *Server) Watch(r *agentpb.WatchRequest, stream grpc.ServerStreamingServe
 	}
 }
 
-// pace decides for one reader which snapshots it gets.
+// pace decides which snapshots one reader receives.
 type pace struct {
 	sent time.Time
 	// was is the outline of the snapshot sent last.
 	was string
 }
 
-// due says whether snap is to be sent: the interval has passed, or something
-// changed that a reader must not learn late. Ticks are a little early now and
-// then; a twentieth of the interval is forgiven, or every other one were missed.
+// due reports whether to send snap, because the interval has passed or the outline has changed. It
+// tolerates a tick that is early by 5% of the interval. Otherwise every second tick could be skipped.
 func (p *pace) due(snap *state.Snapshot, interval time.Duration, now time.Time) bool {
 	is := outline(snap)
 	if !p.sent.IsZero() && is == p.was && now.Sub(p.sent) < interval-interval/20 {
@@ -65,9 +63,9 @@ func (p *pace) due(snap *state.Snapshot, interval time.Duration, now time.Time) 
 	return true
 }
 
-// outline holds what of a snapshot is sent at once when it changes: which
-// instances there are and what is known and wanted of them, their limits, faults but
-// for the number of hits, and what the node can do. Figures are left out.
+// outline summarizes the fields whose changes are sent immediately: the instances with their
+// declarations and limits, the faults, and the node's capabilities. It omits measurements and the exact
+// number of hits. TestEveryFieldChangesTheOutline lists the omitted fields.
 func outline(s *state.Snapshot) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%q %q %q %q\n", s.PolicyDigest, s.LimitsWriter, s.Journal, s.Unresolved)
@@ -75,7 +73,7 @@ func outline(s *state.Snapshot) string {
 		in := &s.Instances[i]
 		fmt.Fprintf(&b, "%q %q %q %q %d %q %q %q %q", in.ID, in.PodUID, in.ContainerID, in.Engine, in.Cgroup.ID, in.Cgroup.Shared, in.PlacementErr, in.Cores, in.CoresErr)
 		fmt.Fprintf(&b, " %t", in.Err != "")
-		// What a resize waits to read back.
+		// A resize waits until it reads these values back.
 		r := &in.Resources
 		fmt.Fprintf(&b, " %d %d %q %q", r.CPUMillicores, r.MemoryLimitBytes, r.CPUs, r.MemoryNodes)
 		if in.Placement != nil {
@@ -96,7 +94,7 @@ func outline(s *state.Snapshot) string {
 	return b.String()
 }
 
-// shorten leaves out the figures of operations and collectors.
+// shorten removes the statement and collector statistics from a reply.
 func shorten(r *agentpb.StatusReply) {
 	r.Collectors = nil
 	for _, in := range r.GetInstances() {

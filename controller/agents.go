@@ -13,7 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// findAgents tells the fleet which agents there are: the pods of the DaemonSet.
+// findAgents passes the addresses of the agent DaemonSet's pods to the fleet.
 func (r *reconcilers) findAgents(ctx context.Context) error {
 	pods, err := r.inventory.AgentPods(ctx)
 	if err != nil {
@@ -40,8 +40,8 @@ func (r *reconcilers) findAgents(ctx context.Context) error {
 	return nil
 }
 
-// newer prefers, where a node has two agents for the moment of an upgrade, the
-// one that stays.
+// newer reports whether to prefer pod a to pod b. During an upgrade, a node can briefly have two agent
+// pods.
 func newer(a, b *corev1.Pod) bool {
 	if going := a.DeletionTimestamp != nil; going != (b.DeletionTimestamp != nil) {
 		return !going
@@ -49,12 +49,12 @@ func newer(a, b *corev1.Pod) bool {
 	return b.CreationTimestamp.Before(&a.CreationTimestamp)
 }
 
-// nodesUnderFault are the nodes on which experiments may have faults in force, whose
-// leases run out unless a new leader is soon heard there.
+// nodesUnderFault returns the nodes that may have active faults. A new leader must connect to them
+// before the faults' leases expire.
 func (r *reconcilers) nodesUnderFault(ctx context.Context) map[string]bool {
 	var list v1alpha1.ChaosExperimentList
 	if err := r.kube.List(ctx, &list); err != nil {
-		return nil // they are found one by one then, and their agents have no head start
+		return nil // the fleet then connects to all agents with equal priority
 	}
 	nodes := map[string]bool{}
 	for i := range list.Items {

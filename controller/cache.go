@@ -16,23 +16,23 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// newScheme knows the types that the controller reads and writes.
+// newScheme returns a scheme with the types that the controller reads and writes.
 func newScheme() *runtime.Scheme {
 	s := runtime.NewScheme()
 	utilruntime.Must(corev1.AddToScheme(s))
 	utilruntime.Must(policyv1.AddToScheme(s))
 	utilruntime.Must(v1alpha1.AddToScheme(s))
-	// What the webhook takes.
+	// The webhook needs these types.
 	utilruntime.Must(admissionregistrationv1.AddToScheme(s))
 	utilruntime.Must(authorizationv1.AddToScheme(s))
 	utilruntime.Must(discoveryv1.AddToScheme(s))
 	return s
 }
 
-// cacheOptions keep of each pod what is read here: a cluster has many, and most
-// of a pod is templates and volumes.
+// cacheOptions makes the cache store only the pod fields that the controller reads. Whole pods would use
+// too much memory in a large cluster.
 func cacheOptions() cache.Options {
-	// Nobody here changes a pod that was read, so that no copies are made of them.
+	// The controller never modifies a cached pod, so the cache need not copy pods.
 	asTheyAre := true
 	return cache.Options{
 		DefaultTransform: cache.TransformStripManagedFields(),
@@ -40,10 +40,9 @@ func cacheOptions() cache.Options {
 	}
 }
 
-// strip leaves of a pod what this package reads of many: who it is, where, and whether it
-// is or was ready. Its containers, with their limits, are read from the API server where a pod
-// is resized; only one that is not ready keeps their sizes, since its agent may not know it yet. It is
-// given what came from the API server and may return it changed.
+// strip reduces a pod to its identity, location and readiness before it is cached. A resize reads the
+// containers from the API server instead. An unready pod keeps its containers' resources, because its
+// agent may not have found it yet.
 func strip(o any) (any, error) {
 	pod, ok := o.(*corev1.Pod)
 	if !ok {
@@ -77,7 +76,7 @@ func strip(o any) (any, error) {
 	return out, nil
 }
 
-// nodeOf is the index PodsByNode.
+// nodeOf computes the index kube.PodsByNode.
 func nodeOf(o client.Object) []string {
 	pod, ok := o.(*corev1.Pod)
 	if !ok || pod.Spec.NodeName == "" {

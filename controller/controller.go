@@ -31,64 +31,63 @@ import (
 )
 
 const (
-	// workers is how many keys of a lane have their turn at once: one that waits for a
-	// slow agent must not keep the leases of others from being renewed.
+	// workers is the number of concurrent reconciliations per queue. One that waits for a slow agent
+	// must not delay the lease renewals of other faults.
 	workers = 16
-	// firstRetry and lastRetry bound the wait after a turn that failed.
+	// firstRetry and lastRetry bound the backoff after a failed reconciliation.
 	firstRetry = 20 * time.Millisecond
 	lastRetry  = 30 * time.Second
 	// eventSource names the controller in events.
 	eventSource = "mooring-controller"
 )
 
-// Options are what a Controller is made with.
+// Options configures a Controller.
 type Options struct {
-	// Config says how to reach the API server. It is copied.
+	// Config specifies how to reach the API server. New copies it.
 	Config *rest.Config
-	// Namespace is where the controller, its Lease and the agents are.
+	// Namespace contains the controller, its Lease and the agents.
 	Namespace string
 	// Identity names this controller in the Lease.
 	Identity string
-	// LeaderElect is false for a controller that is known to be alone.
+	// LeaderElect enables leader election. Disable it only if no other controller can run.
 	LeaderElect bool
 	// AgentSelector finds the agents' pods by label.
 	AgentSelector string
-	// AgentPort is where agents serve the controller.
+	// AgentPort is the port on which agents listen for the controller.
 	AgentPort int
 	// AgentName is the DNS name that an agent's certificate must carry.
 	AgentName string
 	// TLSDir holds tls.crt, tls.key and ca.crt.
 	TLSDir string
-	// NodeTopologies publishes what is free on the nodes' NUMA zones, for schedulers.
+	// NodeTopologies publishes the free resources of the nodes' NUMA zones for schedulers.
 	NodeTopologies bool
-	// Page is where the page for people is served, nil for nowhere; see ListenPage.
+	// Page is the listener of the web UI, or nil to disable it; see ListenPage.
 	Page net.Listener
-	// Webhook is where the API server asks, nil for nowhere; see ListenWebhook.
+	// Webhook is the listener of the validating webhook, or nil to disable it; see ListenWebhook.
 	Webhook net.Listener
 	// Admission serves the webhook that replaces CEL rules and admission policies before Kubernetes 1.30. It is nil
 	// if the API server enforces them; see ListenWebhook.
 	Admission net.Listener
-	// Extender is where the scheduler asks, nil for nowhere; see ListenExtender.
+	// Extender is the listener of the scheduler extender, or nil to disable it; see ListenExtender.
 	Extender net.Listener
-	// Prometheus answers the queries of experiments, where there is one.
+	// Prometheus is the optional server that evaluates the metric guards of experiments.
 	Prometheus Prometheus
-	// Reports is where the reports of experiments are kept as files as well, empty for
-	// nowhere; see archive.Open.
+	// Reports is the location of the optional report archive; see archive.Open.
 	Reports string
 	Log     *slog.Logger
 }
 
-// Prometheus says where the cluster's Prometheus is, for experiments with metrics.
+// Prometheus specifies the Prometheus server for experiments with metric guards.
 type Prometheus struct {
-	// URL is empty for none.
+	// URL is empty if there is no server.
 	URL string
-	// TokenFile holds a bearer token, read for each request; empty for none.
+	// TokenFile is an optional file with a bearer token. It is read for each request.
 	TokenFile string
-	// CAFile holds the authorities that its certificate may be of; empty for the system's.
+	// CAFile contains the CA certificates that verify the server. It defaults to the system's CAs.
 	CAFile string
 }
 
-// Controller runs the loop.
+// Controller watches and reconciles Mooring's resources.
 type Controller struct {
 	opts     Options
 	log      *slog.Logger
@@ -97,13 +96,13 @@ type Controller struct {
 	lanes    lanes
 	r        *reconcilers
 	source   *source
-	// waits says what the controller still waits for; empty when it is ready.
+	// waits describes what the controller is waiting for. It is empty when the controller is ready.
 	waits atomic.Pointer[string]
-	// leader is who leads, as this controller has heard last.
+	// leader is the identity of the last known leader.
 	leader atomic.Pointer[string]
-	// reader lists from the synced cache; nil before that.
+	// reader reads from the cache. It is nil until the cache has synced.
 	reader atomic.Pointer[client.Reader]
-	// unreadable is sent to when a list could not be decoded.
+	// unreadable signals that a list could not be decoded.
 	unreadable chan struct{}
 }
 
@@ -176,8 +175,7 @@ func tcpPort(l net.Listener) (int32, error) {
 
 func (c *Controller) wait(what string) { c.waits.Store(&what) }
 
-// Waits says what the controller still waits for before it can work; empty when
-// it can.
+// Waits describes what the controller is waiting for, or returns "" if it is ready.
 func (c *Controller) Waits() string { return *c.waits.Load() }
 
 func (c *Controller) cached() client.Reader {
@@ -187,8 +185,8 @@ func (c *Controller) cached() client.Reader {
 	return nil
 }
 
-// Run serves l and runs the loop until ctx ends. It waits for what is not there
-// yet, so that an error means a mistake in the settings or a port that is taken.
+// Run serves metrics and health checks on l, and reconciles until ctx ends. It waits for the API server
+// and the CRDs, so an error means invalid settings or a port that is in use.
 func (c *Controller) Run(ctx context.Context, l net.Listener) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -200,7 +198,7 @@ func (c *Controller) Run(ctx context.Context, l net.Listener) error {
 			cancel(fmt.Errorf("serve metrics: %w", err))
 		}
 	})
-	defer cancel(nil) // before it is waited for
+	defer cancel(nil) // must run before wg.Wait
 	if c.opts.Page != nil {
 		site, err := web.NewServer(c.opts.Config, c.r.kube, c.fleet, c.r.inventory, c.r.liveness, c.currentLeader, c.opts.Namespace, c.log)
 		if err != nil {
@@ -276,7 +274,7 @@ func (c *Controller) currentLeader() (name string, self bool) {
 	return name, c.source.leading.Load()
 }
 
-// ended is why a context ended, nil when it was asked to.
+// ended returns the error that ended ctx, or nil after an ordinary cancellation.
 func ended(ctx context.Context) error {
 	if err := context.Cause(ctx); !errors.Is(err, context.Canceled) {
 		return err
@@ -284,7 +282,7 @@ func ended(ctx context.Context) error {
 	return nil
 }
 
-// newCluster makes the cache and the client.
+// newCluster creates the cache and the client.
 func (c *Controller) newCluster(ctx context.Context, server *version.Version) (cluster.Cluster, error) {
 	config, before119 := rest.CopyConfig(c.opts.Config), server.LessThan(version.MajorMinor(1, 19))
 	if c.r.enforcer != nil {
@@ -313,8 +311,8 @@ func (c *Controller) newCluster(ctx context.Context, server *version.Version) (c
 	return cl, nil
 }
 
-// subscribe sets up the cache, which asks the API server which resources there
-// are, until it succeeds.
+// subscribe sets up the cache's indexes and event handlers. It retries until it succeeds, because the
+// setup needs API discovery.
 func (c *Controller) subscribe(ctx context.Context, cl cluster.Cluster) bool {
 	indexed := false
 	return c.retry(ctx, "set up the cache", func() error {
@@ -331,8 +329,8 @@ func (c *Controller) subscribe(ctx context.Context, cl cluster.Cluster) bool {
 	})
 }
 
-// awaitCache waits for the first whole list of everything. Nothing is decided
-// before that: a cache that lacks pods would look like pods that are gone.
+// awaitCache waits for the initial cache sync. Before that, a pod that is not cached yet would appear to
+// be deleted.
 func (c *Controller) awaitCache(ctx context.Context, cl cluster.Cluster) bool {
 	c.wait("the initial cache sync with the API server")
 	for ctx.Err() == nil {
@@ -351,8 +349,8 @@ func (c *Controller) awaitCache(ctx context.Context, cl cluster.Cluster) bool {
 	return false
 }
 
-// lead works under an epoch until ctx ends, and returns when nothing of it is
-// under way any more.
+// lead reconciles with the given fencing epoch until ctx ends. It returns after all workers have
+// stopped.
 func (c *Controller) lead(ctx context.Context, epoch uint64) {
 	c.log.Info("leading", "component", "controller", "epoch", epoch)
 	c.r.metrics.leader.Set(1)
@@ -388,7 +386,7 @@ func (c *Controller) lead(ctx context.Context, epoch uint64) {
 	c.log.Info("leadership ended", "component", "controller")
 }
 
-// work gives the keys of a queue their turn until ctx ends.
+// work reconciles the keys of a queue until ctx ends.
 func (c *Controller) work(ctx context.Context, q queue) {
 	for ctx.Err() == nil {
 		k, down := q.Get()
@@ -404,12 +402,12 @@ func (c *Controller) work(ctx context.Context, q queue) {
 	}
 }
 
-// turn gives one key its turn and says when it has the next.
+// turn reconciles one key and requeues it if necessary.
 func (c *Controller) turn(ctx context.Context, q queue, k key) {
 	begun := time.Now()
 	after, err := c.r.attempt(ctx, k)
 	if apierrors.IsConflict(err) {
-		// The object changed since it was read; its event is on the way.
+		// The object has changed since it was read. This does not count as an error.
 		c.r.metrics.turn(k.kind, time.Since(begun), nil)
 		q.AddRateLimited(k)
 		return

@@ -16,25 +16,23 @@ import (
 // leaseName is the Lease that controllers compete for.
 const leaseName = "mooring-controller"
 
-// A crashed leader must be replaced before the leases of its faults run out. The
-// last renewal of a fault can be 5 s old then, which leaves 10 s of its 15 s: 7 s
-// for the Lease to expire, about 1 s until another controller has seen that, and
-// the rest to connect. A leader that stops in order hands over at once.
+// A crashed leader must be replaced before the 15 s leases of its faults expire. The last renewal can be
+// 5 s old, which leaves 10 s: 7 s for the Lease to expire, about 1 s for another controller to notice,
+// and the rest to connect. After a graceful shutdown, the handover is immediate.
 const (
 	leaseDuration = 7 * time.Second
 	renewDeadline = 5 * time.Second
 	retryPeriod   = 500 * time.Millisecond
-	// lookAtLease is how often the leader looks whether the Lease is still the one it took.
+	// lookAtLease is how often the leader checks whether the Lease was recreated.
 	lookAtLease = 2 * time.Second
 )
 
-// elect runs for leader, leads, and runs again after it lost the lease, until ctx
-// ends. Losing the lease is no reason to end the process: that would throw away a
-// cache that is in order, and kubelet's back-off would keep a controller away
-// from a cluster whose API server had a bad minute.
+// elect takes part in leader elections until ctx ends. The process does not exit when it loses the
+// Lease. An exit would discard a valid cache, and the kubelet's restart backoff would keep the
+// controller down after a short outage of the API server.
 func (c *Controller) elect(ctx context.Context) error {
 	if !c.opts.LeaderElect {
-		// Alone, each start is a takeover, and nobody knows for how long there was no controller.
+		// Without a Lease, each start is a takeover, and the time without a controller is unknown.
 		c.r.term.ObserveLeader(time.Now())
 		c.lead(ctx, epochOf(time.Now(), 0))
 		return nil
@@ -58,7 +56,8 @@ func (c *Controller) elect(ctx context.Context) error {
 	return nil
 }
 
-// watchedLock tells when whoever has the Lease has renewed it last. It is read just before it is taken.
+// watchedLock reports when the Lease was last renewed. The elector reads the Lease just before it
+// acquires it.
 type watchedLock struct {
 	resourcelock.Interface
 	renewed func(time.Time)
@@ -73,15 +72,15 @@ func (l watchedLock) Get(ctx context.Context) (*resourcelock.LeaderElectionRecor
 	return record, raw, err
 }
 
-// term runs for leader once and leads for as long as the lease is held. The lease
-// is given back only when nothing is under way any more.
+// term waits to become the leader, and leads while it holds the Lease. It releases the Lease only after
+// all work has stopped.
 func (c *Controller) term(ctx context.Context, lock resourcelock.Interface, leases coordinationv1.LeasesGetter) error {
 	lock = watchedLock{lock, c.r.term.ObserveLeader}
-	// held ends after ctx, when the work has ended.
+	// held is canceled once ctx has ended and the work has stopped.
 	held, release := context.WithCancel(context.WithoutCancel(ctx))
 	defer release()
 	var working sync.WaitGroup
-	var mu sync.Mutex // orders the beginning of the work with its being called off
+	var mu sync.Mutex // prevents work from starting during shutdown
 	stop := context.AfterFunc(ctx, func() {
 		mu.Lock()
 		defer mu.Unlock()
@@ -124,9 +123,9 @@ func (c *Controller) term(ctx context.Context, lock resourcelock.Interface, leas
 	return nil
 }
 
-// leadOn leads for as long as the Lease is the same. One that somebody deletes is made again by
-// whoever holds it, without a new term, and has a later epoch: agents that have heard of a later one
-// than ours, as after a restore of etcd, are won back that way.
+// leadOn leads until the Lease's epoch changes. If a user deletes the Lease, the leader recreates it
+// with a higher epoch and stays the leader. This regains control of agents that have seen a higher epoch
+// than the current one, for example after a restore of etcd.
 func (c *Controller) leadOn(ctx context.Context, leases coordinationv1.LeasesGetter) {
 	epoch, ok := c.readEpoch(ctx, leases)
 	if !ok {
@@ -141,7 +140,7 @@ func (c *Controller) leadOn(ctx context.Context, leases coordinationv1.LeasesGet
 			case <-same.Done():
 			case <-time.After(lookAtLease):
 			}
-			// An API server that does not answer is the elector's business.
+			// The elector handles an unreachable API server.
 			if now, err := c.lookAtEpoch(same, leases); err == nil && now != epoch {
 				return
 			}
@@ -150,7 +149,7 @@ func (c *Controller) leadOn(ctx context.Context, leases coordinationv1.LeasesGet
 	c.lead(same, epoch)
 }
 
-// lookAtEpoch reads the epoch of the Lease, 0 where somebody else holds it.
+// lookAtEpoch returns the epoch of the Lease, or 0 if this controller does not hold it.
 func (c *Controller) lookAtEpoch(ctx context.Context, leases coordinationv1.LeasesGetter) (uint64, error) {
 	l, err := leases.Leases(c.opts.Namespace).Get(ctx, leaseName, metav1.GetOptions{})
 	if err != nil || l.Spec.HolderIdentity == nil || *l.Spec.HolderIdentity != c.opts.Identity {
@@ -163,8 +162,8 @@ func (c *Controller) lookAtEpoch(ctx context.Context, leases coordinationv1.Leas
 	return epochOf(l.CreationTimestamp.Time, transitions), nil
 }
 
-// readEpoch reads the fencing epoch back from the Lease that this controller holds. It
-// returns false when the lease was lost before.
+// readEpoch reads the fencing epoch from the Lease that this controller holds, with retries. It returns
+// false if the Lease is lost first.
 func (c *Controller) readEpoch(ctx context.Context, leases coordinationv1.LeasesGetter) (uint64, bool) {
 	for ctx.Err() == nil {
 		epoch, err := c.lookAtEpoch(ctx, leases)
@@ -182,8 +181,8 @@ func (c *Controller) readEpoch(ctx context.Context, leases coordinationv1.Leases
 	return 0, false
 }
 
-// epochOf grows with every takeover, also when the Lease was deleted and made
-// again: it is when the Lease was made, and how often it changed hands since.
+// epochOf combines the Lease's creation time and its number of transitions. The result increases with
+// every takeover, even if the Lease was recreated.
 func epochOf(created time.Time, transitions int32) uint64 {
 	const bits = 20
 	return uint64(created.Unix())<<bits | uint64(transitions)&(1<<bits-1)

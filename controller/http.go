@@ -19,12 +19,12 @@ import (
 	"github.com/mooring-dev/mooring/controller/internal/webhook"
 )
 
-// mostClients is how many connections there may be to the port of the metrics, and to those of
-// webhook and extender, which every pod can reach; mostScrapes is how many scrapes are answered at once.
+// mostClients limits the connections to each of the metrics, webhook and extender ports, which every pod
+// can reach. mostScrapes limits concurrent scrapes.
 const mostClients, mostScrapes = 64, 8
 
-// serveHTTP serves /metrics, /healthz and /readyz until ctx ends. Liveness does
-// not depend on the API server: a restart would not bring that back.
+// serveHTTP serves /metrics, /healthz and /readyz until ctx ends. Liveness does not depend on the API
+// server, because restarting the controller would not end an outage.
 func (c *Controller) serveHTTP(ctx context.Context, l net.Listener) error {
 	return serveOn(ctx, crowd.New(l, mostClients), c.handler())
 }
@@ -55,9 +55,9 @@ func (c *Controller) handler() http.Handler {
 	return mux
 }
 
-// ListenPage listens where the page is served. Elsewhere than on the loopback interface,
-// where `kubectl port-forward` arrives, tokens must not travel in the clear: dir holds tls.crt
-// and tls.key then, which are read for each connection, so that they can be rotated.
+// ListenPage returns the listener for the web UI. Users send tokens to it, so it requires TLS except on
+// a loopback address, as used by `kubectl port-forward`. dir contains tls.crt and tls.key. They are read
+// for each connection, so they can be rotated.
 func ListenPage(address, dir string) (net.Listener, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
@@ -80,7 +80,7 @@ func ListenPage(address, dir string) (net.Listener, error) {
 	}}), nil
 }
 
-// ListenWebhook listens where the API server reaches the webhook.
+// ListenWebhook returns the listener for an admission webhook.
 func ListenWebhook(address string) (net.Listener, error) {
 	l, err := net.Listen("tcp", address)
 	if err != nil {
@@ -89,9 +89,9 @@ func ListenWebhook(address string) (net.Listener, error) {
 	return l, nil
 }
 
-// ListenExtender listens where the scheduler asks which nodes may have a pod. dir holds tls.crt and
-// tls.key, and ca.crt for whom to answer: what is said of nodes is not for every pod. They are read
-// for each connection, so that they can be rotated, and once here, so that a mistake shows at once.
+// ListenExtender returns the listener for the scheduler extender. It requires client certificates,
+// because replies reveal details of nodes. dir contains tls.crt, tls.key and the clients' ca.crt. The
+// files are validated now and read again for each connection, so they can be rotated.
 func ListenExtender(address, dir string) (net.Listener, error) {
 	if dir == "" {
 		return nil, errors.New("the scheduler extender requires mutual TLS: set --extender-tls-dir")

@@ -5,36 +5,36 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// kind is what a Key is of.
+// kind selects the reconciler of a key.
 type kind string
 
 const (
 	kindPolicy kind = "policy"
 	kindChaos  kind = "experiment"
 	kindResize kind = "resize"
-	// kindSchedule is what creates experiments at set times.
+	// kindSchedule is a ChaosSchedule.
 	kindSchedule kind = "schedule"
-	// kindWorkflow is what creates experiments one after another.
+	// kindWorkflow is a ChaosWorkflow.
 	kindWorkflow kind = "workflow"
 	// kindConfig is the cluster's MooringConfig.
 	kindConfig kind = "config"
 	// kindPool is a NodePool.
 	kindPool kind = "pool"
-	// kindNode is what one agent is to be told; Name is the node.
+	// kindNode is the declarations for one agent. The key's name is the node.
 	kindNode kind = "node"
-	// kindTopology is what is published of all nodes' NUMA zones; the rest of the key is empty.
+	// kindTopology is the NodeResourceTopologies of all nodes. The rest of the key is empty.
 	kindTopology kind = "topology"
-	// kindWebhook is where the API server finds the webhook; the rest of the key is empty.
+	// kindWebhook is the registration of the webhook. The rest of the key is empty.
 	kindWebhook kind = "webhook"
 	// kindAdmission is the registration of the webhook of package admission; the rest of the key is empty.
 	kindAdmission kind = "admission"
-	// kindExtender is where the scheduler finds the extender; likewise.
+	// kindExtender is the routing of the scheduler extender's Service. The rest of the key is empty.
 	kindExtender kind = "extender"
 	// kindAgents is the set of agents; the rest of the key is empty.
 	kindAgents kind = "agents"
 )
 
-// key is one thing to look at again.
+// key identifies an item to reconcile.
 type key struct {
 	kind      kind
 	namespace string

@@ -6,12 +6,12 @@ import (
 	"k8s.io/client-go/util/workqueue"
 )
 
-// queue is where keys wait for their turn.
+// queue contains the keys that wait to be reconciled.
 type queue = workqueue.TypedRateLimitingInterface[key]
 
-// lanes are the queues there are. A fault whose lease runs out, or that is to end, must not
-// wait behind a thousand nodes of which something is news: faults have a lane of their own. So
-// has the kill switch, which must not wait for agents that are slow to begin them.
+// lanes separates work by urgency. Faults have their own queue, so that a lease renewal or an abort does
+// not wait behind updates from a thousand nodes. The kill switch also has its own, so that it does not
+// wait for agents that are slow to start faults.
 type lanes struct{ halt, faults, rest queue }
 
 func newLanes() lanes {
@@ -23,7 +23,7 @@ func newLanes() lanes {
 
 func (l lanes) all() []queue { return []queue{l.halt, l.faults, l.rest} }
 
-// Add gives a key a turn.
+// Add adds a key to the queue for its kind.
 func (l lanes) Add(k key) {
 	switch k.kind {
 	case kindConfig:
@@ -35,10 +35,10 @@ func (l lanes) Add(k key) {
 	}
 }
 
-// Len is how many keys wait.
+// Len returns the number of waiting keys.
 func (l lanes) Len() int { return l.halt.Len() + l.faults.Len() + l.rest.Len() }
 
-// wake has every worker look up: each is woken by a key of no kind.
+// wake unblocks every worker with a key that has no kind, so that the worker checks its context.
 func (l lanes) wake() {
 	for i := range workers {
 		for _, q := range l.all() {

@@ -12,7 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// metrics are the controller's own figures.
+// metrics describe reconciliations and leadership.
 type metrics struct {
 	reconciles *prometheus.CounterVec
 	errors     *prometheus.CounterVec
@@ -43,7 +43,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	return m
 }
 
-// turn notes one turn of the loop.
+// turn records one reconciliation.
 func (m *metrics) turn(k kind, took time.Duration, err error) {
 	m.reconciles.WithLabelValues(string(k)).Inc()
 	m.duration.WithLabelValues(string(k)).Observe(took.Seconds())
@@ -52,17 +52,17 @@ func (m *metrics) turn(k kind, took time.Duration, err error) {
 	}
 }
 
-// gauges are the figures that are looked up when they are asked for.
+// gauges are the metrics that are computed at each scrape.
 type gauges struct {
-	// read lists from the cache; nil before that is synced.
+	// read returns the cache, or nil until it has synced.
 	read func() client.Reader
 	// depth is the length of the queue.
 	depth func() int
 	// agents counts agents by state.
 	agents func() map[string]int
-	// without counts those of the nodes that have no agent.
+	// without counts how many of the given nodes have no agent.
 	without func(nodes map[string]bool) int
-	// expires is when the certificate for agents does, zero while there is none.
+	// expires returns when the client certificate expires, or zero if none is loaded.
 	expires func() time.Time
 
 	queue, byState, experiments, resizes, percent, lost, policies, dead, unconfirmed, certificate *prometheus.Desc
@@ -121,7 +121,7 @@ func (g *gauges) Collect(out chan<- prometheus.Metric) {
 	}
 	var resizes v1alpha1.InstanceResizeList
 	if reader.List(ctx, &resizes) == nil {
-		counts := map[v1alpha1.ResizePhase]int{v1alpha1.ResizeFailed: 0} // an alert sees the first one by that
+		counts := map[v1alpha1.ResizePhase]int{v1alpha1.ResizeFailed: 0} // start at 0, so that an alert detects the first failure
 		lost := map[[2]string]int{}
 		for i := range resizes.Items {
 			z := &resizes.Items[i]
@@ -154,7 +154,7 @@ func (g *gauges) Collect(out chan<- prometheus.Metric) {
 				nodes[in.Node] = true
 			}
 		}
-		delete(nodes, "") // of pods that are not scheduled yet
+		delete(nodes, "") // unscheduled pods have no node
 		if n := g.without(nodes); n > 0 {
 			gauge(g.byState, n, string(fleet.Missing))
 		}

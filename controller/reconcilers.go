@@ -31,7 +31,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/internal/workflow"
 )
 
-// agents is everything that the components need of the agents; see fleet.Fleet.
+// agents combines the interfaces through which the components use the agents; see fleet.Fleet.
 type agents interface {
 	inventory.Agents
 	policy.Agents
@@ -62,7 +62,8 @@ type dependencies struct {
 // keys may run concurrently.
 type reconcileFunc func(ctx context.Context, name types.NamespacedName) (requeueAfter time.Duration, err error)
 
-// reconcilers has the reconciler of each kind of key, and the components that the controller's edges call directly.
+// reconcilers has the reconciler of each kind of key, and the components that event handlers and HTTP
+// servers call directly.
 type reconcilers struct {
 	dependencies
 	byKind map[kind]reconcileFunc

@@ -23,13 +23,13 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// source turns events into keys. It reads the cache and decides nothing: a key
-// too many costs a turn that finds nothing to do.
+// source converts events to keys. It only reads the cache. An unnecessary key is harmless, because its
+// reconciliation finds nothing to do.
 type source struct {
 	r   *reconcilers
 	add interface{ Add(key) }
-	// leading is false while nobody takes from the queue: what happens then is
-	// found when the controller begins to lead.
+	// leading is true while workers process the queues. Events are dropped otherwise, because a new
+	// leader enqueues all objects.
 	leading atomic.Bool
 }
 
@@ -62,8 +62,7 @@ func (s *source) register(ctx context.Context, c cache.Cache) error {
 	return nil
 }
 
-// event handles an object that appeared (old is nil), changed, or went away (new
-// is nil).
+// event handles an object that was created (old is nil), updated or deleted (new is nil).
 func (s *source) event(old, new any) {
 	if !s.leading.Load() {
 		return
@@ -86,7 +85,7 @@ func (s *source) event(old, new any) {
 			s.r.experiments.Forget(o)
 		}
 		if was, ok := old.(*v1alpha1.ChaosExperiment); ok && (new == nil || len(o.Status.Targets) == 0 || lifecycle.Finished(o.Status.Phase) && !lifecycle.Finished(was.Status.Phase)) {
-			for i := range was.Status.Targets { // whose faults nobody stands for, where it went by force
+			for i := range was.Status.Targets { // a force-deleted experiment can leave orphaned faults
 				s.add.Add(key{kind: kindNode, name: was.Status.Targets[i].Node})
 			}
 		}
@@ -113,7 +112,7 @@ func (s *source) event(old, new any) {
 	}
 }
 
-// owner wakes the schedule, workflow or resize that an object belongs to.
+// owner enqueues the schedule, workflow or resize that owns an object.
 func (s *source) owner(o client.Object) {
 	by := metav1.GetControllerOf(o)
 	if by == nil {
@@ -129,13 +128,13 @@ func (s *source) owner(o client.Object) {
 	}
 }
 
-// pools wakes all node pools, and those of these names though they may be gone.
+// pools enqueues all node pools. It also enqueues the named ones, which may have been deleted.
 func (s *source) pools(names ...string) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	var all v1alpha1.NodePoolList
 	if s.r.kube.List(ctx, &all) != nil {
-		return // the cache is not there yet; its own events come first
+		return // the cache has not started; its initial events will follow
 	}
 	for i := range all.Items {
 		names = append(names, all.Items[i].Name)
@@ -145,7 +144,7 @@ func (s *source) pools(names ...string) {
 	}
 }
 
-// allNodes wakes every node that has an agent.
+// allNodes enqueues every node that has an agent.
 func (s *source) allNodes() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
@@ -155,7 +154,7 @@ func (s *source) allNodes() {
 	}
 }
 
-// pod handles an event of a pod: of an agent, of an instance, or of neither.
+// pod handles an event of any pod, including the agents' pods.
 func (s *source) pod(was, is *corev1.Pod, gone bool) {
 	if s.r.place.Matches(is) {
 		s.add.Add(key{kind: kindAgents})
@@ -164,7 +163,7 @@ func (s *source) pod(was, is *corev1.Pod, gone bool) {
 	defer cancel()
 	all, err := s.r.inventory.Policies(ctx, is.Namespace, kube.NoCopy)
 	if err != nil {
-		return // the cache is not there yet; its own events come first
+		return // the cache has not started; its initial events will follow
 	}
 	matched := false
 	for i := range all {
@@ -183,8 +182,8 @@ func (s *source) pod(was, is *corev1.Pod, gone bool) {
 	s.resizes(ctx, is, true)
 }
 
-// policy handles an event of a policy: its own status, its neighbours' conflicts,
-// what waits for it, and all agents, of which any may run its pods.
+// policy handles an event of a policy. It enqueues all policies of the namespace, which may conflict
+// with it, and all nodes, which may run its pods.
 func (s *source) policy(was, is *v1alpha1.DatabasePolicy, gone bool) {
 	if was != nil && !gone && was.Generation == is.Generation && was.UID == is.UID {
 		return
@@ -200,7 +199,7 @@ func (s *source) policy(was, is *v1alpha1.DatabasePolicy, gone bool) {
 	s.allNodes()
 }
 
-// agent handles news of a node's agent.
+// agent handles a change in the status or the connection of a node's agent.
 func (s *source) agent(node string) {
 	if !s.leading.Load() {
 		return
@@ -228,8 +227,8 @@ func (s *source) agent(node string) {
 	s.experiments(ctx, node)
 }
 
-// faults handles news of a node's faults alone. Policies are spared: there may be thousands of such
-// news at once, as from the kill switch, and each policy would describe all its instances for each.
+// faults handles a status in which only faults have changed. It enqueues no policies: the kill switch
+// can cause thousands of such changes, and each would rebuild a policy's whole status.
 func (s *source) faults(node string) {
 	if !s.leading.Load() {
 		return
@@ -240,8 +239,9 @@ func (s *source) faults(node string) {
 	s.experiments(ctx, node)
 }
 
-// experiments wakes the experiments that have a fault on a node, or were created just now. Who
-// waits for longer looks by itself. While the kill switch is on it wakes that for a fault in force.
+// experiments enqueues the experiments that have a fault on a node or were just created. Those that have
+// waited longer poll instead. It also enqueues the kill switch if that is on and the node has an active
+// fault.
 func (s *source) experiments(ctx context.Context, node string) {
 	if c, err := kube.ChaosConfig(ctx, s.r.kube); err == nil && c.Halt {
 		if now, _ := s.r.agents.Status(node); slices.ContainsFunc(now.Reply.GetFaults(), func(f *agentpb.Fault) bool { return f.GetPhase() == "active" }) {
@@ -261,8 +261,8 @@ func (s *source) experiments(ctx context.Context, node string) {
 	}
 }
 
-// resizes wakes the resizes of a namespace that have a pod among their targets,
-// or wait to begin. With anew it wakes those as well that are over and had another pod of its name.
+// resizes enqueues the resizes that target a pod or wait to start in its namespace. If the last argument
+// is true, it includes finished resizes whose target was replaced by this pod.
 func (s *source) resizes(ctx context.Context, pod *corev1.Pod, anew bool) {
 	var list v1alpha1.InstanceResizeList
 	if s.r.kube.List(ctx, &list, client.InNamespace(pod.Namespace), kube.NoCopy) != nil {
@@ -281,8 +281,7 @@ func (s *source) resizes(ctx context.Context, pod *corev1.Pod, anew bool) {
 	}
 }
 
-// everything adds a key for all there is, which is how a controller begins to
-// lead.
+// everything enqueues all objects at the start of a leadership term.
 func (s *source) everything(ctx context.Context) error {
 	s.add.Add(key{kind: kindAgents})
 	s.add.Add(key{kind: kindConfig, name: v1alpha1.ConfigName})

@@ -20,14 +20,15 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// A list is decoded as a whole: one object that cannot be read keeps a controller from seeing any of its kind.
-// The API server takes more for a time or a size than Go does. In a spec, rules keep that out. In a status nobody
-// writes it but people, and then it is replaced by one that says so.
+// A list is decoded as a whole, so one undecodable object hides all objects of its kind. The API server
+// accepts some times and quantities that Go cannot decode. Validation rules keep them out of a spec. A
+// status can contain one only after a manual edit, and this file replaces such a status.
 
-// lookThroughAgain is the pause before all objects are looked through once more.
+// lookThroughAgain is the minimum time between two scans for undecodable objects.
 const lookThroughAgain = 10 * time.Second
 
-// unread has all objects looked through when a list could not be decoded.
+// unread handles a watch error. It triggers a scan unless the error came from the API server or the
+// network.
 func (c *Controller) unread(ctx context.Context, r *toolscache.Reflector, err error) {
 	toolscache.DefaultWatchErrorHandler(ctx, r, err)
 	var answer apierrors.APIStatus
@@ -41,7 +42,7 @@ func (c *Controller) unread(ctx context.Context, r *toolscache.Reflector, err er
 	}
 }
 
-// mendAll looks through all objects whenever a list could not be decoded, until ctx ends.
+// mendAll repairs undecodable objects whenever a list fails to decode, until ctx ends.
 func (c *Controller) mendAll(ctx context.Context) {
 	for {
 		select {
@@ -59,7 +60,7 @@ func (c *Controller) mendAll(ctx context.Context) {
 	}
 }
 
-// lookThrough mends what cannot be read of our custom resources.
+// lookThrough scans Mooring's custom resources and repairs the undecodable ones.
 func (r *reconcilers) lookThrough(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -78,7 +79,7 @@ func (r *reconcilers) lookThrough(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// mend replaces the status of an object where that cannot be read.
+// mend replaces an object's status if it cannot be decoded.
 func (r *reconcilers) mend(ctx context.Context, o *unstructured.Unstructured) error {
 	wrong := readable(o)
 	if wrong == nil {
@@ -104,7 +105,7 @@ func (r *reconcilers) mend(ctx context.Context, o *unstructured.Unstructured) er
 	return nil
 }
 
-// readable says why an object cannot be read, nil where it can.
+// readable returns an error if an object cannot be decoded.
 func readable(o *unstructured.Unstructured) error {
 	typed, err := newScheme().New(o.GroupVersionKind())
 	if err != nil {
@@ -117,8 +118,8 @@ func readable(o *unstructured.Unstructured) error {
 	return json.Unmarshal(text, typed)
 }
 
-// instead is the status of an object whose own cannot be read. What is done once is over by that: nobody
-// knows how far it was. Any other status is derived anew.
+// instead returns the replacement for an undecodable status. An experiment, workflow or resize fails,
+// because its progress is unknown. Other kinds get an empty status, which their reconciler rebuilds.
 func (r *reconcilers) instead(o *unstructured.Unstructured, wrong error) map[string]any {
 	over := func(phase any, kind string) map[string]any {
 		c := kube.Condition(kind, metav1.ConditionFalse, o.GetGeneration(), lifecycle.ReasonForged, kube.Clip("the status was not written by a Mooring controller and cannot be decoded: "+wrong.Error()))

@@ -15,21 +15,21 @@ import (
 )
 
 const (
-	// tryEvery is the pace at which what is missing is looked for.
+	// tryEvery is the retry interval of a startup step.
 	tryEvery = 2 * time.Second
-	// sayEvery is how often the log says so.
+	// sayEvery is how often the controller logs that it is still waiting.
 	sayEvery = 30 * time.Second
 )
 
-// needed are the kinds of custom resources that must be there.
+// needed returns the kinds whose CRDs must be installed.
 func needed() []string {
 	return []string{"DatabasePolicy", "InstanceResize", "ChaosExperiment", "ChaosSchedule", "ChaosWorkflow", "MooringConfig", "NodePool"}
 }
 
-// awaitKinds waits until the API server serves our custom resources. It returns
-// false when ctx ended before.
+// awaitKinds waits until the API server serves Mooring's custom resources. It returns false if ctx ends
+// first.
 func (c *Controller) awaitKinds(ctx context.Context) bool {
-	// A look-up that hangs must not keep the log from saying so.
+	// Without a timeout, a hanging request would never be logged.
 	config := *c.opts.Config
 	config.Timeout = 10 * time.Second
 	return c.retry(ctx, "find the custom resources", func() error {
@@ -64,8 +64,8 @@ func missingKinds(list *metav1.APIResourceList) []string {
 	return missing
 }
 
-// retry calls do until it succeeds. What is in the way shows at /readyz, and in
-// the log at once and then from time to time. It returns false when ctx ended.
+// retry calls do until it succeeds, and returns false if ctx ends first. It shows the error at /readyz,
+// and logs it immediately and then periodically.
 func (c *Controller) retry(ctx context.Context, step string, do func() error) bool {
 	var said time.Time
 	for ctx.Err() == nil {

@@ -1,5 +1,5 @@
-// Package archive keeps files in a directory or in a bucket of an S3-compatible store.
-// What is put under the name of a file that is there takes its place.
+// Package archive stores files in a directory or in an S3-compatible bucket. A new file replaces an
+// existing one with the same name.
 package archive
 
 import (
@@ -12,20 +12,20 @@ import (
 	"strings"
 )
 
-// maxWhere leaves room for the names of files in the key of an object, which S3 limits to
-// 1,024 bytes.
+// maxWhere limits the length of the archive's URL. It leaves space for file names in an S3 key, which
+// has at most 1,024 bytes.
 const maxWhere = 670
 
-// Archive is one place for files. It is safe for concurrent use.
+// Archive is a directory or a bucket. It is safe for concurrent use.
 type Archive struct {
-	// at is the URL that all files are below.
+	// at is the base URL of all files.
 	at  *url.URL
 	put func(ctx context.Context, name string, data []byte) error
 }
 
-// Open returns the archive at an absolute directory, which has to be there, or at
-// s3://BUCKET/PREFIX?endpoint=HOST:PORT&region=R&insecure=true, of which only the bucket is
-// needed. No store is contacted yet. An error says what is wrong with the value.
+// Open returns the archive at a location: the absolute path of an existing directory, or
+// s3://BUCKET/PREFIX?endpoint=HOST:PORT&region=R&insecure=true, in which only the bucket is required. It
+// validates the location but does not contact the object store.
 func Open(where string) (*Archive, error) {
 	var a *Archive
 	var err error
@@ -46,9 +46,9 @@ func Open(where string) (*Archive, error) {
 	return a, nil
 }
 
-// Put writes a file, whole or not at all. The name is a path below the archive, with
-// slashes. Put returns when ctx ends at the latest; the file may come to be all the same.
-// data must not change before that, nor after an error.
+// Put writes a file atomically. name is a slash-separated path inside the archive. Put returns early if
+// ctx ends, but the write may still complete. The caller must therefore not modify data unless Put has
+// succeeded.
 func (a *Archive) Put(ctx context.Context, name string, data []byte) error {
 	if !fs.ValidPath(name) || name == "." {
 		return fmt.Errorf("write file: %q is not a path inside the archive", name)
@@ -62,5 +62,5 @@ func (a *Archive) Put(ctx context.Context, name string, data []byte) error {
 	return nil
 }
 
-// URL says where a file of that name is.
+// URL returns the location of the named file.
 func (a *Archive) URL(name string) string { return a.at.JoinPath(name).String() }

@@ -19,14 +19,13 @@ import (
 	"golang.org/x/crypto/x509roots/fallback/bundle"
 )
 
-// attempts is how often a request is made before it has failed: the caller has a better
-// idea of when to try again.
+// attempts limits the tries of one request. It is low because the caller schedules its own retries.
 const attempts = 3
 
 func openBucket(where string) (*Archive, error) {
 	u, err := url.Parse(where)
 	if err != nil {
-		var bad *url.Error // which repeats the whole value, and somebody may have put a key there
+		var bad *url.Error // its message repeats the URL, which may contain credentials
 		if errors.As(err, &bad) {
 			err = bad.Err
 		}
@@ -71,8 +70,8 @@ func openBucket(where string) (*Archive, error) {
 	}}, nil
 }
 
-// authorities returns the system's, or where there are none, as in the controller's image,
-// those that browsers know.
+// authorities returns the system's CA certificates. If there are none, as in the controller's image, it
+// returns the embedded Mozilla bundle.
 func authorities(system *x509.CertPool) (*x509.CertPool, error) {
 	if !system.Equal(x509.NewCertPool()) {
 		return system, nil
@@ -92,7 +91,7 @@ func authorities(system *x509.CertPool) (*x509.CertPool, error) {
 	return known, nil
 }
 
-// optionsOf reads what stands behind the question mark.
+// optionsOf parses the query parameters of a bucket URL.
 func optionsOf(query string) (endpoint string, o *minio.Options, err error) {
 	settings, err := url.ParseQuery(query)
 	if err != nil {

@@ -23,9 +23,8 @@ func openDirectory(dir string) (*Archive, error) {
 	})}, nil
 }
 
-// patient has its caller wait for write no longer than ctx lets it. A volume of the network
-// that hangs holds whoever writes to it for as long as it likes: one may wait there, and
-// others for that one.
+// patient wraps write so that the caller stops waiting when its context ends. A hung network volume can
+// block a write indefinitely, so only one write runs at a time.
 func patient(write func(name string, data []byte) error) func(context.Context, string, []byte) error {
 	busy := make(chan struct{}, 1)
 	return func(ctx context.Context, name string, data []byte) error {
@@ -48,8 +47,7 @@ func patient(write func(name string, data []byte) error) func(context.Context, s
 	}
 }
 
-// write puts a file in its place once all of it is on the disk. No link below dir leads
-// out of it.
+// write creates a file atomically. It follows no symbolic link that leads out of dir.
 func write(dir, name string, data []byte) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {

@@ -1,5 +1,4 @@
-// Package browsing runs Chromium for tests, to see pages as people do. Nothing that is
-// shipped uses it.
+// Package browsing renders pages in Chromium. Only tests import it.
 package browsing
 
 import (
@@ -15,7 +14,7 @@ import (
 	nethtml "golang.org/x/net/html"
 )
 
-// measuring holds a page in a frame, since the page itself may let no script run.
+// measuring embeds a page in a frame, because the page itself may forbid scripts.
 const measuring = `<!doctype html><body style="margin:0"><iframe style="border:0;width:%dpx;height:800px" srcdoc="%s"></iframe><pre id="out"></pre><script>
 onload = () => {
 	const d = document.querySelector("iframe").contentDocument, box = e => e.getBoundingClientRect(), all = q => [...d.querySelectorAll(q)];
@@ -23,8 +22,8 @@ onload = () => {
 }
 </script>`
 
-// Measure puts into out what a script finds on a page that is so many pixels wide. The script
-// is an expression; it has the page's document as d, all(SELECTOR) and box(ELEMENT).
+// Measure renders a page at a width in pixels, evaluates a JavaScript expression, and decodes the result
+// into out. The expression can use the page's document as d, all(SELECTOR) and box(ELEMENT).
 func Measure(t *testing.T, page string, width int, script string, out any, args ...string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "frame.html")
@@ -63,7 +62,7 @@ func Run(t *testing.T, args ...string) []byte {
 	if err := os.WriteFile(fonts, fmt.Appendf(nil, "<fontconfig><dir>%s/usr/share/fonts</dir><cachedir>%s</cachedir></fontconfig>", tree, dir), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	// The sandbox needs rights that a build machine may lack; the page is our own.
+	// The sandbox needs privileges that a build machine may lack. The page is trusted.
 	cmd := exec.CommandContext(t.Context(), filepath.Join(tree, "usr/lib/chromium/chromium-headless-shell"),
 		append([]string{"--no-sandbox", "--disable-gpu", "--hide-scrollbars", "--user-data-dir=" + dir}, args...)...)
 	var said strings.Builder

@@ -23,7 +23,7 @@ type outcome uint8
 const (
 	inFlight outcome = iota
 	acknowledged
-	// rejected also stands for a failed connection.
+	// rejected also covers a write whose connection failed.
 	rejected
 	unanswered
 )

@@ -158,7 +158,7 @@ func mongoError(err error) error {
 	if err != nil && strings.Contains(err.Error(), "(AuthenticationFailed)") {
 		return classified{err, errDenied}
 	}
-	// An error of the write concern is no CommandError. Such a write may have been committed.
+	// A write concern error is not a CommandError. Such a write may have been committed.
 	e, _ := errors.AsType[mongo.CommandError](err)
 	switch e.Code {
 	case 13, 73: // Unauthorized, InvalidNamespace

@@ -149,7 +149,8 @@ func (r *route) setAddress(service *corev1.Service, number int32, selected []cor
 	return nil
 }
 
-// watchMembers returns a function that lists the policy's pods. While the API server is away, it lists the last known.
+// watchMembers returns a function that lists the policy's pods. While the API server is unreachable,
+// that function returns the last known pods.
 func (c *canary) watchMembers(ctx context.Context, policy *v1alpha1.DatabasePolicy) (func() []inventory.Member, error) {
 	selector, err := inventory.Selector(policy)
 	if err != nil {

@@ -53,7 +53,7 @@ func retry(ctx context.Context, timeout time.Duration, f func(context.Context) e
 		case err == nil, errors.Is(err, errDenied):
 			return err
 		case ctx.Err() != nil && previous != nil:
-			return previous // says more than the timeout
+			return previous // more informative than the timeout
 		case !sleep(ctx, 500*time.Millisecond):
 			return err
 		}

@@ -178,7 +178,7 @@ func (w *writer) open(ctx context.Context, started time.Duration) {
 		switch {
 		case i < 0 && err == nil:
 			w.workers.Go(s.close)
-		case i < 0: // canceled, which is no failure of the database
+		case i < 0: // a cancellation is not a failure of the database
 		case err != nil:
 			w.connecting = slices.Delete(w.connecting, i, i+1)
 			w.ledger.connectFailed(started, err)

@@ -115,8 +115,8 @@ func fieldsOf(f *v1alpha1.Fault) (kind string, all fields) {
 	return m.kind, all
 }
 
-// Peers says in words which peers a network fault is narrowed to by the controller, ""
-// where it chooses none.
+// Peers describes the peers that the controller selects for a network fault, or returns "" if it selects
+// none.
 func Peers(f *v1alpha1.Fault) string {
 	t := Traffic(f)
 	switch {
@@ -138,7 +138,7 @@ func Peers(f *v1alpha1.Fault) string {
 	return ""
 }
 
-// elsewhere names the namespace of peers that have another than the target.
+// elsewhere describes the peers' namespace if the fault specifies one.
 func elsewhere(t *v1alpha1.NetworkTraffic) string {
 	if t.PeerNamespace == "" {
 		return ""
@@ -146,7 +146,7 @@ func elsewhere(t *v1alpha1.NetworkTraffic) string {
 	return " of namespace " + t.PeerNamespace
 }
 
-// Line says in one line what is done, "net-delay delay=300ms".
+// Line summarizes a fault in one line, such as "net-delay delay=300ms".
 func Line(kind string, params map[string]string) string {
 	words := []string{kind}
 	for _, name := range slices.Sorted(maps.Keys(params)) {

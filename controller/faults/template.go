@@ -11,7 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// FromTemplate is what an experiment of a workflow makes of its template.
+// FromTemplate builds the spec of a workflow's experiment from its template.
 func FromTemplate(t *v1alpha1.ChaosTemplate, x *v1alpha1.WorkflowExperiment) (v1alpha1.ChaosExperimentSpec, error) {
 	s := t.Experiment(x.Policy)
 	for _, name := range t.Spec.Ask {
@@ -39,7 +39,7 @@ func FromTemplate(t *v1alpha1.ChaosTemplate, x *v1alpha1.WorkflowExperiment) (v1
 	return s, nil
 }
 
-// setFields gives fields of a fault other values, by the names that they have in the resource.
+// setFields overrides fields of a fault, which it identifies by their JSON names.
 func setFields(f *v1alpha1.Fault, set map[string]v1alpha1.FaultValue) error {
 	convert := runtime.DefaultUnstructuredConverter
 	for _, name := range slices.Sorted(maps.Keys(set)) {
@@ -47,7 +47,7 @@ func setFields(f *v1alpha1.Fault, set map[string]v1alpha1.FaultValue) error {
 		if err != nil {
 			return fmt.Errorf("read fault: %w", err)
 		}
-		for _, member := range whole { // there is one
+		for _, member := range whole { // exactly one member is set
 			fields, ok := member.(map[string]any)
 			if !ok {
 				return fmt.Errorf("the fault has no field %q", name)
@@ -69,7 +69,7 @@ func setFields(f *v1alpha1.Fault, set map[string]v1alpha1.FaultValue) error {
 	return nil
 }
 
-// readings are what a text can mean: itself, a number, or yes and no.
+// readings returns the possible interpretations of a text: as a string, a number or a Boolean.
 func readings(text string) []any {
 	all := []any{text}
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil {

@@ -3,32 +3,30 @@ package faults
 import "time"
 
 const (
-	// Lease is how long a fault outlives the last word of its controller.
+	// Lease is how long a fault stays active after the controller last renewed it.
 	Lease = 15 * time.Second
-	// StartAllowance is added to the duration for the time that a start takes, so
-	// that the last moment of all does not cut the fault short.
+	// StartAllowance is added to a fault's deadline, so that the time needed to start the fault does not
+	// shorten it.
 	StartAllowance = 2 * time.Second
-	// StartWithin is how long an experiment waits for what is likely to come in a moment. Its
-	// startingDeadline can only be longer.
+	// StartWithin is how long an experiment waits for a transient problem to clear. It is also the
+	// minimum startingDeadline.
 	StartWithin = 10 * time.Second
-	// VerdictWithin is how long after its end a workflow waits for what the report of an
-	// experiment says: a minute to see the databases, one for agents that are away, and others'
-	// reports before it.
+	// VerdictWithin is how long a workflow waits for the verdict of a finished experiment. It allows one
+	// minute to observe the databases, one for unreachable agents, and time for other reports.
 	VerdictWithin = 5 * time.Minute
 )
 
-// What holds where a resource does not say it.
+// Defaults for fields that a resource omits.
 const (
-	// LateStart is how late an experiment of a schedule may begin, and anything that no
-	// controller was there for.
+	// LateStart is how late a scheduled experiment may start. It also applies to work that became due
+	// while no controller was running.
 	LateStart = 5 * time.Minute
-	// ApprovedWithin is how long an approval is waited for.
+	// ApprovedWithin is how long a workflow waits for an approval.
 	ApprovedWithin = 24 * time.Hour
-	// TurnWithin is how long a step of a workflow waits for others who are at work in its database
-	// clusters.
+	// TurnWithin is how long a workflow step waits for other operations in its database clusters.
 	TurnWithin = 10 * time.Minute
-	// SettledFor and SettledWithin are how long databases have to be well, and how long that
-	// is waited for.
+	// SettledFor is how long databases must stay healthy in a settled step. SettledWithin is the timeout
+	// of that step.
 	SettledFor    = 30 * time.Second
 	SettledWithin = 15 * time.Minute
 )

@@ -6,8 +6,9 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// TurnOf is how long a step of a workflow waits for others before it begins, where its experiments have
-// faults of these lengths: a timeout has to be enough for both. Steps in parallel wait together.
+// TurnOf returns how long a workflow step may wait for other operations before it starts. lengths has
+// the fault duration of each experiment. The step's timeout must cover both the wait and the longest
+// fault. Parallel steps wait together, so the shortest limit applies.
 func TurnOf(step *v1alpha1.WorkflowStep, lengths map[string]time.Duration) (time.Duration, error) {
 	if len(step.Run) > 0 {
 		longest := time.Duration(0)

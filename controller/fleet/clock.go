@@ -15,15 +15,15 @@ import (
 )
 
 const (
-	// inStep is how far ahead a clock may seem that is right.
+	// inStep is how far ahead a correct clock may appear to be.
 	inStep = 2 * time.Second
-	// late is how far behind: a status never comes early, and when much is going on it is
-	// some seconds old.
+	// late is how far behind a correct clock may appear to be. It is larger because a status can be
+	// delayed by several seconds under load.
 	late = 10 * time.Second
 )
 
-// ahead is by how much an agent's clock is ahead of ours, 0 where they are in step. What was
-// found before stays while it may be right, so that times do not differ from status to status.
+// ahead returns how far an agent's clock is ahead of the controller's, or 0 if they agree. It keeps the
+// previous offset while that is plausible, so that converted timestamps stay stable.
 func ahead(s *agentpb.StatusReply, came time.Time, was time.Duration) time.Duration {
 	if s.GetTime() == nil {
 		return 0
@@ -37,7 +37,7 @@ func ahead(s *agentpb.StatusReply, came time.Time, was time.Duration) time.Durat
 	return is
 }
 
-// translate has an agent whose clock is wrong asked, and understood, in its own time.
+// translate is a gRPC interceptor that converts timestamps to and from the agent's clock.
 func (p *peer) translate(ctx context.Context, method string, r, reply any, conn *grpc.ClientConn, ask grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 	s, _ := p.status()
 	request, answer := r.(proto.Message), reply.(proto.Message)
@@ -50,12 +50,12 @@ func (p *peer) translate(ctx context.Context, method string, r, reply any, conn 
 	return err
 }
 
-// shift moves every time in m.
+// shift adds an offset to every timestamp in m.
 func shift(m proto.Message, by time.Duration) {
 	if by == 0 {
 		return
 	}
-	// It fails only where the function does.
+	// Range fails only if the callback fails.
 	_ = protorange.Range(m.ProtoReflect(), func(v protopath.Values) error {
 		if inner, ok := v.Index(-1).Value.Interface().(protoreflect.Message); ok {
 			if t, ok := inner.Interface().(*timestamppb.Timestamp); ok {

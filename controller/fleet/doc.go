@@ -1,41 +1,38 @@
-// Package fleet keeps the controller in touch with the agents: one connection
-// to each, with the last status it sent, and one way to ask it for something.
+// Package fleet manages the controller's connections to the agents. It keeps one connection and the
+// latest status for each agent, and sends requests to them.
 //
-// It knows nothing of Kubernetes resources. Who the agents are is told to it by
-// Set; what is asked of them, and whether that is wise, is the caller's affair.
+// It does not read Kubernetes resources. The caller supplies the agents' addresses with Set and decides
+// which requests are safe.
 //
-// # Leading
+// # Leadership
 //
-// Only a controller that leads has connections. SetEpoch with the fencing epoch
-// of its lease opens them, SetEpoch(0) closes them all and returns when the last
-// is closed. Every request carries the epoch, so that an agent which has heard a
-// later controller refuses this one.
+// Only the leader has connections. SetEpoch with its fencing epoch opens them. SetEpoch(0) closes them
+// and waits until they are closed. Every change request carries the epoch, so an agent that has seen a
+// newer leader rejects this one.
 //
 // # Trust
 //
-// Connections are TLS 1.3 with certificates on both sides. The agent's must be
-// signed by ca.crt and carry the agents' DNS name; the files are looked at again
-// when a connection is made, so that a rotation needs no restart. A pair that
-// cannot be read keeps the one before in use. An agent must also give the name
-// of the node that its pod runs on, or nothing is asked of it.
+// Connections use mutual TLS 1.3. An agent's certificate must be signed by ca.crt and contain the
+// agents' DNS name. The files are checked for each new connection, so a rotation needs no restart. If
+// the new files are invalid, the previous ones stay in use. An agent receives no requests unless it
+// reports the name of the node that its pod runs on.
 //
 // # Clocks
 //
-// An agent gives times by its node's clock, which may be wrong. Whatever is asked of it and
-// comes from it is translated here, so that callers know one clock, their own.
+// An agent's timestamps come from its node's clock, which may be skewed. This package converts them in
+// requests and replies, so callers see only the controller's clock.
 //
 // # Failure
 //
-// Each agent fails alone: its goroutine connects again after a pause that grows
-// to 15 seconds, with jitter. Until then Status and Apply return an *Error whose
-// Reason is what a person has to look at. A status older than 15 seconds is not
-// a status. A session is the life of one connection: a caller that decided by
-// what it saw in one session can have its request refused in another, because
-// the agent may have been replaced in between.
+// Each connection fails independently and reconnects with a jittered backoff of up to 15 seconds.
+// Meanwhile, Status and Apply return an *Error whose Reason names the problem. A status expires after 15
+// seconds.
+//
+// A session is the lifetime of one connection. A caller can restrict a request to the session in which
+// it read a status, because the agent may have been replaced since.
 //
 // # Concurrency and cost
 //
-// All methods may be called at any time from any goroutine. An agent costs one
-// goroutine of ours, those of its gRPC connection with small buffers, and one
-// status. OnChange is called from the agents' goroutines and must not block.
+// All methods are safe for concurrent use. Each agent costs one goroutine, one gRPC connection with
+// small buffers, and one status. OnChange is called from these goroutines and must not block.
 package fleet

@@ -11,39 +11,39 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Reason is why an agent cannot be asked, in the form of a condition's reason.
+// Reason is why an agent is unavailable, in the form of a condition's reason.
 type Reason string
 
-// The reasons.
+// Reasons for which an agent is unavailable.
 const (
 	// Missing means that no agent pod runs on the node.
 	Missing Reason = "AgentMissing"
 	// NotReady means that the agent's pod does not report ready.
 	NotReady Reason = "AgentNotReady"
-	// Connecting means that the first attempt is still under way.
+	// Connecting means that the first connection attempt is in progress.
 	Connecting Reason = "AgentConnecting"
 	// Unreachable means that there is no connection.
 	Unreachable Reason = "AgentUnreachable"
-	// Certificate means that one side does not accept the other's certificate,
-	// or that ours cannot be read.
+	// Certificate means that one side rejects the other's certificate, or that the controller's
+	// certificate cannot be read.
 	Certificate Reason = "AgentCertificate"
-	// TooOld means that the agent's protocol lacks what is needed.
+	// TooOld means that the agent's protocol version is not supported.
 	TooOld Reason = "AgentTooOld"
-	// Stale means that the agent is connected and silent.
+	// Stale means that the agent is connected but sends no status.
 	Stale Reason = "AgentStale"
-	// WrongNode means that the agent says it runs on another node.
+	// WrongNode means that the agent reports a different node name.
 	WrongNode Reason = "AgentWrongNode"
-	// Replaced means that the agent was connected to again since it was seen.
+	// Replaced means that the agent has reconnected since the caller read its status.
 	Replaced Reason = "AgentReplaced"
 	// NotLeading means that this controller does not hold the lease.
 	NotLeading Reason = "NotLeading"
 )
 
-// Error says why the agent of a node cannot be asked. Nothing was sent to it.
+// Error explains why a node's agent is unavailable. No request was sent.
 type Error struct {
 	Node   string
 	Reason Reason
-	// Err is the cause; nil where the reason says it all.
+	// Err is the underlying error, or nil.
 	Err error
 }
 
@@ -79,7 +79,7 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// Text returns what err says, without the wrapping of gRPC.
+// Text returns the message of err without gRPC's prefix.
 func Text(err error) string {
 	if s, ok := status.FromError(err); ok && s.Code() != codes.OK {
 		return s.Message()
@@ -87,9 +87,8 @@ func Text(err error) string {
 	return err.Error()
 }
 
-// Uncertain says whether a request that came back with err may have been carried
-// out all the same. It is false where nothing was sent and where the agent
-// answered that it refuses.
+// Uncertain reports whether a request that failed with err may still have been executed. It is false if
+// the request was not sent or the agent rejected it.
 func Uncertain(err error) bool {
 	var unsent *Error
 	if err == nil || errors.As(err, &unsent) {
@@ -103,8 +102,8 @@ func Uncertain(err error) bool {
 	return true
 }
 
-// reasonOf tells what ended a session. handshake is the error of the TLS
-// handshake where that failed.
+// reasonOf classifies the error that ended a session. handshake is the error of the TLS handshake, or
+// nil.
 func reasonOf(err, handshake error) Reason {
 	var own *Error
 	if errors.As(err, &own) {
@@ -119,8 +118,8 @@ func reasonOf(err, handshake error) Reason {
 	case handshake != nil && strings.Contains(handshake.Error(), "tls: "):
 		return Certificate
 	case strings.Contains(err.Error(), "remote error: tls: "):
-		// With TLS 1.3 the client learns only at its first read that its
-		// certificate was refused; gRPC keeps no more than the text.
+		// With TLS 1.3, the client learns only at its first read that its certificate was rejected. gRPC
+		// keeps only the text of that error.
 		return Certificate
 	case status.Code(err) == codes.PermissionDenied, status.Code(err) == codes.Unauthenticated:
 		return Certificate

@@ -8,9 +8,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/agentpb"
 )
 
-// fingerprint sums up what of a status a controller acts on, so that figures
-// which move all the time do not wake it. Faults have a sum of their own: much less depends on them,
-// and each hit changes it.
+// fingerprint hashes the status fields whose changes trigger a reconciliation. It omits measurements,
+// which change constantly; TestEveryFieldChangesTheFingerprint lists the omitted fields. Faults have a
+// separate hash, because each hit changes it and fewer reconcilers depend on it.
 func fingerprint(r *agentpb.StatusReply) (node, faults uint64) {
 	h, broken := sum{fnv.New64a()}, sum{fnv.New64a()}
 	under := map[string]bool{}
@@ -37,7 +37,7 @@ func fingerprint(r *agentpb.StatusReply) (node, faults uint64) {
 			up = truth(a.GetUp())
 		}
 		h.number(node, up, in.GetResources().GetCpuMillicores(), in.GetResources().GetMemoryLimitBytes())
-		// One that is not well may be dead once no fault explains that.
+		// When a fault ends and its instance is still unhealthy, the liveness check must run.
 		h.number(truth((up == 0 || in.GetError() != "" || in.GetShared() != "") && under[in.GetId()]))
 	}
 	for _, c := range r.GetCapabilities() {
@@ -57,7 +57,7 @@ func truth(b bool) int64 {
 	return 0
 }
 
-// sum keeps fields apart from their neighbours.
+// sum is a hash that prefixes each string with its length, so that adjacent fields stay distinct.
 type sum struct{ hash.Hash64 }
 
 func (s sum) text(all ...string) {

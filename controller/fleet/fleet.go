@@ -15,51 +15,51 @@ import (
 )
 
 const (
-	// watchInterval is how often an agent repeats its status without news.
+	// watchInterval is how often an agent sends its status if nothing changes.
 	watchInterval = 5 * time.Second
-	// staleAfter is the age from which a status says nothing: three were missed.
+	// staleAfter is the age at which a status expires.
 	staleAfter = 3 * watchInterval
-	// firstPause and lastPause bound the wait before connecting again.
+	// firstPause and lastPause bound the reconnection backoff.
 	firstPause = 500 * time.Millisecond
 	lastPause  = 15 * time.Second
-	// spread is how far apart connections begin when many do at once, for each.
+	// spread is the average time between connection attempts when many agents are added together.
 	spread = 3 * time.Millisecond
-	// headStart is how long the others wait for those that are to be first, at most.
+	// headStart is the longest extra delay of other connections in favor of priority nodes.
 	headStart = time.Second
-	// restartTakes is how long an agent may be away before it counts: in a large cluster some
-	// agent is always being replaced while they are upgraded.
+	// restartTakes is how long an agent may be disconnected before the metrics count it. During an
+	// upgrade of a large cluster, some agent is always restarting.
 	restartTakes = 5 * time.Minute
 	// minVersion is the first protocol with epochs, leases and policies.
 	minVersion = 2
 )
 
-// Endpoint is where the agent of one node is to be found.
+// Endpoint is the address of one node's agent.
 type Endpoint struct {
 	Node string
 	// Address is host:port.
 	Address string
-	// PodUID tells a new agent on the same address from the one before.
+	// PodUID distinguishes a new agent from its predecessor at the same address.
 	PodUID string
-	// Ready is what the pod reports of itself. An agent that is not ready is
-	// connected to all the same, since a fault there must be ended.
+	// Ready is the pod's readiness. The fleet also connects to unready agents, so that their faults can
+	// be stopped.
 	Ready bool
 }
 
-// Options are what a Fleet is made with.
+// Options configures a Fleet.
 type Options struct {
 	// TLSDir holds tls.crt, tls.key and ca.crt.
 	TLSDir string
 	// ServerName is the DNS name that an agent's certificate must carry.
 	ServerName string
-	// OnChange is called with a node's name when its agent has something new to
-	// say or can or cannot be reached any more. It must not block. It may be nil.
+	// OnChange is called when the status or the connection state of a node's agent changes. It must not
+	// block, and may be nil.
 	OnChange func(node string)
-	// OnFaults is called in its place where all that is new is about faults. OnChange is, where it is nil.
+	// OnFaults is called instead of OnChange if only faults have changed. It defaults to OnChange.
 	OnFaults func(node string)
 	Log      *slog.Logger
 }
 
-// Fleet is the connections to all agents.
+// Fleet manages the connections to all agents.
 type Fleet struct {
 	files    *files
 	onChange func(string)
@@ -74,11 +74,11 @@ type Fleet struct {
 	endpoints map[string]Endpoint
 	peers     map[string]*peer
 	first     map[string]bool
-	// heard is when the agent of a node spoke last, of the last few minutes.
+	// heard is the time of each node's latest status. Entries expire after a few minutes.
 	heard map[string]time.Time
 }
 
-// New returns a Fleet without agents that does not lead.
+// New returns an empty Fleet. It opens no connections until SetEpoch is called.
 func New(o Options) *Fleet {
 	f := &Fleet{
 		files:    newFiles(o.TLSDir, o.ServerName, o.Log),
@@ -94,16 +94,16 @@ func New(o Options) *Fleet {
 	return f
 }
 
-// First names the nodes whose agents are connected to before all others when many are:
-// those that have to hear of this controller soon. The map is not to be changed any more.
+// First sets the priority nodes, to which the fleet connects before all others. The caller must not
+// modify the map afterwards.
 func (f *Fleet) First(nodes map[string]bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.first = nodes
 }
 
-// Set says which agents there are. One whose address or pod changed is connected
-// to again; one that is not listed is let go. It does not wait for connections.
+// Set replaces the list of agents. It reconnects to those whose address or pod has changed, and
+// disconnects from those that are not listed. It does not wait for new connections.
 func (f *Fleet) Set(all []Endpoint) {
 	f.mu.Lock()
 	want := make(map[string]Endpoint, len(all))
@@ -172,8 +172,8 @@ func (f *Fleet) startDelay(node string, missing int) time.Duration {
 	return wait
 }
 
-// SetEpoch says under which epoch this controller leads; 0 means that it does
-// not, and then all connections are closed before SetEpoch returns.
+// SetEpoch sets the leader's fencing epoch. 0 means that this controller is not the leader, and closes
+// all connections before SetEpoch returns.
 func (f *Fleet) SetEpoch(epoch uint64) {
 	f.epoch.Store(epoch)
 	f.mu.Lock()
@@ -192,7 +192,7 @@ func (f *Fleet) SetEpoch(epoch uint64) {
 	}
 }
 
-// Epoch returns the epoch under which this controller leads, 0 when it does not.
+// Epoch returns the fencing epoch, or 0 if this controller is not the leader.
 func (f *Fleet) Epoch() uint64 { return f.epoch.Load() }
 
 // Close closes all connections and forgets the agents.
@@ -215,21 +215,21 @@ func (f *Fleet) find(node string) (*peer, Endpoint, error) {
 	return f.peers[node], e, nil
 }
 
-// Status is what an agent said last.
+// Status is an agent's latest status.
 type Status struct {
 	// Reply is shared: it must not be changed.
 	Reply *agentpb.StatusReply
-	// At is when it came, by this process's clock.
+	// At is when the status arrived, by the controller's clock.
 	At time.Time
-	// Session names the connection it came over.
+	// Session identifies the connection on which the status arrived.
 	Session uint64
-	// Ahead is by how much the agent's clock is ahead of this process's, 0 where the two are
-	// in step. The times in Reply are by this process's.
+	// Ahead is how far the agent's clock is ahead of the controller's, or 0 if they agree. The
+	// timestamps in Reply are already converted to the controller's clock.
 	Ahead time.Duration
 }
 
-// Status returns what the agent of a node said last. With Reason NotReady the
-// status is returned as well; with every other error it is empty.
+// Status returns the latest status of a node's agent. With an error, the status is empty unless the
+// Reason is NotReady.
 func (f *Fleet) Status(node string) (Status, error) {
 	p, e, err := f.find(node)
 	if err != nil {
@@ -248,11 +248,9 @@ func (f *Fleet) Status(node string) (Status, error) {
 	return s, nil
 }
 
-// Apply asks the agent of a node for something under the epoch of this
-// controller and waits for its answer, at most until ctx ends. Where session is
-// not 0, nothing is sent unless the connection is still that one. The request is
-// not changed. An *Error means that nothing was sent; of other errors Uncertain
-// tells whether the agent may have done it.
+// Apply sends a copy of a request with this controller's epoch to a node's agent, and waits for the
+// reply. If session is not 0, it sends the request only within that session. An *Error means that
+// nothing was sent. For other errors, Uncertain reports whether the agent may have executed the request.
 func (f *Fleet) Apply(ctx context.Context, node string, session uint64, r *agentpb.ApplyRequest) (*agentpb.ApplyReply, error) {
 	p, _, err := f.find(node)
 	if err != nil {
@@ -271,9 +269,8 @@ func (f *Fleet) Apply(ctx context.Context, node string, session uint64, r *agent
 	return c.Apply(ctx, stamped)
 }
 
-// History asks the agent of a node what one instance did, and waits for its answer,
-// at most until ctx ends. An *Error means that nothing was sent; an agent of an older
-// release answers with the code Unimplemented.
+// History requests an instance's past measurements from a node's agent. An *Error means that nothing was
+// sent. Older agents reply with the code Unimplemented.
 func (f *Fleet) History(ctx context.Context, node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
 	p, _, err := f.find(node)
 	if err != nil {
@@ -286,8 +283,7 @@ func (f *Fleet) History(ctx context.Context, node string, r *agentpb.HistoryRequ
 	return c.History(ctx, r)
 }
 
-// Reach has the agent of a node try to connect to an address, and waits for its answer, at
-// most until ctx ends. Errors are as those of History.
+// Reach makes a node's agent try to connect to an address. It returns the same errors as History.
 func (f *Fleet) Reach(ctx context.Context, node string, r *agentpb.ReachRequest) (*agentpb.ReachReply, error) {
 	p, _, err := f.find(node)
 	if err != nil {
@@ -300,7 +296,7 @@ func (f *Fleet) Reach(ctx context.Context, node string, r *agentpb.ReachRequest)
 	return c.Reach(ctx, r)
 }
 
-// CertificateExpires is when the certificate does that agents are shown, zero while there is none.
+// CertificateExpires returns when the client certificate expires, or zero if none is loaded.
 func (f *Fleet) CertificateExpires() time.Time {
 	config, err := f.files.current()
 	if err != nil {
@@ -309,21 +305,21 @@ func (f *Fleet) CertificateExpires() time.Time {
 	return config.Certificates[0].Leaf.NotAfter
 }
 
-// hears notes that the agent of a node has spoken.
+// hears records that a node's agent has sent a status.
 func (f *Fleet) hears(node string, at time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.heard[node] = at
 }
 
-// restarts says that an agent that is not connected was so a moment ago. The caller holds mu.
+// restarts reports whether a disconnected agent was connected recently. The caller holds mu.
 func (f *Fleet) restarts(node string) bool {
 	at, ok := f.heard[node]
 	return ok && time.Since(at) < restartTakes
 }
 
-// Count says how many agents are "connected" and how many are not for which
-// reason. Those that may be starting again are left out.
+// Count returns the number of agents by state, which is "connected" or a Reason. It omits agents that
+// may be restarting.
 func (f *Fleet) Count() map[string]int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -338,8 +334,8 @@ func (f *Fleet) Count() map[string]int {
 	return counts
 }
 
-// Without counts those of the nodes that have no agent, and had none a moment ago; none while this controller does not lead,
-// and so does not know.
+// Without counts how many of the nodes have no agent and had none recently. It returns 0 if this
+// controller is not the leader.
 func (f *Fleet) Without(nodes map[string]bool) int {
 	if f.Epoch() == 0 {
 		return 0

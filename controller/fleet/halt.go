@@ -14,23 +14,23 @@ import (
 	"github.com/mooring-dev/mooring/agent/agentpb"
 )
 
-// Halted is what came of Halt for one agent.
+// Halted is the result of Halt for one agent.
 type Halted struct {
-	// Ended are the uids of the faults that were ended; there may be some beside an error.
+	// Ended lists the UIDs of the stopped faults. It can be set together with Err.
 	Ended []string
 	Err   error
 }
 
-// errNoAnswer is of an agent that has said nothing for as long as no other has either.
+// errNoAnswer means that an agent had not responded when the shared idle timeout expired.
 var errNoAnswer = errors.New("the agent does not respond")
 
-// Halt ends every fault on the agents at addresses, which are host:port, and returns what came of that
-// in their order. It is for when no controller can do it: it acts in the term of the controller that
-// each agent heard last, whom it does not fence off. It waits until the faults are over, at most until
-// ctx ends. OnChange of o is not used.
+// Halt stops every fault on the agents at the host:port addresses, and returns the results in the same
+// order. Use it when no controller is available. It sends each agent the epoch that the agent last saw,
+// so it does not fence out the leader. It waits until the faults have ended or ctx ends, and ignores
+// o.OnChange.
 //
-// All are asked at once, so that those that do not answer hold up nobody. Thousands of handshakes take
-// their time, and all end at about the same moment: so none is given up while others still answer.
+// All agents are contacted concurrently, so an unresponsive one delays no other. Thousands of handshakes
+// are slow and finish at about the same time, so none times out while other agents are still responding.
 func Halt(ctx context.Context, o Options, addresses []string) []Halted {
 	answering, answered, stop := withIdleTimeout(ctx, connectTimeout)
 	defer stop()
@@ -51,7 +51,8 @@ func haltAll(ctx, answering context.Context, o Options, addresses []string, answ
 	var wg sync.WaitGroup
 	for i, address := range addresses {
 		wg.Go(func() {
-			// An agent hangs up on a handshake that takes long, and refuses a term that has just ended.
+			// Retry once: an agent aborts a slow handshake, and rejects an epoch that was just
+			// superseded.
 			for range 2 {
 				ended, err := haltOne(ctx, answering, &handshaker{files: shared}, address, answered)
 				ended = append(all[i].Ended, ended...)
@@ -67,7 +68,8 @@ func haltAll(ctx, answering context.Context, o Options, addresses []string, answ
 	return all
 }
 
-// haltOne waits for an agent's first answer until answering ends, and tells when that came.
+// haltOne stops the faults of one agent. It waits for the first response until answering ends, and calls
+// answered when that arrives.
 func haltOne(ctx, answering context.Context, h *handshaker, address string, answered func()) (ended []string, err error) {
 	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(h), grpc.WithDisableServiceConfig(), grpc.WithNoProxy(),
 		grpc.WithReadBufferSize(buffer), grpc.WithWriteBufferSize(buffer), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxReply)))
@@ -96,15 +98,15 @@ func haltOne(ctx, answering context.Context, h *handshaker, address string, answ
 	return ended, errors.Join(errs...)
 }
 
-// Withdrawal is what became of a fault that an agent was told to end.
+// Withdrawal is the result of a request to stop a fault.
 type Withdrawal struct {
-	Fault *agentpb.Fault // as it was
-	Now   *agentpb.Fault // nil with an error
+	Fault *agentpb.Fault // before the request
+	Now   *agentpb.Fault // after the request; nil if Err is set
 	Err   error
 }
 
-// Withdraw has one agent end those faults that are in force. It asks for all of them at once: an
-// end may wait for packets that the fault has delayed, and none is to wait for those of another.
+// Withdraw stops the given faults on one agent, unless they have ended. The requests are concurrent,
+// because stopping a fault can wait for the packets that it has delayed.
 func Withdraw(ctx context.Context, client agentpb.AgentClient, epoch uint64, faults []*agentpb.Fault) []Withdrawal {
 	var all []Withdrawal
 	for _, f := range faults {

@@ -21,13 +21,13 @@ const (
 	// buffer is the size of a connection's read and write buffer. gRPC's own
 	// default would cost 64 KiB for each agent.
 	buffer = 4 << 10
-	// answerWithin is how long a request may take whose caller sets no limit.
+	// answerWithin is the timeout of a request whose context has no deadline.
 	answerWithin = time.Minute
-	// maxReply is more than a node can have to say in brief.
+	// maxReply is larger than any node's brief status.
 	maxReply = 16 << 20
 )
 
-// errSilent ends a session in which nothing came for too long.
+// errSilent ends a session in which no status arrived in time.
 var errSilent = errors.New("timed out waiting for its status")
 
 // peer is the connection to one agent.
@@ -39,7 +39,7 @@ type peer struct {
 	done    chan struct{}
 
 	mu sync.Mutex
-	// client is nil until the first status of a session proved who answers.
+	// client is nil until the session's first status has confirmed the agent's identity.
 	client        agentpb.AgentClient
 	last          Status
 	print, faults uint64
@@ -59,7 +59,7 @@ func (p *peer) status() (Status, error) {
 	return Status{}, &Error{Node: p.node, Reason: Connecting}
 }
 
-// caller returns what to ask the agent with, in that session where it is not 0.
+// caller returns the agent's client. If session is not 0, it must be the current session.
 func (p *peer) caller(session uint64) (agentpb.AgentClient, error) {
 	if _, err := p.status(); err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func (p *peer) caller(session uint64) (agentpb.AgentClient, error) {
 	return p.client, nil
 }
 
-// run connects, listens and connects again until ctx ends.
+// run receives statuses and reconnects after failures, until ctx ends.
 func (p *peer) run(ctx context.Context, wait time.Duration) {
 	defer close(p.done)
 	pause := p.fleet.pause
@@ -106,7 +106,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// session is the life of one connection. It returns why that ended.
+// session opens one connection and receives statuses. It returns the error that ended the connection.
 func (p *peer) session(ctx context.Context, h *handshaker) error {
 	conn, err := grpc.NewClient("passthrough:///"+p.address,
 		grpc.WithTransportCredentials(h),
@@ -144,7 +144,7 @@ func (p *peer) session(ctx context.Context, h *handshaker) error {
 	}
 }
 
-// bounded gives a request that has all the time in the world no more than any agent needs.
+// bounded is a gRPC interceptor that adds a timeout to requests without a deadline.
 func bounded(ctx context.Context, method string, r, reply any, conn *grpc.ClientConn, ask grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 	if _, ok := ctx.Deadline(); !ok {
 		var cancel context.CancelFunc
@@ -154,7 +154,7 @@ func bounded(ctx context.Context, method string, r, reply any, conn *grpc.Client
 	return ask(ctx, method, r, reply, conn, opts...)
 }
 
-// ended tells a connection that was given up from one that broke.
+// ended distinguishes a status timeout from other connection errors.
 func (p *peer) ended(ctx context.Context, err error) error {
 	if !errors.Is(context.Cause(ctx), errSilent) {
 		return err
@@ -165,7 +165,7 @@ func (p *peer) ended(ctx context.Context, err error) error {
 	return &Error{Node: p.node, Reason: Stale, Err: errSilent}
 }
 
-// check makes sure that the answer comes from the agent that is meant.
+// check verifies the protocol version and the node name in a status.
 func (p *peer) check(r *agentpb.StatusReply) error {
 	if v := r.GetProtocolVersion(); v < minVersion {
 		return &Error{Node: p.node, Reason: TooOld, Err: fmt.Errorf("it uses protocol version %d (release %q), but version %d is required: upgrade the agent", v, r.GetVersion(), minVersion)}

@@ -15,7 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/tlsdir"
 )
 
-// filesError says that the certificate files cannot be used.
+// filesError means that the certificate files cannot be used.
 type filesError struct{ err error }
 
 func (e *filesError) Error() string { return e.err.Error() }
@@ -48,8 +48,8 @@ func (f *files) current() (*tls.Config, error) {
 	return config, nil
 }
 
-// handshaker is the credentials of one connection. It remembers why the
-// handshake failed, which gRPC turns into text.
+// handshaker implements the TLS credentials of one connection. It keeps the handshake's error, which
+// gRPC would reduce to text.
 type handshaker struct {
 	files *files
 	fail  atomic.Pointer[error]
@@ -70,7 +70,7 @@ func (h *handshaker) ClientHandshake(ctx context.Context, _ string, raw net.Conn
 	return conn, info, nil
 }
 
-// failure is why the last handshake failed, nil where none did.
+// failure returns the error of the last handshake, or nil.
 func (h *handshaker) failure() error {
 	if err := h.fail.Load(); err != nil {
 		return *err
@@ -86,11 +86,11 @@ func (h *handshaker) Info() credentials.ProtocolInfo {
 	return credentials.ProtocolInfo{SecurityProtocol: "tls"}
 }
 
-// Clone returns h itself: it has nothing that a connection could change for
-// another, and the caller wants to see its failure.
+// Clone returns h itself, so that the caller can read the handshake's error. h has no settings that a
+// connection could change.
 func (h *handshaker) Clone() credentials.TransportCredentials { return h }
 
-// OverrideServerName is not used: the name is part of what is trusted.
+// OverrideServerName always fails, because the server name authenticates the agent.
 func (h *handshaker) OverrideServerName(string) error {
 	return errors.New("the server name of agents cannot be overridden")
 }

@@ -9,14 +9,14 @@ import (
 const (
 	// TargetsResolved is true when every target is one known instance.
 	TargetsResolved = "TargetsResolved"
-	// FaultActive is true while the fault is in force on every target.
+	// FaultActive is true while the fault is active on every target.
 	FaultActive = "Active"
 	// EffectObserved is true once the kernel applied the fault on every target.
 	EffectObserved = "EffectObserved"
-	// RecoveryVerified is true when every target reads as it did before; of a custom command,
-	// when the one that takes it back has succeeded.
+	// RecoveryVerified is true when every target has its original settings again. For a custom command,
+	// it is true when the revert command has succeeded.
 	RecoveryVerified = "RecoveryVerified"
-	// SteadyState is true as long as every guard holds. It is there where there are any.
+	// SteadyState is true while no guard is violated. Only experiments with guards have it.
 	SteadyState = "SteadyState"
 )
 
@@ -30,19 +30,17 @@ const (
 	ExperimentPending    ExperimentPhase = "Pending"
 	ExperimentActive     ExperimentPhase = "Active"
 	ExperimentRecovering ExperimentPhase = "Recovering"
-	// ExperimentRecovered means over at its deadline, or earlier as its spec says,
-	// with nothing left behind. What a signal did to a server is not Mooring's to take
-	// back: RecoveryVerified says so.
+	// ExperimentRecovered means that the fault ended as specified and left no residue. Mooring cannot
+	// revert the effect of a signal on a server; RecoveryVerified states this.
 	ExperimentRecovered ExperimentPhase = "Recovered"
 	// ExperimentAborted means ended by spec.abort, by deletion or by a guard.
 	ExperimentAborted ExperimentPhase = "Aborted"
-	// ExperimentDryRun means checked and planned on every target, as asked, and
-	// nothing broken.
+	// ExperimentDryRun means that the fault was checked and planned on every target, but not injected.
 	ExperimentDryRun ExperimentPhase = "DryRun"
-	// ExperimentRefused means never begun, for the reason in the conditions.
+	// ExperimentRefused means that the experiment never started. The conditions give the reason.
 	ExperimentRefused ExperimentPhase = "Refused"
-	// ExperimentFailed means begun, and then not carried out as asked, or not seen to have left
-	// nothing behind.
+	// ExperimentFailed means that the experiment started but did not run as specified, or that its
+	// rollback was not verified.
 	ExperimentFailed ExperimentPhase = "Failed"
 )
 
@@ -153,7 +151,7 @@ type ChaosExperimentSpec struct {
 // +kubebuilder:validation:Enum=Recover;ContinueUntilDeadline
 type OnControlLoss string
 
-// What a fault does without its controller.
+// Values of OnControlLoss.
 const (
 	Recover               OnControlLoss = "Recover"
 	ContinueUntilDeadline OnControlLoss = "ContinueUntilDeadline"
@@ -164,7 +162,7 @@ const (
 // +kubebuilder:validation:Enum=End;Resume
 type OnRestart string
 
-// What becomes of a fault that ended with its agent or its container.
+// Values of OnRestart.
 const (
 	End    OnRestart = "End"
 	Resume OnRestart = "Resume"

@@ -50,7 +50,7 @@ type DiskFull struct {
 // +kubebuilder:validation:Enum=Damage
 type AcceptedDamage string
 
-// Damage accepts it.
+// Damage accepts the risk of permanent damage.
 const Damage AcceptedDamage = "Damage"
 
 // UnreachableFiles configures a file fault that a server can mistake for the real state of its files.

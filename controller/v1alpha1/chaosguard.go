@@ -2,8 +2,7 @@ package v1alpha1
 
 import "k8s.io/apimachinery/pkg/util/intstr"
 
-// MaxGuards is how many limits an experiment can have, counted for each instance that is
-// watched.
+// MaxGuards limits the guards of an experiment. A guard counts once for each monitored instance.
 const MaxGuards = 128
 
 // Guard is a steady-state limit that applies while the fault is active. The controller stops the fault if the
@@ -88,7 +87,7 @@ func (g *GuardLimit) OnNetwork() bool {
 // +kubebuilder:validation:Enum=Others;Targets
 type GuardOf string
 
-// Whose figures a guard is about.
+// Instances that a guard can monitor.
 const (
 	GuardOthers  GuardOf = "Others"
 	GuardTargets GuardOf = "Targets"
@@ -97,7 +96,7 @@ const (
 // GuardFigure is the metric that a guard monitors.
 type GuardFigure string
 
-// What is watched.
+// Metrics that a guard can monitor.
 const (
 	GuardP99              GuardFigure = "p99"
 	GuardErrors           GuardFigure = "errors"

@@ -208,7 +208,7 @@ type NetworkReset struct {
 // +kubebuilder:validation:Enum=ServFail;NXDomain;Refused;Timeout
 type DNSCode string
 
-// Response codes, and none.
+// Values of DNSCode.
 const (
 	DNSServFail DNSCode = "ServFail"
 	DNSNXDomain DNSCode = "NXDomain"

@@ -95,7 +95,7 @@ type ChaosScheduleSpec struct {
 // +kubebuilder:validation:Enum=Forbid;Replace
 type Concurrency string
 
-// Who goes first.
+// Values of Concurrency.
 const (
 	ConcurrencyForbid  Concurrency = "Forbid"
 	ConcurrencyReplace Concurrency = "Replace"

@@ -89,15 +89,15 @@ type ExperimentOutcome string
 
 // Outcomes of an experiment.
 const (
-	// OutcomeRecovered means that they felt the fault and worked as before soon after it.
+	// OutcomeRecovered means that the databases were affected and recovered soon after the fault.
 	OutcomeRecovered   ExperimentOutcome = "Recovered"
 	OutcomeUndisturbed ExperimentOutcome = "Undisturbed"
-	// OutcomeNotRecovered means that one did not work as before when the report was made.
+	// OutcomeNotRecovered means that a database had not recovered when the report was created.
 	OutcomeNotRecovered ExperimentOutcome = "NotRecovered"
 	// OutcomeFailed means that the experiment was not carried out as asked, missed an objective or caused a split
 	// brain.
 	OutcomeFailed ExperimentOutcome = "Failed"
-	// OutcomeUnknown means that it was not measured, or that the fault met nothing.
+	// OutcomeUnknown means that the impact was not measured, or that the fault had no hits.
 	OutcomeUnknown ExperimentOutcome = "Unknown"
 )
 
@@ -169,7 +169,7 @@ const (
 	ChaosPending ChaosState = "Pending"
 	ChaosActive  ChaosState = "Active"
 	ChaosEnded   ChaosState = "Ended"
-	// ChaosStuck means that the undo failed and is tried again.
+	// ChaosStuck means that the rollback failed and is being retried.
 	ChaosStuck  ChaosState = "Stuck"
 	ChaosFailed ChaosState = "Failed"
 )

@@ -128,7 +128,7 @@ type TemplateTarget struct {
 	Count *intstr.IntOrString `json:"count,omitempty"`
 }
 
-// Experiment is what the template does to the instances of a policy.
+// Experiment returns the spec that applies the template to the instances of a policy.
 func (t *ChaosTemplate) Experiment(policy string) ChaosExperimentSpec {
 	s := t.Spec.DeepCopy()
 	x := s.Experiment

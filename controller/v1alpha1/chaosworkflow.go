@@ -2,8 +2,7 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// WorkflowComplete is the condition of a ChaosWorkflow that is true when every step went
-// as asked.
+// WorkflowComplete is the condition of a ChaosWorkflow that is true when every step has succeeded.
 const WorkflowComplete = "Complete"
 
 // WorkflowPhase is the lifecycle phase of a workflow.
@@ -22,7 +21,7 @@ const (
 	WorkflowAborted   WorkflowPhase = "Aborted"
 )
 
-// Over says that no further step is taken.
+// Over reports whether the phase is final.
 func (p WorkflowPhase) Over() bool {
 	return p == WorkflowSucceeded || p == WorkflowFailed || p == WorkflowAborted
 }
@@ -257,7 +256,7 @@ type ParallelStep struct {
 	Settled *Settled `json:"settled,omitempty"`
 }
 
-// Step is p as a step by itself.
+// Step converts p to a sequential step.
 func (p *ParallelStep) Step() *WorkflowStep {
 	return &WorkflowStep{Name: p.Name, Run: p.Run, Timeout: p.Timeout, Pause: p.Pause, Settled: p.Settled}
 }

@@ -22,17 +22,17 @@ const (
 	NUMANone NUMAPolicy = "None"
 	// NUMASingleNode confines an instance to one NUMA node, the one that it fits best.
 	NUMASingleNode NUMAPolicy = "SingleNode"
-	// NUMAPack confines an instance to the fullest of the NUMA nodes where it takes the least room
-	// from instances of usual sizes.
+	// NUMAPack confines an instance to the fullest NUMA node among those where it displaces the fewest
+	// instances of typical sizes.
 	NUMAPack NUMAPolicy = "Pack"
 	// NUMASpread confines an instance to one NUMA node, apart from its cluster's
 	// instances of the same role where that is possible.
 	NUMASpread NUMAPolicy = "Spread"
-	// NUMAApart confines an instance to one NUMA node on which no other of its cluster is, and
-	// leaves it where it is if there is none.
+	// NUMAApart confines an instance to a NUMA node that has no other instance of its cluster. If there
+	// is no such node, the instance is not moved.
 	NUMAApart NUMAPolicy = "Apart"
-	// NUMAMinimalNodes confines an instance to one NUMA node, or where none has room to as
-	// few as have, nearest to one another.
+	// NUMAMinimalNodes confines an instance to one NUMA node. If none has enough capacity, it uses as
+	// few nodes as possible, preferring those that are close together.
 	NUMAMinimalNodes NUMAPolicy = "MinimalNodes"
 )
 
@@ -41,11 +41,11 @@ const (
 // +kubebuilder:validation:Enum=Shared;Own;OneThread
 type CoresPolicy string
 
-// Ways to have CPU cores.
+// Values of CoresPolicy.
 const (
-	// CoresShared has an instance share them with whoever else is on its NUMA node.
+	// CoresShared shares cores with the other workloads on the NUMA node.
 	CoresShared CoresPolicy = "Shared"
-	// CoresOwn keeps others that are placed off as many whole cores as its CPU limit needs.
+	// CoresOwn reserves enough whole cores for the CPU limit, and keeps other placed instances off them.
 	CoresOwn CoresPolicy = "Own"
 	// CoresOneThread is CoresOwn with one thread of each core in use, and the others idle.
 	CoresOneThread CoresPolicy = "OneThread"
@@ -56,7 +56,7 @@ const (
 // +kubebuilder:validation:Enum=Core;Important;Normal;LongTail
 type Grade string
 
-// Grades, from those that a bank cannot do without to those that few ask for.
+// Grades, from most to least critical.
 const (
 	GradeCore      Grade = "Core"
 	GradeImportant Grade = "Important"
@@ -77,12 +77,12 @@ const (
 
 // Conditions of a DatabasePolicy.
 const (
-	// PolicyAccepted is true when the policy can be followed.
+	// PolicyAccepted is true when the policy is valid and overlaps no other policy.
 	PolicyAccepted = "Accepted"
-	// PolicyAlive is false when an instance is dead, and unknown while one looks so.
+	// PolicyAlive is false when an instance is dead, and unknown while a death is suspected.
 	PolicyAlive = "Alive"
-	// PolicyApplied is true when every matched pod is an instance with its agent,
-	// and the agent goes by the policy as it is now.
+	// PolicyApplied is true when the agents have found an instance in every matched pod and have applied
+	// the current policy.
 	PolicyApplied = "Applied"
 	// PolicyPrimaryKnown is false when a database cluster has no recognizable primary.
 	PolicyPrimaryKnown = "PrimaryKnown"
@@ -228,7 +228,7 @@ type TextPolicy string
 const (
 	// TextNormalized keeps texts without their literals.
 	TextNormalized TextPolicy = "Normalized"
-	// TextOff lets none leave the memory of the agent.
+	// TextOff keeps statement texts out of all of the agent's output.
 	TextOff TextPolicy = "Off"
 )
 

@@ -11,8 +11,8 @@ type ProbeWriteMode string
 const (
 	// ProbeWriteOff writes nothing.
 	ProbeWriteOff ProbeWriteMode = "Off"
-	// ProbeWriteReplicated updates one row on the primary, which its replicas get, and one
-	// by each server of tidb and oceanbase.
+	// ProbeWriteReplicated updates one replicated row on the primary. With tidb and oceanbase, each
+	// server updates its own row.
 	ProbeWriteReplicated ProbeWriteMode = "Replicated"
 )
 
@@ -23,9 +23,9 @@ type ProbeTLSMode string
 
 // How a login is protected.
 const (
-	// ProbeTLSDisable takes the server's unix socket, or TCP inside the pod.
+	// ProbeTLSDisable uses the server's Unix socket, or TCP inside the pod.
 	ProbeTLSDisable ProbeTLSMode = "Disable"
-	// ProbeTLSVerifyCA takes TLS and a certificate that the secret's CA has signed.
+	// ProbeTLSVerifyCA requires TLS with a certificate signed by the CA in the Secret.
 	ProbeTLSVerifyCA ProbeTLSMode = "VerifyCA"
 )
 

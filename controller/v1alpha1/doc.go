@@ -1,10 +1,8 @@
-// Package v1alpha1 holds the custom resources of mooring.dev: what a person
-// asks of the databases of a namespace, and what came of it.
+// Package v1alpha1 defines the custom resources of the API group mooring.dev.
 //
-// A DatabasePolicy declares which pods of its namespace are database instances
-// and what may be done to them. An InstanceResize changes the CPU and memory of
-// some of them. A ChaosExperiment breaks some of them for a while. All three
-// select pods of their own namespace only.
+// A DatabasePolicy declares which pods are database instances and which operations are allowed on them.
+// An InstanceResize changes their CPU and memory. A ChaosExperiment injects a temporary fault. All three
+// select only pods in their own namespace.
 //
 // The types hold no logic. The field comments are the documentation that
 // `kubectl explain` prints; the markers become the schema, its defaults and its
@@ -12,8 +10,8 @@
 // conditions in the form of metav1.Condition; lists in a status are bounded, so
 // that an object never outgrows etcd.
 //
-// To change a type, edit its file and run make generate: the deep copies here
-// and the manifests in deploy/crds follow.
+// After you change a type, run make generate to update the deep copy functions and the manifests in
+// deploy/crds.
 //
 // +kubebuilder:object:generate=true
 // +groupName=mooring.dev

@@ -12,8 +12,7 @@ type Duration string
 // DurationOf writes d as text.
 func DurationOf(d time.Duration) Duration { return Duration(d.String()) }
 
-// Parse returns the duration, 0 for an empty text. The error quotes a text that is
-// none.
+// Parse returns the duration, or 0 for an empty string. An error quotes the invalid value.
 func (d Duration) Parse() (time.Duration, error) {
 	if d == "" {
 		return 0, nil
@@ -25,7 +24,7 @@ func (d Duration) Parse() (time.Duration, error) {
 	return t, nil
 }
 
-// Or returns the duration, and another where there is none.
+// Or returns the duration, or the given default if it is not set.
 func (d *Duration) Or(otherwise time.Duration) (time.Duration, error) {
 	if d == nil {
 		return otherwise, nil

@@ -14,7 +14,7 @@ func GroupVersion() schema.GroupVersion {
 	return schema.GroupVersion{Group: GroupName, Version: "v1alpha1"}
 }
 
-// AddToScheme teaches s the types of this package.
+// AddToScheme registers the types of this package with s.
 func AddToScheme(s *runtime.Scheme) error {
 	s.AddKnownTypes(GroupVersion(),
 		&DatabasePolicy{}, &DatabasePolicyList{},

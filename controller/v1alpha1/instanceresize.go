@@ -9,11 +9,11 @@ import (
 const (
 	// ResizeAccepted is true when the request can be carried out.
 	ResizeAccepted = "Accepted"
-	// ResizeComplete is true when every target has the new size and its agent has
-	// verified it, false with a reason while it goes on or when it ended otherwise.
+	// ResizeComplete is true when the agents have verified the new size of every target. It is false,
+	// with a reason, while the resize is in progress or if it did not succeed.
 	ResizeComplete = "Complete"
-	// ResizeKept is false while a pod has its template's size again, because it was made anew
-	// after the resize. It is absent until that has happened.
+	// ResizeKept is false while a pod that was recreated after the resize has its template's size. The
+	// condition is absent until that first happens.
 	ResizeKept = "Kept"
 	// ResizeOperatorConflict is true when the operator of a target may stall or restart the pod because of the
 	// resize. It is absent otherwise.
@@ -30,7 +30,7 @@ const (
 	ResizePending ResizePhase = "Pending"
 	ResizeRunning ResizePhase = "Running"
 	ResizeDone    ResizePhase = "Complete"
-	// ResizeDryRun means checked for every target, as asked, and nothing changed.
+	// ResizeDryRun means that every target was checked and nothing was changed.
 	ResizeDryRun     ResizePhase = "DryRun"
 	ResizeRolledBack ResizePhase = "RolledBack"
 	ResizeFailed     ResizePhase = "Failed"
@@ -73,7 +73,7 @@ type InstanceResize struct {
 // +kubebuilder:validation:Enum=Leave;Follow
 type CacheHandling string
 
-// What becomes of a server's own cache.
+// Values of CacheHandling.
 const (
 	CacheLeave  CacheHandling = "Leave"
 	CacheFollow CacheHandling = "Follow"
@@ -84,11 +84,11 @@ const (
 // +kubebuilder:validation:Enum=None;Primary;Each
 type ResizeApproval string
 
-// For which instances a resize asks.
+// Values of ResizeApproval.
 const (
 	ApprovalNone ResizeApproval = "None"
-	// ApprovalPrimary asks before the primary, the last one. Who switches it over first has
-	// it resized as a replica, without being asked.
+	// ApprovalPrimary requires approval for the primary, which is resized last. After a switchover, that
+	// pod is a replica and needs no approval.
 	ApprovalPrimary ResizeApproval = "Primary"
 	ApprovalEach    ResizeApproval = "Each"
 )
@@ -248,10 +248,11 @@ type ResizeState string
 // States of one target.
 const (
 	TargetPending ResizeState = "Pending"
-	// TargetRefused cannot be resized so, for which none is.
+	// TargetRefused means that the target cannot have the new size, so the whole resize is rejected.
 	TargetRefused  ResizeState = "Refused"
 	TargetResizing ResizeState = "Resizing"
-	// TargetSoaking has the new size, or as much less CPU as one step takes, and is watched.
+	// TargetSoaking means that the target is being monitored at its new size, or after one step of a CPU
+	// reduction.
 	TargetSoaking     ResizeState = "Soaking"
 	TargetVerified    ResizeState = "Verified"
 	TargetRollingBack ResizeState = "RollingBack"

@@ -54,11 +54,11 @@ type PortOccupied struct{}
 // +kubebuilder:validation:Enum=Writes;All
 type LockBlocks string
 
-// Who waits.
+// Values of LockBlocks.
 const (
-	// LockBlocksWrites leaves plain reads alone.
+	// LockBlocksWrites does not block plain reads.
 	LockBlocksWrites LockBlocks = "Writes"
-	// LockBlocksAll has reads wait as well.
+	// LockBlocksAll also blocks reads.
 	LockBlocksAll LockBlocks = "All"
 )
 
@@ -84,9 +84,9 @@ type BurstWeight string
 
 // Weights of statements.
 const (
-	// BurstLight is a look at one row of a system table, or a PING.
+	// BurstLight reads one row of a system table, or sends a PING.
 	BurstLight BurstWeight = "Light"
-	// BurstHeavy takes processor time.
+	// BurstHeavy runs a CPU-intensive statement.
 	BurstHeavy BurstWeight = "Heavy"
 )
 

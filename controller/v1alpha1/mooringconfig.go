@@ -5,8 +5,8 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // ConfigName is the name of the one MooringConfig.
 const ConfigName = "mooring"
 
-// Halted is a MooringConfig's condition: true when spec.chaos.halt is set and no fault
-// that can be taken back is in force on any node.
+// Halted is the condition of a MooringConfig that is true when spec.chaos.halt is set and no node has an
+// active, reversible fault.
 const Halted = "Halted"
 
 // MooringConfig sets cluster-wide limits on experiments and resizes, in addition to the limits in each

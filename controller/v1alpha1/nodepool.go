@@ -4,21 +4,22 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // Conditions of a NodePool.
 const (
-	// PoolApplied is true when the agent of every node goes by the pool's lines.
+	// PoolApplied is true when the agent of every node enforces the pool's thresholds.
 	PoolApplied = "Applied"
-	// PoolSeparated is true when every instance on the pool's nodes belongs there. It is
-	// there where the pool says who does.
+	// PoolSeparated is true when the pool admits every instance on its nodes. Only pools with
+	// spec.admits have it.
 	PoolSeparated = "Separated"
-	// PoolBalanced is true when no agent proposes to move an instance to another NUMA node. It
-	// is there where the pool has such moves carried out.
+	// PoolBalanced is true when no agent proposes to move an instance to another NUMA node. Only pools
+	// that rebalance automatically have it.
 	PoolBalanced = "Balanced"
-	// PoolBelowYellow is true when no node as a whole is above a yellow line. Its message names
-	// instances that could run on another node of the pool; nobody moves them.
+	// PoolBelowYellow is true when no node as a whole exceeds a yellow threshold. Its message names
+	// instances that could run on another node of the pool. Mooring does not move them.
 	PoolBelowYellow = "BelowYellow"
 )
 
-// LetInAnnotation, with the value "true" on a pod, lets a new instance onto a node above its blue line,
-// or of a pool that does not admit it, where the scheduler has no other for it.
+// LetInAnnotation, with the value "true" on a pod, relaxes the scheduler extender's filter. If no other
+// node is available, a new instance may then use a node above its blue threshold, or in a pool that does
+// not admit it.
 const LetInAnnotation = "mooring.dev/let-in"
 
 // Density is a preset for CPU overcommitment.
@@ -39,7 +40,7 @@ const (
 // +kubebuilder:validation:Enum=Propose;QuietHours
 type Rebalance string
 
-// What becomes of proposed moves.
+// Values of Rebalance.
 const (
 	RebalancePropose    Rebalance = "Propose"
 	RebalanceQuietHours Rebalance = "QuietHours"
@@ -213,7 +214,7 @@ type MoveState string
 
 // The states of a move.
 const (
-	// MoveMoving is one whose memory has not followed yet.
+	// MoveMoving means that the instance's memory is still being migrated.
 	MoveMoving MoveState = "Moving"
 	MoveMoved  MoveState = "Moved"
 	MoveFailed MoveState = "Failed"

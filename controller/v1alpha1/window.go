@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// On returns the window that begins on the day of a time, in the zone of that time, and two
-// zero times where none does. A day on which clocks are changed is as long as it is. It fails
-// where From or To is no time of a day.
+// On returns the window that opens on the day of the given time, in that time's zone. It returns two
+// zero times if none opens on that day. It respects daylight saving changes, and fails if From or To is
+// not a time of day.
 func (w *Window) On(day time.Time) (from, to time.Time, err error) {
 	begin, end := 0, 0
 	for _, x := range []struct {

@@ -62,7 +62,7 @@ func (p *Claim) checkCluster(name string, cluster []inventory.Member, faulted ma
 	}
 	var first *kube.Rejection
 	for _, rule := range rules {
-		// A rejection that waiting cannot cure comes first.
+		// Prefer a rejection that waiting cannot resolve.
 		if no := p.checkRule(rule, name, cluster, faulted, missing); no != nil && (first == nil || first.Busy && !no.Busy) {
 			first = no
 		}
@@ -109,7 +109,7 @@ func (p *Claim) checkRule(rule quorumRule, name string, cluster []inventory.Memb
 	}
 	no := kube.Reject(reasonTooManyAffected, "cluster %q has %d %s and at most %d may be affected at a time (%s), but this experiment would make it %d: %s",
 		name, n, rule.unit, limit, rule.why, sum, loss(targets, append(broken, missing...), notReady, silent, detached))
-	no.Busy = len(targeted) <= limit // the others may be back some time
+	no.Busy = len(targeted) <= limit // waiting can help, because the other lost members may recover
 	return no
 }
 
@@ -184,7 +184,7 @@ func eachVoter(pod *corev1.Pod) string {
 	return pod.Name
 }
 
-// eachZone takes a pod without the zone label for a zone of its own.
+// eachZone treats a pod without the zone label as a separate zone.
 func eachZone(pod *corev1.Pod) string {
 	return cmp.Or(pod.Labels[operators.Of(pod).ZoneLabel], "pod/"+pod.Name)
 }

@@ -98,7 +98,7 @@ func (ch *Checker) checkNode(ctx context.Context, reader client.Reader, e *v1alp
 			if slices.ContainsFunc(policies, func(p v1alpha1.DatabasePolicy) bool { return inventory.Matches(&p, pod) }) {
 				return nil, kube.Reject("Conflict", "pod %q also runs on node %q and matches several policies, so it is unclear whether node faults are allowed: make the policies' selectors distinct", pod.Namespace+"/"+pod.Name, node), nil
 			}
-			continue // no instance of ours
+			continue // not a database instance
 		}
 		if !policy.Spec.Chaos.Allow || !policy.Spec.Chaos.AllowNode {
 			return nil, kube.Reject("NotAllowed", "policy %q, whose pod %q also runs on node %q, does not allow node faults: set spec.chaos.allowNode in that policy",
@@ -177,10 +177,10 @@ func (ch *Checker) checkQueue(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 			if policy, theirs, no, err = ch.inventory.AcceptedPolicy(ctx, o.Namespace, o.Spec.Target.Policy); err != nil {
 				return nil, err
 			} else if no != nil {
-				continue // it is about to be refused
+				continue // this experiment is about to be rejected
 			}
 		}
-		chosen, _, err := ch.inventory.Targets(ctx, o, policy, theirs) // nobody where it is about to be refused
+		chosen, _, err := ch.inventory.Targets(ctx, o, policy, theirs) // empty if the experiment is about to be rejected
 		if err != nil {
 			return nil, err
 		}

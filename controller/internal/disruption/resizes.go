@@ -44,14 +44,14 @@ func (ch *Checker) ResizeBlocker(ctx context.Context, reader client.Reader, z *v
 	x := &z.Status.Targets[i]
 	at := slices.IndexFunc(all, func(m inventory.Member) bool { return string(m.Pod.UID) == x.UID })
 	if at < 0 {
-		return "", nil // it was made again, for which the resize ends
+		return "", nil // the pod was recreated, which ends the resize
 	}
 	own := all[at]
 	if why := inventory.Promoted(z, x.Pod, own.Role); why != "" {
 		return why, nil
 	}
 	if own.Unavailable() {
-		return "", nil // its cluster has lost it already, and it may need the new size to come back
+		return "", nil // the pod is already unavailable, and may need the new size to recover
 	}
 	if own.Role == "" && x.Role != "" && inventory.DetectsRoles(&p, all) {
 		return fmt.Sprintf("%q was a %s, but its role is now unknown", x.Pod, x.Role), nil
@@ -138,7 +138,7 @@ func (ch *Checker) unhealthyMember(p *v1alpha1.DatabasePolicy, cluster []invento
 		switch {
 		case faulted[m.Pod.UID]:
 			return fmt.Sprintf("pod %q in the same database cluster is affected by a fault or was recently killed by one", m.Pod.Name)
-		case m.Pod.UID == besides, m.Pod.Spec.NodeName == "": // what is done may make room for it
+		case m.Pod.UID == besides, m.Pod.Spec.NodeName == "": // the change may free capacity for an unscheduled pod
 		case !kube.PodReady(m.Pod):
 			return fmt.Sprintf("pod %q in the same database cluster is not ready", m.Pod.Name)
 		case m.Unresponsive != "":
@@ -213,7 +213,7 @@ func (ch *Checker) MoveBlocker(ctx context.Context, reader client.Reader, in *ag
 			}
 		}
 	}
-	// Whoever resizes it would have to wait for the same.
+	// A move has the same preconditions as a resize of the instance.
 	z := &v1alpha1.InstanceResize{ObjectMeta: metav1.ObjectMeta{Namespace: namespace}}
 	z.Spec.Target.Policy = name
 	z.Status.Targets = []v1alpha1.ResizeTargetStatus{{Pod: all[own].Pod.Name, State: v1alpha1.TargetPending}}

@@ -122,7 +122,7 @@ func (tr *tracker) nodeExperiments(ctx context.Context, namespace string) ([]v1a
 	n, at := tr.nodeFault, tr.nodeFaultAt
 	tr.mu.Unlock()
 	if n != nil && tr.now().Sub(at) < cacheLag {
-		// The cache may not have it yet, or not that it was admitted.
+		// The cache may not have this experiment or its admission yet.
 		if !slices.ContainsFunc(list.Items, func(e v1alpha1.ChaosExperiment) bool { return e.UID == n.UID && lifecycle.Admitted(&e) }) {
 			list.Items = append(list.Items, *n)
 		}
@@ -175,7 +175,7 @@ func (tr *tracker) faulted(p *Claim, others []v1alpha1.ChaosExperiment) map[type
 			continue
 		}
 		asked[node] = true
-		s, _ := tr.agents.Status(node) // without an answer the records must do
+		s, _ := tr.agents.Status(node) // if the agent is unreachable, only the experiments' status counts
 		pods := map[string]string{}
 		for _, in := range s.Reply.GetInstances() {
 			pods[in.GetId()] = in.GetPodUid()

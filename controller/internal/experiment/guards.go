@@ -86,7 +86,7 @@ func guardWindow(g *v1alpha1.Guard) time.Duration {
 	}
 	d, err := g.For.Parse()
 	if err != nil {
-		return soak.MinWindow // soak.NewGuard says what is wrong
+		return soak.MinWindow // soak.NewGuard reports the invalid value
 	}
 	return d
 }
@@ -188,7 +188,7 @@ func (gm *guardMonitor) watch(ctx context.Context, t *run) bool {
 	if earliest := t.now.Add(-guardSpan); from.Before(earliest) {
 		from = earliest
 	}
-	// One agent that hangs holds up the others' leases only as long as one answer may take.
+	// A hung agent must not delay lease renewals for longer than one request timeout.
 	memories, peers := make([]report.Memory, len(st.Guards)), gm.inventory.PolicyAddresses(ctx, t.e.Namespace, t.e.Spec.Target.Policy)
 	kube.Parallelize(len(st.Guards), func(i int) {
 		if g := &st.Guards[i]; i == firstOf(st.Guards, g.Pod) {
@@ -200,7 +200,7 @@ func (gm *guardMonitor) watch(ctx context.Context, t *run) bool {
 		g := &st.Guards[i]
 		v, err := soak.Evaluate(g, memories[firstOf(st.Guards, g.Pod)].Steps, began, heard[g.Pod], t.now)
 		if err != nil {
-			v.Broken = err.Error() // nobody writes such a status but by hand
+			v.Broken = err.Error() // only a manually edited status causes this
 		}
 		heard[g.Pod] = v.Heard
 		if g.Worst = soak.Worst(g, v.Worst); g.Worst != "" {

@@ -59,7 +59,7 @@ func (pl *Planner) peersOf(ctx context.Context, e *v1alpha1.ChaosExperiment, m i
 	if no != nil || err != nil {
 		return nil, no, err
 	}
-	// Its own address is among them where it is behind the service itself.
+	// Remove the target's own addresses, which are included if the Service selects it.
 	out = slices.DeleteFunc(out, func(a string) bool { return slices.Contains(kube.AllPodIPs(m.Pod), a) })
 	slices.Sort(out)
 	out = slices.Compact(out)

@@ -94,13 +94,13 @@ func (inj *injector) observeAll(t *run) {
 
 // lost reports whether an agent restarted without its records. The fault then ended with the previous agent.
 func lost(x *v1alpha1.ChaosTargetStatus, s fleet.Status) bool {
-	const margin = 3 * time.Second // a status may be older than the time it bears
+	const margin = 3 * time.Second // the content of a status can be older than its timestamp
 	return (x.State == v1alpha1.ChaosActive || x.State == v1alpha1.ChaosStuck) && x.StartedAt != nil &&
 		s.Reply.GetTime().AsTime().After(x.StartedAt.Add(margin))
 }
 
 func observe(x *v1alpha1.ChaosTargetStatus, f *agentpb.Fault) {
-	// Where the node's clock is put right, or wrong, meanwhile, the first word was the right one.
+	// Keep the first reported start time, because a later step of the node's clock would shift it.
 	if (x.StartedAt == nil || x.State == v1alpha1.ChaosPending) && f.GetStarted().IsValid() && f.GetStarted().AsTime().Unix() > 0 {
 		x.StartedAt = kube.MicroTime(f.GetStarted().AsTime())
 	}
@@ -109,7 +109,7 @@ func observe(x *v1alpha1.ChaosTargetStatus, f *agentpb.Fault) {
 	}
 	x.Hits = max(x.Hits, int64(f.GetHits()))
 	x.Message = kube.Clip(f.GetError())
-	if f.GetPhase() != "" { // it has begun: what is known of the end of the one before is past
+	if f.GetPhase() != "" { // the fault has started, so clear the previous attempt's result
 		x.Reason, x.EndedAt, x.Recovered = "", nil, false
 	}
 	switch f.GetPhase() {
@@ -152,8 +152,8 @@ func (inj *injector) act(ctx context.Context, t *run) {
 	if !t.ending() {
 		return
 	}
-	// What is in force ends at its deadline by itself. What may or may not have
-	// been started has to be asked about.
+	// An active fault expires at its deadline without a request. A fault that may or may not have
+	// started needs one.
 	byItself := !t.stopRequested() && !t.startFailed() && !lifecycle.GuardViolated(t.e)
 	t.eachLive(func(_ int, x *v1alpha1.ChaosTargetStatus) {
 		if !byItself || x.State == v1alpha1.ChaosPending {
@@ -228,7 +228,7 @@ func (inj *injector) withdraw(ctx context.Context, x *v1alpha1.ChaosTargetStatus
 		observe(x, reply.GetFault())
 	case code == codes.InvalidArgument || code == codes.NotFound:
 		if x.State == v1alpha1.ChaosPending && x.Reason != "" {
-			x.State = v1alpha1.ChaosEnded // as the fault did that was to begin again and has not
+			x.State = v1alpha1.ChaosEnded // the previous attempt ended, and the next one never started
 			return
 		}
 		if x.State == v1alpha1.ChaosPending && x.StartedAt == nil {
@@ -254,12 +254,12 @@ func (inj *injector) resumeAll(ctx context.Context, t *run) bool {
 	looked := false
 	for i := range t.targets() {
 		x := &t.targets()[i]
-		// What was left behind must be looked at, not covered by another fault.
+		// Do not resume over residue. Another fault would hide it from the user.
 		if x.State != v1alpha1.ChaosEnded || !lifecycle.Resumable(t.e, x.Reason) || len(x.Residue) > 0 || !samePod(ctx, inj.kube, t, x) {
 			continue
 		}
 		if s, err := inj.agents.Status(x.Node); err != nil || !knows(s, x.Instance) {
-			t.awaited++ // its agent, or its agent's view of it, is not there yet
+			t.awaited++ // the agent is not back, or has not found the instance yet
 			continue
 		}
 		if !looked {
@@ -275,7 +275,7 @@ func (inj *injector) resumeAll(ctx context.Context, t *run) bool {
 		if x.Reason == lifecycle.EndWithContainer {
 			x.Message = "resuming after a container restart"
 		}
-		x.State = v1alpha1.ChaosPending // how the last one ended stays until the next one begins
+		x.State = v1alpha1.ChaosPending // the previous attempt's result stays until the next one starts
 		again = true
 	}
 	return again
@@ -285,10 +285,10 @@ func knows(s fleet.Status, id string) bool {
 	return slices.ContainsFunc(s.Reply.GetInstances(), func(in *agentpb.Instance) bool { return in.GetId() == id })
 }
 
-// nextAttempt names the next fault on a target: "…-r1" and so on.
+// nextAttempt returns the UID of a target's next fault, with the suffix "-r1", "-r2" and so on.
 func nextAttempt(uid string) string {
 	n := 0
-	// An experiment's uid and a pod's are hexadecimal, so the r is ours.
+	// Experiment and pod UIDs are hexadecimal, so "r" occurs only in the suffix.
 	base, attempt, again := strings.Cut(uid, "-r")
 	if again {
 		n, _ = strconv.Atoi(attempt)

@@ -188,7 +188,7 @@ func (pl *Planner) target(e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolic
 			Pod: m.Pod.Name, UID: string(m.Pod.UID), Node: m.Pod.Spec.NodeName, Cluster: m.Cluster, Role: string(m.Role), State: v1alpha1.ChaosPending,
 		}
 		if in, no := pl.inventory.InstanceOf(p, m); no == nil {
-			x.Instance = in.GetId() // no agent has a part in it, and the report asks one what happened
+			x.Instance = in.GetId() // podKill needs no agent, but the report queries one
 		}
 		return x, checkOwned(k, m.Pod)
 	}
@@ -295,7 +295,7 @@ func (pl *Planner) ValidateDeferred(ctx context.Context, e *v1alpha1.ChaosExperi
 // checkAnyCapable rejects a fault that no possible target's node supports. An unreachable agent might support it.
 func (pl *Planner) checkAnyCapable(e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy, own []inventory.Member) (no *kube.Rejection) {
 	if e.Spec.Fault.PodKill != nil {
-		return nil // no agent has a part in it
+		return nil // podKill needs no agent
 	}
 	kind, _ := faults.Of(&e.Spec.Fault)
 	for _, m := range own {

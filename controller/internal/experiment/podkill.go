@@ -54,8 +54,8 @@ func deletePod(ctx context.Context, c *kube.Client, e *v1alpha1.ChaosExperiment,
 	uid := types.UID(x.UID)
 	how := []client.DeleteOption{client.Preconditions{UID: &uid}}
 	if s := e.Spec.Fault.PodKill.GracePeriodSeconds; s != nil {
-		// With 0 the API server forgets the pod at once, and its successor could be on the
-		// volume beside it. Experiments from before that was refused may have it.
+		// With 0, the API server removes the pod immediately, and its replacement could use the volume
+		// at the same time. Experiments created by older releases can still specify 0.
 		how = append(how, client.GracePeriodSeconds(max(1, *s)))
 	}
 	if dry {
@@ -95,11 +95,11 @@ func (pk *podKiller) killPod(ctx context.Context, t *run, x *v1alpha1.ChaosTarge
 	}
 	if there {
 		err := deletePod(ctx, pk.kube, t.e, x, false)
-		// Of another one by this name the API server says that there is a conflict.
+		// A conflict means that the name now belongs to another pod.
 		switch {
 		case err == nil || apierrors.IsNotFound(err) || apierrors.IsConflict(err):
 		case !apierrors.IsForbidden(err) && !apierrors.IsInvalid(err) && !apierrors.IsBadRequest(err):
-			// It may have been deleted all the same: the next turn looks.
+			// The pod may have been deleted despite the error. The next reconciliation checks.
 			return fmt.Errorf("delete pod %q: %w", x.Pod, err)
 		default:
 			x.State, x.Message = v1alpha1.ChaosFailed, kube.Clip("not deleted: "+err.Error())
@@ -120,7 +120,7 @@ func (pk *podKiller) candidates(ctx context.Context, t *run) ([]inventory.Member
 	if err != nil {
 		return nil, err
 	}
-	// The API server gives its own time, in whole seconds.
+	// Creation times come from the API server's clock, in whole seconds.
 	since := t.deadline().Add(-t.e.Spec.Duration.Duration - faults.StartAllowance).Truncate(time.Second)
 	return slices.DeleteFunc(own, func(m inventory.Member) bool {
 		taken := slices.ContainsFunc(t.targets(), func(x v1alpha1.ChaosTargetStatus) bool {

@@ -53,7 +53,7 @@ func NewQuerier(url, tokenFile, caFile string) (Querier, error) {
 	}
 	prometheus := promv1.NewAPI(c)
 	return func(ctx context.Context, query string) (float64, error) {
-		v, _, _, err := prometheus.Query(ctx, query, time.Time{}) // by its own clock
+		v, _, _, err := prometheus.Query(ctx, query, time.Time{}) // evaluated at the server's current time
 		if err != nil {
 			return 0, err
 		}
@@ -133,7 +133,7 @@ func (l metricLimit) String() string {
 	return "<= " + plain(l.bound)
 }
 
-// holds is false for NaN.
+// holds reports whether a value is within the limit. It is false for NaN.
 func (l metricLimit) holds(v float64) bool {
 	if l.isMin {
 		return v >= l.bound

@@ -130,7 +130,7 @@ func (r *Reconciler) start(ctx context.Context, e *v1alpha1.ChaosExperiment) (ti
 		return 0, r.removeFinalizer(ctx, e)
 	}
 	if e.Spec.Abort {
-		// The kill switch aborts whatever it finds, also what is looked at here for the first time.
+		// The kill switch also aborts new experiments. Report those as rejected.
 		if c, err := kube.ChaosConfig(ctx, r.kube.Live); err == nil && c.Halt {
 			return 0, r.close(ctx, e, v1alpha1.ExperimentRefused, lifecycle.Halted())
 		}
@@ -202,14 +202,14 @@ func (r *Reconciler) rejectOrWait(ctx context.Context, e *v1alpha1.ChaosExperime
 	c := kube.Condition(v1alpha1.TargetsResolved, metav1.ConditionFalse, e.Generation, no.Reason, no.Message)
 	c.LastTransitionTime = metav1.NewTime(r.now())
 	meta.SetStatusCondition(&after.Status.Conditions, c)
-	// Who has waited for long can wait for some seconds more.
+	// Poll less often as the wait gets longer.
 	return min(max(time.Second, waited/10), maxRequeue, patience-waited), r.update(ctx, e, after)
 }
 
 func (r *Reconciler) markSuspended(ctx context.Context, e *v1alpha1.ChaosExperiment) error {
 	after := e.DeepCopy()
 	after.Status.ObservedGeneration, after.Status.Phase = e.Generation, v1alpha1.ExperimentPending
-	r.requesters.Attribute(ctx, after) // another controller will not know when it begins
+	r.requesters.Attribute(ctx, after) // record the requester now, because the next leader will not know it
 	meta.RemoveStatusCondition(&after.Status.Conditions, v1alpha1.CanaryReady)
 	meta.SetStatusCondition(&after.Status.Conditions, kube.Condition(v1alpha1.TargetsResolved, metav1.ConditionUnknown, e.Generation, lifecycle.ReasonSuspended, "the experiment is suspended: unset spec.suspend to start it"))
 	return r.update(ctx, e, after)
@@ -288,7 +288,7 @@ func (r *Reconciler) follow(ctx context.Context, e *v1alpha1.ChaosExperiment, ad
 	t.seen, t.silent, t.failed = make([]fleet.Status, n), make([]error, n), make([]error, n)
 	r.injector.observeAll(t)
 	if !t.ending() && r.injector.resumeAll(ctx, t) {
-		// The new uid is on record before its fault is begun.
+		// Write the new UID to the status before its fault starts.
 		if err := r.update(ctx, e, t.e); err != nil {
 			return 0, err
 		}
@@ -298,8 +298,8 @@ func (r *Reconciler) follow(ctx context.Context, e *v1alpha1.ChaosExperiment, ad
 	r.planner.recheckPending(ctx, t)
 	var unwritten error
 	if r.guards.watch(ctx, t) {
-		// Why the fault is ended is on record before it is. Where it cannot be written the
-		// fault is ended all the same, and the next turn comes to the same judgement.
+		// Record the reason before stopping the fault. If the write fails, the fault is still stopped,
+		// and the next reconciliation finds the same violation.
 		if unwritten = r.update(ctx, e, t.e); unwritten == nil {
 			t.before, t.e = e.DeepCopy(), e.DeepCopy()
 		}
@@ -321,8 +321,8 @@ func (r *Reconciler) follow(ctx context.Context, e *v1alpha1.ChaosExperiment, ad
 	}
 	if e.DeletionTimestamp != nil && r.term.Waited(t.expiry()) > lateAfter && r.injector.uncontradicted(t) {
 		r.Forget(e)
-		// Each fault has ended by itself; an agent that is gone for good must not hold
-		// up the deletion of a namespace.
+		// All faults have expired. An agent that never returns must not block the deletion of a
+		// namespace.
 		r.log.Warn("experiment released without confirmation from its agents; its faults have expired", "component", "chaos", "experiment", e.Namespace+"/"+e.Name)
 		return 0, r.removeFinalizer(ctx, e)
 	}
@@ -333,7 +333,7 @@ func (r *Reconciler) follow(ctx context.Context, e *v1alpha1.ChaosExperiment, ad
 func (r *Reconciler) followPods(ctx context.Context, e *v1alpha1.ChaosExperiment, admittedNow bool) (time.Duration, error) {
 	t := r.newRun(e, admittedNow)
 	t.failLateStart()
-	// Whose pod is gone was begun by a controller that could not write it down.
+	// If a pending target's pod is gone, a previous leader deleted it but could not record that.
 	if slices.ContainsFunc(t.targets(), func(x v1alpha1.ChaosTargetStatus) bool {
 		return x.State == v1alpha1.ChaosPending && samePod(ctx, r.kube, t, &x)
 	}) {

@@ -21,7 +21,7 @@ import (
 
 // run is the state of one reconciliation of an admitted experiment. Its methods derive the experiment's status.
 type run struct {
-	// before is the experiment as it is stored, and e what it is becoming.
+	// before is the stored experiment, and e is the updated copy.
 	before, e *v1alpha1.ChaosExperiment
 	// now is when this reconciliation started. Timestamps of results come from clock.
 	now   time.Time
@@ -84,8 +84,7 @@ func (t *run) failLateStart() {
 		return
 	}
 	for i := range t.targets() {
-		// An agent that does not answer yet may have begun the fault. The lease of that
-		// has run out by the time that it is not waited for any more.
+		// An unreachable agent may have started the fault. Wait until that fault's lease has expired.
 		silent := i < len(t.silent) && t.silent[i] != nil
 		if t.targets()[i].State == v1alpha1.ChaosPending && (!silent || t.late(faults.Lease)) {
 			t.setActive(metav1.ConditionFalse, reasonStartFailed, "the controller was replaced before it started the faults, and the start deadline has passed")
@@ -124,7 +123,7 @@ func (t *run) eachLive(do func(i int, x *v1alpha1.ChaosTargetStatus)) {
 func (t *run) startError() error {
 	var errs []string
 	for i, err := range t.failed {
-		// An agent that is just being connected to is asked in the next turn.
+		// If the agent is still connecting, the next reconciliation retries.
 		if err != nil && !inventory.AgentRejection("", err).Transient {
 			errs = append(errs, fmt.Sprintf("pod %q: %s", t.targets()[i].Pod, fleet.Text(err)))
 		}
@@ -192,7 +191,7 @@ func (t *run) updateStatus(halted func() bool) {
 		}
 	}
 	if t.before.Status.StartedAt != nil {
-		st.StartedAt = t.before.Status.StartedAt // not moved by a fault begun again
+		st.StartedAt = t.before.Status.StartedAt // a resumed fault keeps the original start time
 	}
 	t.updateEffect(ended == len(st.Targets) && t.awaited == 0)
 	switch n := len(st.Targets); {
@@ -234,7 +233,7 @@ func (t *run) updateEffect(over bool) {
 	for i := range t.targets() {
 		if x := &t.targets()[i]; x.Hits == 0 {
 			none = append(none, x.Pod)
-			over = over && x.Reason != lifecycle.EndUnknown && x.Reason != lifecycle.EndAgentSilent // nobody knows what it met
+			over = over && x.Reason != lifecycle.EndUnknown && x.Reason != lifecycle.EndAgentSilent // the number of hits is unknown
 		}
 	}
 	if len(none) == 0 {
@@ -277,7 +276,7 @@ func (t *run) recovering() {
 func (t *run) finish(halted func() bool) {
 	st := &t.e.Status
 	var dirty, unknown, silent, done, stopped, early, reasons []string
-	waited := false // for an agent or a container to come back, long after the fault ended with it
+	waited := false // true if a target waited to resume after its agent or container stopped
 	for i := range st.Targets {
 		x := &st.Targets[i]
 		if x.EndedAt != nil && (st.EndedAt == nil || st.EndedAt.Before(x.EndedAt)) {
@@ -285,7 +284,7 @@ func (t *run) finish(halted func() bool) {
 		}
 		waited = waited || lifecycle.Resumable(t.e, x.Reason)
 		switch {
-		case x.State == v1alpha1.ChaosFailed: // never begun, nothing to recover
+		case x.State == v1alpha1.ChaosFailed: // never started, so there is nothing to roll back
 		case x.Recovered:
 		case x.Reason == lifecycle.EndDone:
 			done = append(done, x.Pod)
@@ -307,7 +306,7 @@ func (t *run) finish(halted func() bool) {
 		}
 	}
 	if now := kube.MicroTime(t.clock()); waited || st.EndedAt == nil || now.Before(st.EndedAt) || st.EndedAt.Before(st.StartedAt) {
-		st.EndedAt = now // nobody says, or what cannot be: the report is due some time after it
+		st.EndedAt = now // the report is scheduled from this time, so it must be plausible
 	}
 	switch {
 	case len(dirty) > 0:
@@ -328,7 +327,7 @@ func (t *run) finish(halted func() bool) {
 	failed := t.startFailed()
 	aborted := t.stopRequested() || len(stopped) > 0 && halted()
 	switch {
-	// Of a node that has started anew with an empty disk there is nothing to compare.
+	// A node that rebooted with an empty disk has no record with which to verify the rollback.
 	case failed || len(dirty)+len(silent) > 0 || len(unknown) > 0 && !lifecycle.TakesNodeDown(&t.e.Spec.Fault):
 		st.Phase = v1alpha1.ExperimentFailed
 	case aborted:

@@ -68,14 +68,14 @@ func verb[Q, A any](x *Extender, ready func() bool, answer func(context.Context,
 			a, err = answer(in.Context(), &q)
 		}
 		if err != nil {
-			// The scheduler logs the status, and nothing of the text.
+			// The scheduler logs the HTTP status but not the body.
 			x.log.Warn("failed to answer a scheduler request; the scheduler continues without the extender", "component", "extender", "verb", in.URL.Path, "err", err)
 			x.scheduled.WithLabelValues("unknown").Inc()
 			http.Error(out, err.Error(), http.StatusInternalServerError)
 			return
 		}
 		out.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(out).Encode(a) // a scheduler that went away has chosen
+		_ = json.NewEncoder(out).Encode(a) // fails only if the scheduler has stopped waiting
 	}
 }
 
@@ -89,7 +89,7 @@ func (x *Extender) filter(ctx context.Context, q *extenderv1.ExtenderArgs) (*ext
 	}
 	x.scheduled.WithLabelValues(result).Inc()
 	open := slices.DeleteFunc(*q.NodeNames, func(node string) bool { return closed[node] != "" })
-	// Unresolvable are those on which nobody is evicted to make room.
+	// The scheduler does not preempt pods on unresolvable nodes.
 	return &extenderv1.ExtenderFilterResult{NodeNames: &open, FailedAndUnresolvableNodes: closed}, nil
 }
 

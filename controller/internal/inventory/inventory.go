@@ -96,7 +96,7 @@ func Matches(p *v1alpha1.DatabasePolicy, pod *corev1.Pod) bool {
 	if p.Namespace != pod.Namespace || kube.PodTerminated(pod) {
 		return false
 	}
-	// Most are told apart by this, and to parse a selector takes a hundred times as long.
+	// This check excludes most pods, and is a hundred times faster than parsing the selector.
 	for k, v := range p.Spec.Selector.MatchLabels {
 		if is, ok := pod.Labels[k]; !ok || is != v {
 			return false
@@ -122,7 +122,7 @@ func (inv *Inventory) WithFailed(ctx context.Context, p *v1alpha1.DatabasePolicy
 func ListMembers(ctx context.Context, reader client.Reader, p *v1alpha1.DatabasePolicy, wanted func(*corev1.Pod) bool) ([]Member, error) {
 	s, err := Selector(p)
 	if err != nil || s.Empty() {
-		return nil, nil // what is wrong with the selector is in its Accepted
+		return nil, nil // the Accepted condition reports the invalid selector
 	}
 	var pods corev1.PodList
 	if err := reader.List(ctx, &pods, client.InNamespace(p.Namespace), client.MatchingLabelsSelector{Selector: s}); err != nil {

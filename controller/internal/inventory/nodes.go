@@ -98,7 +98,7 @@ func CheckClock(pod *corev1.Pod, ahead time.Duration) *kube.Rejection {
 	if ahead.Abs() <= lifecycle.MaxClockSkew {
 		return nil
 	}
-	// One status that comes late looks the same, until the next.
+	// One delayed status also looks like clock skew, until the next status arrives.
 	return kube.RejectTransient("ClockWrong", "the clock of node %q, where pod %q runs, is %v %s the controller's clock: %s",
 		pod.Spec.NodeName, pod.Name, ahead.Abs().Round(time.Second), way, advice)
 }
@@ -189,7 +189,7 @@ func ParseCPUSet(list string) (cpuset.CPUSet, error) {
 	n := 0
 	for part := range strings.SplitSeq(list, ",") {
 		from, to, _ := strings.Cut(part, "-")
-		first, _ := strconv.Atoi(from) // cpuset.Parse says what is wrong with it
+		first, _ := strconv.Atoi(from) // cpuset.Parse reports syntax errors
 		last, _ := strconv.Atoi(to)
 		if n += 1 + min(max(0, last-first), most); n > most {
 			return cpuset.New(), fmt.Errorf("%.64q has more than %d numbers", list, most)

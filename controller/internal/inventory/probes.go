@@ -22,7 +22,7 @@ func (inv *Inventory) AddProbeResults(p *v1alpha1.DatabasePolicy, all []Member) 
 	}
 	for i := range all {
 		m := &all[i]
-		s, _ := inv.agents.Status(m.Pod.Spec.NodeName) // whose agent is not heard says nothing
+		s, _ := inv.agents.Status(m.Pod.Spec.NodeName) // an unreachable agent provides no results
 		for _, in := range s.Reply.GetInstances() {
 			if in.GetPodUid() == string(m.Pod.UID) && in.GetPolicy() == p.Namespace+"/"+p.Name {
 				m.ReportedRole, m.Unresponsive = probeResult(in.GetActive(), s.Reply.GetTime().AsTime())

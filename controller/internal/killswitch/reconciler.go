@@ -65,8 +65,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	if ok, err := r.kube.Fetch(ctx, "config", name, &c); !ok {
 		return 0, err
 	}
-	// What is aborted is listed before the switch is read: nothing that was created after
-	// it was taken back.
+	// List the objects before reading the switch, so that nothing is aborted that was created after the
+	// switch was turned off.
 	var experiments v1alpha1.ChaosExperimentList
 	var workflows v1alpha1.ChaosWorkflowList
 	var unlisted error
@@ -76,7 +76,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 		now, err := kube.ChaosConfig(soon, r.kube.Live)
 		cancel()
 		if err == nil && !now.Halt {
-			return time.Second, nil // it was taken back, and the cache does not know yet
+			return time.Second, nil // the switch is off, and the cache is stale
 		}
 	}
 	after := c.DeepCopy()
@@ -88,9 +88,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 		set(metav1.ConditionFalse, "Off", "experiments can start where policies allow them")
 		return 0, r.updateStatus(ctx, &c, after)
 	}
-	// The agents are told at once, and the records written when that is done or takes long: each
-	// experiment that is aborted ends its faults once more. One whose fault is over before it was
-	// aborted knows by halted who ended it.
+	// Stop the faults on the agents first. Abort the experiments when that is done or takes too long,
+	// because each abort repeats the stop requests. An experiment whose fault ends before the abort
+	// finds the cause by reading the switch.
 	var waits, left, silent []string
 	var err error
 	first, told := context.WithTimeout(ctx, agentsFirst)
@@ -126,7 +126,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	default:
 		set(metav1.ConditionTrue, lifecycle.ReasonHalted, "no fault is active, and none can start until spec.chaos.halt is unset")
 	}
-	// A turn that fails has the next one wait longer each time, and faults may begin meanwhile.
+	// Returning an error would cause a growing backoff, during which faults could start.
 	if err := r.updateStatus(ctx, &c, after); err != nil {
 		r.log.Warn("failed to record the state of the kill switch", "component", "chaos", "err", err)
 		return time.Second, nil
@@ -159,7 +159,7 @@ func (r *Reconciler) haltNodes(ctx context.Context) (left, silent []string, err 
 	}
 	var mu sync.Mutex
 	asked := map[[2]string]bool{} // by node and uid
-	// What has begun a moment ago is heard of while the others are ended.
+	// Repeat, because agents can report newly started faults during a pass.
 	for pass, before := 0, -1; pass < maxPasses && len(asked) > before; pass++ {
 		before, silent = len(asked), nil
 		var all sync.WaitGroup

@@ -105,7 +105,7 @@ func (term *Term) WaitingSince(e *v1alpha1.ChaosExperiment) time.Time {
 
 // CheckExperiment rejects an experiment that was to start while no controller was running.
 func (term *Term) CheckExperiment(e *v1alpha1.ChaosExperiment) *kube.Rejection {
-	within, _ := e.Spec.StartingDeadline.Or(0) // what is no duration is refused where it is to be waited for
+	within, _ := e.Spec.StartingDeadline.Or(0) // the experiment's reconciler rejects an invalid duration
 	return cmp.Or(term.CheckDeadline(term.WaitingSince(e), within), term.CheckResumed(e.UID, within))
 }
 

@@ -30,7 +30,8 @@ const (
 	startTimeout = 3 * time.Second
 	// moveTimeout is how long a move on an unreachable node blocks other moves.
 	moveTimeout = time.Hour
-	// Once maxFailures have failed within failureWindow, what is wrong may be so on every node.
+	// maxFailures failed moves within failureWindow pause rebalancing, because the cause may affect
+	// every node.
 	maxFailures   = 3
 	failureWindow = 24 * time.Hour
 	// maxAttempts limits the agents that one reconciliation asks to start a move.
@@ -69,7 +70,7 @@ func (t *census) addLastMove(node string, s *agentpb.StatusReply) {
 	}
 	last := s.GetPool().GetLast()
 	if !last.GetBegan().IsValid() || last.GetBegan().GetSeconds() <= 0 {
-		return // there was none; any other time the API server would not take
+		return // there was no move, or the API server would reject its time
 	}
 	m := v1alpha1.PoolMove{
 		Node: node, Instance: kube.Clip(last.GetInstance()), From: last.GetFrom(), To: last.GetTo(),
@@ -79,7 +80,7 @@ func (t *census) addLastMove(node string, s *agentpb.StatusReply) {
 		m.State = v1alpha1.MoveMoving
 	} else if m.Message != "" {
 		m.State = v1alpha1.MoveFailed
-	} else { // before it is over they change all the time
+	} else { // the latencies are stable only after the move
 		felt := last.GetClients()
 		m.P99Before, m.P99During, m.P99After = p99Of(felt.GetBefore()), p99Of(felt.GetDuring()), p99Of(felt.GetAfter())
 	}
@@ -178,7 +179,7 @@ func (rb *rebalancer) startOne(ctx context.Context, t *census) (began *v1alpha1.
 		case !m.GetNow():
 			why = cmp.Or(m.GetNotNow(), "the agent is too old")
 		case asked < maxAttempts:
-			// The cache rules most of them out, and does not decide.
+			// The cache excludes most proposals cheaply. The gate makes the final decision.
 			if why, err = rb.gate.MoveBlocker(ctx, rb.kube, m.in); err != nil {
 				return nil, nil, err
 			}
@@ -219,7 +220,7 @@ func (rb *rebalancer) start(ctx context.Context, t *census, m *proposal) string 
 		log.Info("the agent rejected the move", "err", fleet.Text(err))
 		return fleet.Text(err)
 	case err != nil:
-		// It may have begun, so it counts as that until the agent says otherwise.
+		// The move may have started, so it counts as started until the agent reports otherwise.
 		log.Warn("could not determine whether the move started", "err", fleet.Text(err))
 	}
 	rb.moves.WithLabelValues("begun").Inc()

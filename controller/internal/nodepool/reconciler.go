@@ -163,7 +163,7 @@ func (r *Reconciler) count(ctx context.Context, t *census, node string) error {
 		t.behind = append(t.behind, fmt.Sprintf("%q: %s", node, cmp.Or(refused, "the agent has not applied the thresholds yet")))
 		return nil
 	case has.GetNodePool() != t.p.Name:
-		// It may also be a moment early; an agent says so with its next tick.
+		// A current agent is also in this state briefly, until its next status.
 		t.behind = append(t.behind, fmt.Sprintf("%q: the agent has not reported usage against the thresholds; it may be too old", node))
 		return nil
 	}

@@ -109,30 +109,30 @@ func coresOf(p *v1alpha1.DatabasePolicy) string {
 	return ""
 }
 
-// digest identifies the content of a policy. Its instances must be sorted.
+// digest identifies the content of a policy. Its instances must be sorted. Hash a new field only if it
+// is set, so that existing policies keep their digests after an upgrade.
 func digest(p *agentpb.Policy) string {
 	h := sha256.New()
 	e := json.NewEncoder(h)
 	if l := p.GetLines(); l != nil {
 		_ = e.Encode([]any{l.GetNodePool(), l.GetClass(), l.GetCpuOvercommit(), l.GetCpu(), l.GetMemory()})
-		if l.GetRebalance() { // the name is what it was before there was that
+		if l.GetRebalance() {
 			_ = e.Encode("rebalance")
 		}
 	}
 	for _, d := range p.GetInstances() {
 		// Encoding strings to a hash cannot fail.
 		content := []string{d.GetNamespace(), d.GetPod(), d.GetPodUid(), d.GetContainer(), d.GetEngine(), d.GetCluster(), d.GetRole(), d.GetPolicy(), d.GetNuma()}
-		// Without statements the name is what it was before there were any.
 		if s := d.GetStatements(); s != nil {
 			content = append(content, fmt.Sprint(s.GetDigestsOff(), s.GetTop(), s.GetNoText(), s.GetSlow().AsDuration()), strings.Join(s.GetAudit(), ","))
-			if s.GetTlsText() { // likewise
+			if s.GetTlsText() {
 				content = append(content, "tls")
 			}
 		}
-		if d.GetBursty() { // likewise
+		if d.GetBursty() {
 			content = append(content, "bursty")
 		}
-		if d.GetCores() != "" { // likewise
+		if d.GetCores() != "" {
 			content = append(content, "cores "+d.GetCores())
 		}
 		for _, x := range d.GetDirectories() {
@@ -140,7 +140,7 @@ func digest(p *agentpb.Policy) string {
 		}
 		if p := d.GetProbe(); p != nil {
 			asked := []string{p.GetSecret(), p.GetRead().AsDuration().String(), p.GetWrite(), p.GetWritePeriod().AsDuration().String(), p.GetDatabase(), p.GetTls()}
-			if p.GetSocketUser() != "" { // likewise
+			if p.GetSocketUser() != "" {
 				asked = append(asked, p.GetSocketUser())
 			}
 			_ = e.Encode(asked)

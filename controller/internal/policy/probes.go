@@ -67,7 +67,7 @@ func stagedProbes() []stagedProbe {
 
 // loggedIn reports whether the probe has logged in. Many servers answer the greeting but reject the password.
 func loggedIn(a *agentpb.Active) bool {
-	// A read that lacks a right has failed, and has found whether the server takes writes.
+	// A read that fails for lack of a privilege still sets ReadOnly, which proves the login.
 	return a.GetUp() && a.GetStopped() == "" && (a.ReadOnly != nil || slices.ContainsFunc(a.GetProbes(), func(p *agentpb.ActiveProbe) bool {
 		return p.GetKind() == "read" && p.GetError() == ""
 	}))
@@ -95,7 +95,7 @@ func (ro *rollout) stageProbes(ctx context.Context, node string, p *agentpb.Poli
 			t := ro.observeProbe(x, node, d, was, in)
 			wants := x.want(d)
 			if ro.onTrial(t, node, setting{d.GetPolicy(), x.want(was)}) {
-				held++ // it is looked at again soon, and others wait for what is seen here
+				held++ // requeue soon, because other nodes wait for this canary
 			}
 			waits := wants != "" && wants != x.want(was)
 			if waits {

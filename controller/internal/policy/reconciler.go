@@ -92,7 +92,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 		return 0, err
 	}
 	pace.AllowN(r.now(), 1)
-	r.policyEvents(before, after) // once it is written, or a write that is repeated would repeat them
+	r.policyEvents(before, after) // only after the write, so that a retry emits no duplicates
 	return again, nil
 }
 
@@ -130,7 +130,7 @@ func (r *Reconciler) describe(ctx context.Context, p *v1alpha1.DatabasePolicy, a
 		if lacks == nil {
 			st.Ready++
 		} else if first == nil || first.Reason == reasonNotToldYet && lacks.Reason != reasonNotToldYet {
-			first = lacks // what only takes its time hides nothing else
+			first = lacks // a pending delivery must not hide another problem
 		}
 		if lacks != nil && (lacks.Reason == reasonNotInForce || lacks.Reason == reasonNotToldYet) {
 			again = requeueInterval
@@ -226,14 +226,14 @@ func CheckPlacement(p *v1alpha1.DatabasePolicy, in *agentpb.Instance, pod *corev
 		return kube.Reject(reasonNotPlaced, "the agent on node %q has not received the placement of pod %q yet", pod.Spec.NodeName, pod.Name)
 	}
 	switch {
-	case coresOf(p) == "": // what somebody has asked for by hand is his affair
+	case coresOf(p) == "": // the policy does not manage cores that a user assigned manually
 	case in.GetCoresError() != "":
 		return kube.Reject(reasonNotPlaced, "pod %q shares its CPU cores, but its policy requests dedicated cores: %s", pod.Name, in.GetCoresError())
 	case in.GetCores() == "":
 		return kube.Reject(reasonNotPlaced, "the agent on node %q has not received the request for dedicated CPU cores for pod %q; the agent may be too old", pod.Spec.NodeName, pod.Name)
 	}
-	// Without an error and without a node the machine has only one, or the agent
-	// is about to place it; it says which at its next turn.
+	// With neither an error nor a NUMA node, the machine has only one node or the agent is about to
+	// place the instance. The agent's next status shows which.
 	return nil
 }
 
@@ -256,10 +256,10 @@ func (r *Reconciler) policyEvents(before, after *v1alpha1.DatabasePolicy) {
 			kind = corev1.EventTypeWarning
 		case c.Status == metav1.ConditionTrue:
 			if c.Type == v1alpha1.PolicyAccepted || c.Type == v1alpha1.PolicyPrimaryKnown && was == nil {
-				continue // nobody waits for that
+				continue // not worth an event
 			}
 		case c.Reason == "NoPods", c.Reason == "PodNotRunning", c.Reason == reasonNotToldYet, c.Reason == "Unresolved" && was == nil:
-			continue // the ordinary course of a new policy, or of a changed one
+			continue // normal for a new or changed policy
 		case c.Reason == reasonProbePending:
 			continue
 		default:

@@ -160,7 +160,7 @@ func (ro *rollout) stage(ctx context.Context, node string, p *agentpb.Policy, s 
 		}
 		held++
 		waits[d.GetPodUid()] = true
-		d.Numa, d.Cores = cmp.Or(in.GetNuma(), inventory.PlacementNone), "" // there are none without a place
+		d.Numa, d.Cores = cmp.Or(in.GetNuma(), inventory.PlacementNone), "" // dedicated cores require a placement
 	}
 	unprobed, err := ro.stageProbes(ctx, node, p, s, inForce)
 	if err != nil {

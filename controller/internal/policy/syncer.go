@@ -67,8 +67,7 @@ func (sy *Syncer) ResetTerm() {
 // Reconcile stops the orphaned faults on a node and sends its agent the current declarations, unless it has them.
 func (sy *Syncer) Reconcile(ctx context.Context, node types.NamespacedName) (time.Duration, error) {
 	name := node.Name
-	// Why an agent does not answer stands in the policies' status; its return
-	// brings another turn.
+	// The policies' status reports an unreachable agent. A reconnection triggers another reconciliation.
 	s, _ := sy.agents.Status(name)
 	if s.Reply == nil {
 		sy.forgetSent(name)
@@ -104,13 +103,12 @@ func (sy *Syncer) Reconcile(ctx context.Context, node types.NamespacedName) (tim
 	if err != nil {
 		o.message, o.rejected = fleet.Text(err), !inventory.Unanswered(err)
 	}
-	// It is sent again until it is in force as a whole, and told of once.
+	// The policy is resent until it is fully applied, but logged only once.
 	if news := sy.recordSent(name, want, o); news {
 		sy.logOutcome(name, want, o)
 	}
-	// The digest in the agent's next status says that it is in force; where that
-	// does not come, it is sent again. An agent that left out a part may be
-	// replaced by one that knows more.
+	// The digest in the agent's next status confirms the policy. Without that confirmation, resend it.
+	// An agent that ignored part of the policy may be replaced by a newer one.
 	if o.message != "" {
 		return resendInterval, nil
 	}
@@ -202,7 +200,7 @@ func (sy *Syncer) Applied(ctx context.Context, node, digest string) (p *agentpb.
 	if p, refused = sy.lookUpSent(node, digest); p != nil {
 		return p, refused, nil
 	}
-	// A controller before this one may have told it.
+	// A previous leader may have sent the declarations.
 	all, err := sy.Declarations(ctx, node)
 	if err != nil {
 		return nil, "", err

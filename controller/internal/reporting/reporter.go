@@ -115,8 +115,8 @@ func (r *Reporter) ReportExperiment(ctx context.Context, e *v1alpha1.ChaosExperi
 	case late < agentWait && r.awaitsAgent(e):
 		return agentPoll, nil
 	}
-	// One at a time, for the sake of memory, and nobody waits in line: this worker may
-	// have the lease of a fault to renew.
+	// Create one report at a time to limit memory. Do not wait for the lock, because this worker may be
+	// needed to renew a fault's lease.
 	if !r.mu.TryLock() {
 		return time.Second, nil
 	}
@@ -135,7 +135,7 @@ func (r *Reporter) ReportExperiment(ctx context.Context, e *v1alpha1.ChaosExperi
 	if err != nil {
 		return 0, err
 	}
-	if stored.Status.Verdict == nil { // a report that is made once more knows less
+	if stored.Status.Verdict == nil { // keep the first verdict; a later report has fewer measurements
 		stored.Status.Verdict = p.verdict
 	}
 	if later := r.storeFiles(ctx, stored, &stored.Status.ReportURL, p.whole); again == 0 || later > 0 && later < again {
@@ -177,7 +177,7 @@ func (r *Reporter) ReportWorkflow(ctx context.Context, w *v1alpha1.ChaosWorkflow
 		}
 		own[e.Name] = e
 		within := faults.VerdictWithin + faults.CanaryResultWithin(e.Spec.Canary)
-		// Of a workflow that was aborted or given up nobody has waited for that.
+		// An aborted or failed workflow has not waited for its verdicts, so wait here.
 		if (e.Status.EndedAt != nil || !lifecycle.Finished(e.Status.Phase)) && lifecycle.Admitted(e) && e.Status.Verdict == nil && late < within {
 			return verdictPoll, nil
 		}
@@ -223,8 +223,8 @@ func (r *Reporter) packed(ctx context.Context, e *v1alpha1.ChaosExperiment) (*pa
 	}
 	made := report.New(e, r.now(), beside, func(x *v1alpha1.ChaosTargetStatus) report.Memory {
 		m := r.inventory.History(ctx, x.Node, x.Instance, from, to, peers...)
-		// Findings are of all the time that is asked for: of a longer one they would tell what
-		// others did.
+		// Keep the findings of the shorter period. Those of the longer one would include the effects of
+		// other experiments.
 		if m.Missing == "" && reach.Before(from) {
 			if longer := r.inventory.History(ctx, x.Node, x.Instance, reach, to, peers...); longer.Missing == "" {
 				m.Steps = longer.Steps

@@ -91,7 +91,7 @@ func (r *Reporter) storeFiles(ctx context.Context, of client.Object, where *stri
 	case err == nil:
 		*where = url
 		return 0
-	case ctx.Err() != nil: // this controller has to stop, and the next one goes on
+	case ctx.Err() != nil: // this controller is stopping, and the next leader retries
 		return reportRetry
 	default:
 		r.files.retryAt = r.now().Add(archiveBackoff)
@@ -125,7 +125,7 @@ func (r *Reporter) storeConfigMap(ctx context.Context, of client.Object, name *s
 	}
 	err := r.kube.Create(ctx, m)
 	switch {
-	case apierrors.IsAlreadyExists(err): // by a controller that did not come to name it
+	case apierrors.IsAlreadyExists(err): // a previous attempt stored it but did not update the status
 	case apierrors.IsForbidden(err), apierrors.IsInvalid(err), apierrors.IsRequestEntityTooLargeError(err):
 		r.log.Warn("failed to store the report, will retry", "component", "chaos", "of", of.GetNamespace()+"/"+of.GetName(), "err", err)
 		return reportRetry, nil

@@ -24,7 +24,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// Who writes the limits of a pod.
+// The components that can write a pod's limits.
 const (
 	methodKubelet = "kubelet"
 	methodAgent   = "agent"
@@ -47,13 +47,13 @@ func (ac *actuator) apply(ctx context.Context, z *v1alpha1.InstanceResize, x *v1
 	less := shrinks(old, want)
 	if there, _ := ac.observer.readBack(x, want); less && !there {
 		fits, says, final := ac.fit(ctx, z, x, want)
-		// While a kubelet has not accepted the limit, page cache comes back.
+		// The page cache can grow again until the kubelet has applied the limit.
 		if final != "" || !fits && !hasLimits(pod, x.Container, want) {
 			return false, says, final, nil
 		}
 	}
 	done, says, final, err = ac.applyLimits(ctx, z, x, pod, old, want)
-	if !done || less || x.Cache == nil || restarted(x, pod) != "" { // which has the cache of its own configuration
+	if !done || less || x.Cache == nil || restarted(x, pod) != "" { // a restarted server uses its configured cache size
 		return done, says, final, err
 	}
 	fits, cache, final := ac.fit(ctx, z, x, want)
@@ -68,8 +68,8 @@ func (ac *actuator) applyLimits(ctx context.Context, z *v1alpha1.InstanceResize,
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 	if x.Method == methodAgent {
-		// What is taken back the agent is told in any case: else it would give a container that is
-		// started again the size that it has on record.
+		// Always send a rollback to the agent. Otherwise it would apply the size that it has stored when
+		// the container restarts.
 		if now := ac.observer.kernelSize(x); x.State != v1alpha1.TargetRollingBack && now != nil && inKernel(now, want) {
 			x.Asked = want
 			return true, kernelText(now), "", nil
@@ -85,7 +85,7 @@ func (ac *actuator) applyLimits(ctx context.Context, z *v1alpha1.InstanceResize,
 		return got != nil && inKernel(got, want), "the agent verified the new limits", "", nil
 	}
 	if !hasLimits(pod, x.Container, want) {
-		// Others may have taken the room since all was rehearsed.
+		// Other pods may have used the capacity since the dry run.
 		no := ac.capacity.check(ctx, z, x, want)
 		if no == nil {
 			no = ac.capacity.reserveGrowth(ctx, z, x, want)
@@ -97,7 +97,7 @@ func (ac *actuator) applyLimits(ctx context.Context, z *v1alpha1.InstanceResize,
 		}
 		first := requestsLast(x, pod)
 		err := ac.patchLimits(ctx, pod, x.Container, want, first, false)
-		if first && rejectedByAPI(err) { // a LimitRange may say how far a limit is above its request
+		if first && rejectedByAPI(err) { // a LimitRange can restrict the ratio of limit to request
 			err = ac.patchLimits(ctx, pod, x.Container, want, false, false)
 		}
 		switch {
@@ -218,7 +218,7 @@ func (ac *actuator) restoreRequests(ctx context.Context, z *v1alpha1.InstanceRes
 	}
 	lower, requests := resourceList(&z.Spec.Resources), corev1.ResourceList{}
 	for name, q := range resourceList(x.From) {
-		// One that did not go with its limit was below the new limit from the beginning; see resizable.
+		// A request that did not change with its limit was always below the new limit; see resizable.
 		if now, has := c.Resources.Requests[name]; has && now.Cmp(q) < 0 && now.Cmp(lower[name]) >= 0 {
 			requests[name] = q
 		}
@@ -285,7 +285,7 @@ func (ac *actuator) dryRunFit(ctx context.Context, z *v1alpha1.InstanceResize, x
 		}
 		return dryRunResult(f, err)
 	}
-	// The size is read by itself first: which one goes with the new limit follows from it.
+	// Read the current cache size first, because the new size is derived from it.
 	now, err := ac.requestFit(ctx, z, x, x.From, new(int64), true)
 	if err != nil {
 		return "", err

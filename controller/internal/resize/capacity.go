@@ -60,7 +60,8 @@ func (cp *capacity) check(ctx context.Context, z *v1alpha1.InstanceResize, x *v1
 		return nil
 	}
 	forbidden := cp.forbidsAboveRed(ctx, x.Node)
-	// Raw and Force leave nothing to object to but the lines and the size of machine and NUMA nodes.
+	// With Raw and Force, the agent checks only the thresholds and the size of the machine and its NUMA
+	// nodes.
 	_, err := cp.agents.Apply(ctx, x.Node, 0, &agentpb.ApplyRequest{
 		Uid: string(z.UID), Instance: z.Namespace + "/" + x.Pod + "/" + x.Container, PodUid: x.UID, DryRun: true, Raw: true, Force: true,
 		AboveRed: z.Spec.AboveRed && !forbidden, Desired: &agentpb.ApplyRequest_Size{Size: sizeToPB(more)},
@@ -75,7 +76,7 @@ func (cp *capacity) check(ctx context.Context, z *v1alpha1.InstanceResize, x *v1
 	above := capacityReason(err)
 	switch above {
 	case "":
-		return nil // nothing else is the agent's affair where the kubelet writes limits
+		return nil // the agent's other errors do not matter if the kubelet writes the limits
 	case reasonAboveNUMA:
 		return kube.Reject(above, "pod %q: %s", x.Pod, text)
 	}
@@ -219,7 +220,7 @@ func (cp *capacity) reserveGrowth(ctx context.Context, z *v1alpha1.InstanceResiz
 		return nil
 	}
 	err := cp.requestReservation(ctx, z, x, s.Session, &agentpb.Reserve{Size: largest(x.From, want), Period: durationpb.New(reserveFor), Grows: true})
-	// Nothing else is the agent's affair where the kubelet writes limits.
+	// The agent's other errors do not matter if the kubelet writes the limits.
 	if err != nil && (inventory.Unanswered(err) || capacityReason(err) != "") {
 		return kube.RejectTransient("NotChecked", "failed to reserve capacity for pod %q: %s", x.Pod, fleet.Text(err))
 	}

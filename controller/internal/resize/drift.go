@@ -38,7 +38,7 @@ func (dd *driftDetector) detect(ctx context.Context, z *v1alpha1.InstanceResize)
 	var lost, news []string
 	var recreated []recreation
 	permanent := ""
-	told := "" // older definitions in the cluster leave out the size of a target, but not this
+	told := "" // older CRDs drop a target's templateSize, but keep this message
 	if c := meta.FindStatusCondition(z.Status.Conditions, v1alpha1.ResizeKept); c != nil {
 		told = c.Message
 	}

@@ -78,7 +78,7 @@ func (ob *observer) compare(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, wan
 		return no
 	}
 	if x.Asked == nil {
-		x.Asked = cmp.Or(has, x.From) // a controller of an older release has begun it
+		x.Asked = cmp.Or(has, x.From) // a controller of an older release started this resize
 	}
 	switch to := due(x, want); {
 	case has == nil || equalSize(has, x.Asked):
@@ -86,7 +86,7 @@ func (ob *observer) compare(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, wan
 		x.Asked = has
 		return nil
 	case x.Method == methodAgent && ob.containerReplaced(x, pod) && hasLimits(pod, x.Container, has):
-		return nil // its runtime has started it with those, and nobody else has changed them
+		return nil // the runtime restarted the container with the limits in the pod's spec
 	default:
 		return changed(x, "the pod has "+sizeText(has))
 	}
@@ -152,8 +152,7 @@ func actuated(pod *corev1.Pod, container string, want *v1alpha1.ResizeResources,
 		if c.Status != corev1.ConditionTrue || c.Type != corev1.PodResizePending && c.Type != corev1.PodResizeInProgress {
 			continue
 		}
-		// A condition of an earlier resize stays until the kubelet has looked at
-		// this one.
+		// A condition from an earlier resize remains until the kubelet has processed this one.
 		if c.ObservedGeneration != 0 && c.ObservedGeneration < pod.Generation || c.ObservedGeneration == 0 && c.LastTransitionTime.Add(time.Second).Before(since) {
 			continue
 		}
@@ -205,7 +204,7 @@ func (ob *observer) containerReplaced(x *v1alpha1.ResizeTargetStatus, pod *corev
 // killedSince finds a shrunk target that restarted after it was verified, or returns -1. Its new size may be the cause.
 func (ob *observer) killedSince(ctx context.Context, z *v1alpha1.InstanceResize) (int, string, error) {
 	if lifecycle.RollingBack(z) {
-		return -1, "", nil // it has its turn
+		return -1, "", nil // the rollback will reach such a target anyway
 	}
 	for i := range z.Status.Targets {
 		x := &z.Status.Targets[i]
@@ -233,7 +232,7 @@ func (ob *observer) wasDown(ctx context.Context, z *v1alpha1.InstanceResize, x *
 		return true
 	}
 	for _, c := range pod.Status.Conditions {
-		// The clock is the node's, and may be behind.
+		// The timestamp comes from the node's clock, which may be behind.
 		if c.Type == corev1.PodReady && c.LastTransitionTime.After(x.FinishedAt.Add(-time.Minute)) {
 			return true
 		}

@@ -143,7 +143,7 @@ func (pl *planner) planTarget(ctx context.Context, z *v1alpha1.InstanceResize, p
 		return none, kube.RejectTransient("NotChecked", "could not check whether pod %q can be resized: %s", m.Pod.Name, err)
 	}
 	if no != nil {
-		no.Transient = true // nothing has begun, and the cache may lag behind
+		no.Transient = true // nothing has started, and the cache may be stale
 		return none, no
 	}
 	from, no := sizeOf(pod, x.Container, &z.Spec.Resources)
@@ -227,8 +227,8 @@ func resizable(pod *corev1.Pod, container string, from, want *v1alpha1.ResizeRes
 		}
 		request, has := c.Resources.Requests[name]
 		old := limits[name]
-		// A request that is lowered only because of the limit would not be known
-		// when the limit is taken back.
+		// The original request is not recorded, so a rollback could not restore a request that was
+		// lowered to fit the limit.
 		if has && request.Cmp(old) != 0 && request.Cmp(new) >= 0 {
 			return kube.Reject("BelowRequest", "the new %s limit %s of pod %q must be greater than the request of %s: a resize changes a request only if it equals the limit", name, new.String(), pod.Name, request.String())
 		}

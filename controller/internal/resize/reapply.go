@@ -119,8 +119,8 @@ func (re *reapplier) due(
 	return due, why, nil
 }
 
-// templateChanged compares a recreated pod with its predecessor, because the controller cannot read owners. Limits
-// that differ from the original ones count as a change, whoever set them.
+// templateChanged compares a recreated pod with its predecessor, because the controller cannot read
+// owners. Limits that differ from the original ones count as a change, regardless of who set them.
 func templateChanged(r recreation, all []v1alpha1.InstanceResize) bool {
 	x := r.target
 	if x.OwnerUID != "" && x.OwnerUID != ownerUID(r.pod) {

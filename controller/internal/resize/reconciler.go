@@ -210,7 +210,7 @@ func (r *Reconciler) step(ctx context.Context, z *v1alpha1.InstanceResize) (time
 		}
 		if reason != "" {
 			setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reason, says)
-			return heldInterval, r.status.update(ctx, z, after) // a change of the spec gives it a turn at once, and one of roles none
+			return heldInterval, r.status.update(ctx, z, after) // a spec change causes an event, but a role change needs polling
 		}
 	}
 	pod, no, err := r.observer.targetPod(ctx, z, x)
@@ -296,8 +296,8 @@ func lastVerified(targets []v1alpha1.ResizeTargetStatus) int {
 
 // checkHeld explains why a suspension or a missing approval holds the next target. The reason is "" if none does.
 func (r *Reconciler) checkHeld(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) (reason, says string) {
-	// Whoever takes the turn asks the API server as well. This spares it and the agents that while
-	// it lasts.
+	// The gate repeats this check against the API server. Checking the cache first saves requests to the
+	// API server and the agents during a suspension.
 	if c, err := kube.Config(ctx, r.kube); err == nil && c.Resize.Suspend {
 		return lifecycle.ReasonSuspended, disruption.ResizesSuspended
 	}
@@ -335,7 +335,7 @@ func (r *Reconciler) prepareTarget(ctx context.Context, z *v1alpha1.InstanceResi
 		x.Restarts = s.RestartCount
 	}
 	x.From, x.Asked, x.Message = from, from, "from "+sizeText(from)+" to "+sizeText(&z.Spec.Resources)
-	// What was measured before its own turn says more than what was when all began.
+	// Use a current baseline instead of the one from the start of the whole resize.
 	if now, no := r.planner.soakLimits(ctx, z, x); no == nil {
 		x.Guards = now
 	}
@@ -401,8 +401,8 @@ func (r *Reconciler) awaitAdmission(ctx context.Context, z *v1alpha1.InstanceRes
 			setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonRunning, "starting with the first instance")
 			return r.advance(ctx, z, after)
 		}
-		// How long it has been so stands in the condition: nobody is to be resized who has been
-		// forgotten.
+		// The condition records how long the rejection has lasted. Give up after the grace period, so
+		// that a forgotten resize does not start much later.
 		was := meta.FindStatusCondition(z.Status.Conditions, v1alpha1.ResizeAccepted)
 		if !no.Transient || was != nil && was.Status == metav1.ConditionFalse && r.now().Sub(was.LastTransitionTime.Time) > lifecycle.StartGrace {
 			return 0, r.reject(ctx, z, targets, no)
@@ -455,7 +455,7 @@ func (r *Reconciler) recordAbort(ctx context.Context, z *v1alpha1.InstanceResize
 // validateRecord rejects a target whose status lacks its original size or its start time.
 func validateRecord(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) *kube.Rejection {
 	if x.State == v1alpha1.TargetFailed || x.State == v1alpha1.TargetRolledBack {
-		return nil // nothing more is done to it
+		return nil // this target needs no further changes
 	}
 	wrong, had := x.StartedAt == nil && inProgress(x.State), resourceList(x.From)
 	for name := range resourceList(&z.Spec.Resources) {

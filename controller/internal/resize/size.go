@@ -118,7 +118,7 @@ func isOriginal(x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) 
 func nextSize(has, want *v1alpha1.ResizeResources) *v1alpha1.ResizeResources {
 	next := *want
 	if lessCPU(has, want) {
-		// The last one is what was asked for, also where that is a part of a millicore.
+		// The last step is exactly the requested value, even if that has a fraction of a millicore.
 		if lower := soak.NextCPU(has.CPU.MilliValue(), want.CPU.MilliValue()); lower > want.CPU.MilliValue() {
 			next.CPU = resource.NewMilliQuantity(lower, resource.DecimalSI)
 		}
@@ -146,8 +146,8 @@ func due(x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) *v1alph
 	return nextSize(x.Asked, want)
 }
 
-// effectiveSize is spec with the cgroup's values. A value that matches spec or some but for rounding is returned as the
-// last such match.
+// effectiveSize returns spec with the cgroup's values. If a value differs only by rounding from one in
+// spec or in the argument some, it returns the last such match instead.
 func effectiveSize(kernel *agentpb.Resources, spec *v1alpha1.ResizeResources, some ...*v1alpha1.ResizeResources) *v1alpha1.ResizeResources {
 	has := *spec
 	if cpu := kernel.GetCpuMillicores(); has.CPU != nil && cpu > 0 {
@@ -211,8 +211,8 @@ func statusOf(pod *corev1.Pod, name string) *corev1.ContainerStatus {
 	return &pod.Status.ContainerStatuses[i]
 }
 
-// sizeOf returns the limits that want would change. A container without a limit
-// has no size to come back to, and its pod's quality of service would change.
+// sizeOf returns the limits that want would change. Each must be set: a rollback could not remove a new
+// limit, and the pod's QoS class would change.
 func sizeOf(pod *corev1.Pod, container string, want *v1alpha1.ResizeResources) (*v1alpha1.ResizeResources, *kube.Rejection) {
 	c := containerOf(pod, container)
 	if c == nil {

@@ -21,7 +21,7 @@ import (
 const defaultTimeout = 2 * time.Minute
 
 func timeout(z *v1alpha1.InstanceResize) time.Duration {
-	t, _ := z.Spec.Timeout.Parse() // what is none was refused before it began
+	t, _ := z.Spec.Timeout.Parse() // an invalid timeout was rejected before the resize started
 	return cmp.Or(t, defaultTimeout)
 }
 
@@ -40,9 +40,9 @@ func (r *Reconciler) resizeTarget(ctx context.Context, z *v1alpha1.InstanceResiz
 	done, says, final := false, x.Message, ""
 	to, bring := due(x, &z.Spec.Resources), r.actuator.apply
 	if !equalSize(to, nextSize(x.From, &z.Spec.Resources)) {
-		bring = r.actuator.applyLimits // its memory has gone with the first step
+		bring = r.actuator.applyLimits // the first step has already changed the memory
 	}
-	// What was not asked for in time is not asked for only to be taken back.
+	// After the timeout, do not request a size that would be rolled back immediately.
 	there, _ := r.observer.readBack(x, to)
 	requested := there || equalSize(to, x.Asked)
 	promoted, err := r.promoted(ctx, z, x)
@@ -213,13 +213,13 @@ func (r *Reconciler) rollBackTarget(ctx context.Context, z *v1alpha1.InstanceRes
 		x.Message = kube.Clip("not rolled back yet: " + err.Error())
 		return 0, errors.Join(err, r.status.update(ctx, z, after))
 	}
-	// It may be the condition for which this is taken back. And an agent refuses until it has found a
-	// container that was started again.
+	// The failure may be temporary. The kubelet's condition may be the one that caused this rollback,
+	// and an agent rejects requests until it has found a restarted container.
 	if lacksObservedGeneration(pod) || r.observer.containerReplaced(x, pod) {
 		final = ""
 	}
 	if says == requestedFromKubelet {
-		x.StartedAt = kube.MicroTime(r.now()) // it may have been long until it could be asked
+		x.StartedAt = kube.MicroTime(r.now()) // the timeout counts from the request, which may have been delayed
 	}
 	late := r.now().Sub(x.StartedAt.Time) > timeout(z)
 	switch {

@@ -133,7 +133,7 @@ func (r *Reconciler) startDue(ctx context.Context, s *v1alpha1.ChaosSchedule, ow
 	case due.IsZero():
 		return after, waits
 	case running >= 0 && s.Spec.Concurrency != v1alpha1.ConcurrencyReplace:
-		// The end of that one gives this key its next turn.
+		// The end of the previous run triggers the next reconciliation.
 		return after, kube.Reject(reasonStillRuns, "the run due at %s is waiting for %s to finish", due.Format(time.RFC3339), own[running])
 	}
 	switch c, err := kube.ChaosConfig(ctx, r.kube); {
@@ -156,7 +156,7 @@ func (r *Reconciler) startDue(ctx context.Context, s *v1alpha1.ChaosSchedule, ow
 	if running >= 0 {
 		return min(after, retryInterval), kube.Reject(reasonStillRuns, "the run due at %s starts after the previous run is aborted: %s", due.Format(time.RFC3339), r.abortRun(ctx, own[running]))
 	}
-	// The same name for the same time: two controllers make one.
+	// The name depends on the due time, so two controllers create only one run.
 	x := newRun(s, s.Name+"-"+due.UTC().Format("20060102-1504"))
 	if x.experiment != nil {
 		limitStartingDeadline(&x.experiment.Spec, now, until)
@@ -258,7 +258,7 @@ func (r *Reconciler) runsOf(ctx context.Context, s *v1alpha1.ChaosSchedule) ([]s
 		own = append(own, scheduled{workflow: &workflows.Items[i]})
 	}
 	own = slices.DeleteFunc(own, func(x scheduled) bool { return !metav1.IsControlledBy(x.object(), s) })
-	// Their names end in the time.
+	// The name of a run ends with its due time.
 	slices.SortFunc(own, func(a, b scheduled) int { return strings.Compare(a.object().GetName(), b.object().GetName()) })
 	return own, nil
 }
@@ -289,7 +289,7 @@ func (r *Reconciler) lengthOf(ctx context.Context, s *v1alpha1.ChaosSchedule) (s
 	lengths, canaries := map[string]time.Duration{}, map[string]time.Duration{}
 	for i := range w.Spec.Experiments {
 		x := &w.Spec.Experiments[i]
-		e, _, err := r.workflows.Experiment(ctx, w, x, "check") // the workflow says what is wrong with it
+		e, _, err := r.workflows.Experiment(ctx, w, x, "check") // the workflow reports an invalid experiment itself
 		if err != nil {
 			return 0, err
 		}
@@ -308,7 +308,7 @@ func (r *Reconciler) lengthOf(ctx context.Context, s *v1alpha1.ChaosSchedule) (s
 			if err != nil {
 				return 0, fmt.Errorf("step %q: %w", step.Name, err)
 			}
-			if step.Timeout == nil { // which is for both
+			if step.Timeout == nil { // a timeout already includes the wait
 				most += waits
 			}
 			longest = max(longest, most)

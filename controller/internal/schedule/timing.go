@@ -31,8 +31,8 @@ func dueTime(s *v1alpha1.ChaosSchedule, now time.Time) (due, next time.Time, err
 			return due, next, fmt.Errorf("startingDeadline: %w", err)
 		}
 	}
-	// Those before the deadline are past, those before the schedule was never due. Nor does
-	// anybody who changes or resumes a schedule expect what it says to begin at once.
+	// Skip times that have missed the starting deadline or precede the schedule's creation. Also skip
+	// times before a user changed or resumed the schedule, so that this starts no unexpected run.
 	since := now.Add(-late)
 	if c := meta.FindStatusCondition(s.Status.Conditions, v1alpha1.Scheduled); c != nil && c.ObservedGeneration != s.Generation {
 		since = now
@@ -55,8 +55,7 @@ func dueTime(s *v1alpha1.ChaosSchedule, now time.Time) (due, next time.Time, err
 // if there is none.
 func windowFor(all []v1alpha1.Window, now time.Time, length time.Duration) (latest, next time.Time, err error) {
 	for i := range all {
-		// The window of yesterday may reach into today, and that of a day in a week's time is the
-		// last one that can be the next.
+		// Yesterday's window can extend into today. The next window is at most one week away.
 		for day := -1; day <= 7; day++ {
 			from, to, err := all[i].On(now.AddDate(0, 0, day))
 			if err != nil {
@@ -83,7 +82,7 @@ func latestStart(s *v1alpha1.ChaosSchedule, now time.Time, length time.Duration)
 	for _, b := range s.Spec.Blackouts {
 		from := b.From.Time
 		if s.Spec.Workflow != nil {
-			from = from.Add(-length) // its last experiment begins late
+			from = from.Add(-length) // the workflow's last experiment must also start before the blackout
 		} else if e := s.Spec.Experiment; e != nil && e.Canary != nil {
 			from = from.Add(-faults.CanaryStartWithin)
 		}
@@ -125,7 +124,7 @@ func limitStartingDeadline(e *v1alpha1.ChaosExperimentSpec, now, until time.Time
 		return
 	}
 	e.StartingDeadline = nil
-	if left >= lifecycle.StartGrace { // the least that there can be
+	if left >= lifecycle.StartGrace { // the minimum startingDeadline
 		d := v1alpha1.DurationOf(left)
 		e.StartingDeadline = &d
 	}

@@ -75,10 +75,10 @@ func fromStatus(s *agentpb.StatusReply) *nodeTopology {
 		return nil
 	}
 	cpu, memory := committed(s)
-	knowsRoom := slices.ContainsFunc(nodes, func(n *agentpb.NumaNode) bool { return n.GetCores() > 0 }) // older agents say neither
+	knowsRoom := slices.ContainsFunc(nodes, func(n *agentpb.NumaNode) bool { return n.GetCores() > 0 }) // older agents report neither cores nor free capacity
 	t := &nodeTopology{
-		// Without these two the scheduler's filter passes every pod. They say what agents
-		// do, which put the container of an instance on one NUMA node.
+		// Without these two attributes, the scheduler's filter accepts every pod. They match the agents'
+		// behavior of placing an instance's container on one NUMA node.
 		Attributes: []topologyAttribute{{"topologyManagerPolicy", "single-numa-node"}, {"topologyManagerScope", "container"}},
 	}
 	for i, n := range nodes {
@@ -105,7 +105,7 @@ func fromStatus(s *agentpb.StatusReply) *nodeTopology {
 			zoneResource("cpu", millicores, cpu[i]+1000*int64(reserved.Size()), func(n int64) resource.Quantity { return *resource.NewMilliQuantity(n, resource.DecimalSI) }),
 			zoneResource("memory", n.GetTotalBytes(), memory[i], inBytes),
 		}
-		// A pod that asks for huge pages fits no zone where none lists them.
+		// A pod that requests huge pages fits only a zone that lists them.
 		for _, p := range n.GetHugePages() {
 			size := inBytes(p.GetPageBytes())
 			z.Resources = append(z.Resources, zoneResource(corev1.ResourceHugePagesPrefix+size.String(), p.GetTotalBytes(), p.GetTotalBytes()-p.GetFreeBytes(), inBytes))

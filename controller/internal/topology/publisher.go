@@ -139,7 +139,7 @@ func (pub *Publisher) Reconcile(ctx context.Context, _ types.NamespacedName) (ti
 	}
 	pub.countTopologies(states)
 	if len(failed) > 0 && ctx.Err() == nil {
-		// Not an error of the turn: that would be repeated at once, all its writes with it.
+		// Returning the error would repeat the reconciliation and all its writes immediately.
 		pub.errors.WithLabelValues("topology").Inc()
 		pub.log.Error("failed to write NodeResourceTopologies, will retry in a minute",
 			"component", "topology", "nodes", len(failed), "err", failed[0])
@@ -189,7 +189,7 @@ func (pub *Publisher) seen(o *unstructured.Unstructured, now time.Time) *knownTo
 	}
 	k.content = &nodeTopology{}
 	if runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, k.content) != nil {
-		k.content = &nodeTopology{} // it is written anew
+		k.content = &nodeTopology{} // forces a rewrite
 	}
 	return k
 }
@@ -199,7 +199,7 @@ func (pub *Publisher) dueTopologies(nodes []string) []topologyWrite {
 	now := pub.now()
 	var due []topologyWrite
 	for _, node := range nodes {
-		// An agent that is not ready has a status all the same.
+		// An unready agent still has a status.
 		s, _ := pub.agents.Status(node)
 		is, old := fromStatus(s.Reply), pub.known[node]
 		if is == nil || old != nil && !old.ours {

@@ -84,7 +84,7 @@ func newAuthenticator(config *rest.Config, now func() time.Time) (*authenticator
 	if err != nil {
 		return nil, fmt.Errorf("create client for token reviews: %w", err)
 	}
-	own = rest.CopyConfig(own) // the rate is counted for each client
+	own = rest.CopyConfig(own) // each client has its own rate limit
 	own.QPS, own.Burst = 50, 100
 	may, err := authorizationclient.NewForConfig(own)
 	if err != nil {
@@ -243,7 +243,7 @@ func (w *Server) login(out http.ResponseWriter, in *http.Request) {
 	}
 	if says != "" {
 		out.WriteHeader(http.StatusUnauthorized)
-		_ = page.Login(out, says) // who went away needs no answer
+		_ = page.Login(out, says) // fails only if the client has disconnected
 		return
 	}
 	http.SetCookie(out, &http.Cookie{Name: sessionCookie, Value: w.auth.startSession(token), Path: "/", HttpOnly: true, Secure: in.TLS != nil, SameSite: http.SameSiteStrictMode})

@@ -314,13 +314,13 @@ func (w *Server) instancePage(ctx context.Context, v *viewer, namespace, pod str
 	}
 	x := &all[i]
 	id := pod
-	s, _ := w.agents.Status(x.Node) // without an answer there is no past either, which says why
+	s, _ := w.agents.Status(x.Node) // the history request below reports an unreachable agent
 	for _, in := range s.Reply.GetInstances() {
 		if in.GetNamespace() == namespace && in.GetPod() == pod {
 			id = in.GetId()
 		}
 	}
-	// Steps are as long: within one the charts stay as they are.
+	// Round to a measurement step, so that the charts change only once per step.
 	now := w.now().Truncate(liveEveryStep)
 	m := w.inventory.History(ctx, x.Node, id, now.Add(-pagePast), now, inventory.Addresses(ctx, w.kube, policies[namespace]...)...)
 	var steps []report.Step
@@ -408,7 +408,7 @@ func (w *Server) experimentPage(ctx context.Context, v *viewer, namespace, name 
 // figuresNow returns a target's current measurements.
 func (w *Server) figuresNow(t *v1alpha1.ChaosTargetStatus) report.Figures {
 	f := report.Figures{}
-	s, _ := w.agents.Status(t.Node) // without an answer nothing is known
+	s, _ := w.agents.Status(t.Node) // an unreachable agent provides no measurements
 	for _, in := range s.Reply.GetInstances() {
 		if in.GetId() == t.Instance {
 			figures(f, in)

@@ -139,12 +139,12 @@ func (w *Server) send(out http.ResponseWriter, in *http.Request, data map[string
 		w.failed(out, err)
 		return
 	}
-	// Whoever may write ConfigMaps there can have put anything into it: it runs nothing here,
-	// loads nothing, and is not of this site.
+	// Any user who can write ConfigMaps in the namespace controls this content. The browser must run no
+	// scripts, load nothing, and treat it as another origin.
 	out.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'; base-uri 'none'; sandbox")
 	out.Header().Set("Content-Type", kind.content)
 	out.Header().Set("Content-Disposition", fmt.Sprintf("inline; filename=%q", in.PathValue("name")+"-report."+as))
-	_, _ = io.Copy(out, text) // who went away needs no answer
+	_, _ = io.Copy(out, text) // fails only if the client has disconnected
 }
 
 // beside serves the comparison of two runs.

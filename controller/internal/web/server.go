@@ -137,7 +137,7 @@ func (w *Server) write(out http.ResponseWriter, in *http.Request, v *viewer, m p
 		w.failed(out, err)
 		return
 	}
-	_ = page.Frame{User: v.name, Now: w.now(), Nodes: nodes}.Write(out, m) // who went away needs no answer; likewise below
+	_ = page.Frame{User: v.name, Now: w.now(), Nodes: nodes}.Write(out, m) // writes fail only if the client has disconnected
 }
 
 // enter returns the user of a request. If no page can be shown, it writes the reason and returns nil.
@@ -265,7 +265,7 @@ func (w *Server) live(out http.ResponseWriter, in *http.Request) {
 		}
 		h := fnv.New64a()
 		h.Write([]byte(b.String()))
-		_ = control.SetWriteDeadline(time.Now().Add(30 * time.Second)) // one that cannot be set is none
+		_ = control.SetWriteDeadline(time.Now().Add(30 * time.Second)) // continue without a deadline if that is unsupported
 		if is := h.Sum64(); is != was {
 			was = is
 			fmt.Fprintf(out, "data: %s\n\n", strings.ReplaceAll(b.String(), "\n", "\ndata: "))
@@ -279,7 +279,7 @@ func (w *Server) live(out http.ResponseWriter, in *http.Request) {
 		case <-time.After(max(every, min(liveMost, liveRest*time.Since(began)))):
 		}
 		if v, err = w.auth.authenticate(in); err != nil {
-			return // the token has expired, or was taken back
+			return // the token has expired or was revoked
 		}
 	}
 }

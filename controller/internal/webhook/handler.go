@@ -96,7 +96,7 @@ func (h *Handler) ServeHTTP(out http.ResponseWriter, in *http.Request) {
 	case h.busy <- struct{}{}:
 		defer func() { <-h.busy }()
 	default:
-		http.Error(out, "too many concurrent admission reviews", http.StatusServiceUnavailable) // it is taken unseen
+		http.Error(out, "too many concurrent admission reviews", http.StatusServiceUnavailable) // the API server then accepts the object without a review
 		return
 	}
 	Reviewer(h.Review).ServeHTTP(out, in)
@@ -117,7 +117,7 @@ func (decide Reviewer) ServeHTTP(out http.ResponseWriter, in *http.Request) {
 	review.Response = decide(ctx, review.Request)
 	review.Response.UID, review.Request = review.Request.UID, nil
 	out.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(out).Encode(&review) // an API server that went away takes the object
+	_ = json.NewEncoder(out).Encode(&review) // if the API server has stopped waiting, it accepts the object
 }
 
 // Review denies a request that is certain to be rejected, and allows any other, with a warning if it is in doubt.
@@ -132,7 +132,7 @@ func (h *Handler) Review(ctx context.Context, q *admissionv1.AdmissionRequest) *
 	}
 	no, err := judge(ctx, q)
 	if no != nil && ctx.Err() != nil {
-		no.Transient = true // it may be refused for want of time alone
+		no.Transient = true // the timeout may be the only cause of the rejection
 	}
 	result := "allowed"
 	switch {
@@ -209,7 +209,7 @@ func (h *Handler) experiment(ctx context.Context, q *admissionv1.AdmissionReques
 		no, err = h.validators.Experiments.CheckCanary(ctx, e)
 	}
 	if no != nil && (e.Spec.Suspend || no.Busy && e.Spec.StartingDeadline != nil) {
-		no.Transient = true // it is looked at when it may begin, or waits for the others
+		no.Transient = true // the experiment is checked again before it starts
 	}
 	return no, err
 }
@@ -227,7 +227,7 @@ func (h *Handler) schedule(ctx context.Context, q *admissionv1.AdmissionRequest,
 
 func (h *Handler) validateSchedule(ctx context.Context, q *admissionv1.AdmissionRequest, s *v1alpha1.ChaosSchedule) (*kube.Rejection, error) {
 	if s.Spec.Suspend {
-		return nil, nil // which can always be done
+		return nil, nil // suspending is always allowed
 	}
 	if no, err := h.validators.Schedules.Validate(ctx, s); no != nil || err != nil {
 		return no, err
@@ -283,7 +283,7 @@ func (h *Handler) validateWorkflow(ctx context.Context, q *admissionv1.Admission
 			return nil, err
 		}
 		if e == nil {
-			continue // why not is said below
+			continue // the validation below reports the cause
 		}
 		if no, err := h.authorize(ctx, q, &e.Spec); no != nil || err != nil {
 			return no, err
@@ -291,7 +291,7 @@ func (h *Handler) validateWorkflow(ctx context.Context, q *admissionv1.Admission
 	}
 	no, err := h.validators.Workflows.Validate(ctx, w)
 	if no != nil && w.Spec.Suspend {
-		no.Transient = true // it is looked at again when it may begin
+		no.Transient = true // the workflow is checked again before it starts
 	}
 	return no, err
 }
@@ -415,7 +415,7 @@ func (h *Handler) colocatedNamespaces(ctx context.Context, namespace, policy str
 			nodes[m.Pod.Spec.NodeName] = true
 		}
 	}
-	delete(nodes, "") // of pods that are on none yet
+	delete(nodes, "") // unscheduled pods have no node
 	for node := range nodes {
 		all, err := h.validators.Nodes.Declarations(ctx, node)
 		if err != nil {

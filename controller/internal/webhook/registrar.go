@@ -114,7 +114,7 @@ func (reg *Registrar) Reconcile(ctx context.Context, _ types.NamespacedName) (ti
 	}
 	var c admissionregistrationv1.ValidatingWebhookConfiguration
 	if err := reg.kube.Live.Get(ctx, types.NamespacedName{Name: reg.name}, &c); apierrors.IsNotFound(err) {
-		return kube.RouteInterval, nil // to delete it is how people have the API server ask no more
+		return kube.RouteInterval, nil // users disable the webhook by deleting its configuration
 	} else if err != nil {
 		return 0, fmt.Errorf("register the webhook: %w", err)
 	}

@@ -132,7 +132,7 @@ func (pl *Planner) template(ctx context.Context, w *v1alpha1.ChaosWorkflow, name
 		return nil, kube.Reject("InvalidTemplate", "ChaosTemplate %q: %s", name, t.Annotations[kube.InvalidAnnotation]), nil
 	}
 	is, st := fmt.Sprintf("%s/%d", t.UID, t.Generation), &w.Status
-	if was := st.Templates[name]; was != "" && was != is { // an older release has noted none
+	if was := st.Templates[name]; was != "" && was != is { // older releases recorded no version
 		return nil, kube.Reject("TemplateChanged", "ChaosTemplate %q changed after the workflow started: create a new workflow to use the new version", name), nil
 	}
 	if st.Templates == nil {
@@ -182,7 +182,7 @@ func (pl *Planner) stepExperiments(ctx context.Context, w *v1alpha1.ChaosWorkflo
 			}
 		}
 	}
-	limit, _ = faults.TurnOf(step, lengths) // a timeout that is none shows as well
+	limit, _ = faults.TurnOf(step, lengths) // an invalid timeout is reported when the step runs
 	return all, limit, nil
 }
 

@@ -183,7 +183,7 @@ func (r *Reconciler) admitStep(ctx context.Context, w *v1alpha1.ChaosWorkflow, s
 	if since == nil {
 		since = kube.MicroTime(r.now())
 		if c := meta.FindStatusCondition(w.Status.Conditions, v1alpha1.WorkflowComplete); c != nil && strings.HasPrefix(c.Message, waitingStep(step)) {
-			limit = 0 // older definitions in the cluster leave out since when it waits: it does not for ever
+			limit = 0 // older CRDs drop waitsSince, and the step must not wait forever
 		}
 	}
 	left := limit - r.now().Sub(since.Time)
@@ -299,7 +299,7 @@ func (r *Reconciler) checkOverdue(ctx context.Context, w *v1alpha1.ChaosWorkflow
 	if err != nil {
 		return nil, err
 	}
-	if at := kube.TimeOf(w.Status.WaitsSince); at.After(over) { // a controller was there since
+	if at := kube.TimeOf(w.Status.WaitsSince); at.After(over) { // a controller was running at that time
 		over = at
 	}
 	if late := r.term.Overdue(over); late > faults.LateStart {
@@ -317,7 +317,7 @@ func (r *Reconciler) stepEnd(ctx context.Context, w *v1alpha1.ChaosWorkflow, ste
 		if x.State == v1alpha1.StepRunning {
 			lengths := map[string]time.Duration{}
 			for i, name := range s.Run {
-				var e v1alpha1.ChaosExperiment // one that was never created takes no time
+				var e v1alpha1.ChaosExperiment // an experiment that was never created has no duration
 				if err := r.kube.Get(ctx, types.NamespacedName{Namespace: w.Namespace, Name: x.Experiments[i].Name}, &e); client.IgnoreNotFound(err) != nil {
 					return by, fmt.Errorf("read experiment %q: %w", x.Experiments[i].Name, err)
 				}
@@ -325,7 +325,7 @@ func (r *Reconciler) stepEnd(ctx context.Context, w *v1alpha1.ChaosWorkflow, ste
 			}
 			length, err := lifecycle.StepDuration(s, lengths)
 			if err != nil {
-				return r.now(), nil // the step itself says what is wrong with it
+				return r.now(), nil // the step reports the error when it runs
 			}
 			at = x.StartedAt.Add(length)
 		}

@@ -125,7 +125,7 @@ func (sr *stepRunner) runExperiments(ctx context.Context, w *v1alpha1.ChaosWorkf
 	left := limit - sr.now().Sub(x.StartedAt.Time)
 	var bad, unwell []string
 	live := 0
-	again := time.Duration(0) // their events give this key its next turn
+	again := time.Duration(0) // events of the experiments trigger the next reconciliation
 	if step.Timeout != nil {
 		again = max(0, left)
 	}
@@ -173,10 +173,10 @@ func (sr *stepRunner) syncExperiment(ctx context.Context, w *v1alpha1.ChaosWorkf
 		return nil
 	}
 	var e v1alpha1.ChaosExperiment
-	// Not from the cache: it may not have what was created a moment ago.
+	// Read from the API server, because the cache may lack a newly created experiment.
 	err := sr.kube.Live.Get(ctx, types.NamespacedName{Namespace: w.Namespace, Name: c.Name}, &e)
 	gone, by := apierrors.IsNotFound(err), metav1.GetControllerOf(&e)
-	ofWorkflow := by != nil && by.Kind == "ChaosWorkflow" // which nobody else can say of it, see deploy/base/guard.yaml
+	ofWorkflow := by != nil && by.Kind == "ChaosWorkflow" // only the controller can set this owner; see deploy/base/guard.yaml
 	switch {
 	case err != nil && !gone:
 		return fmt.Errorf("read experiment %q: %w", c.Name, err)
@@ -203,7 +203,7 @@ func (sr *stepRunner) syncExperiment(ctx context.Context, w *v1alpha1.ChaosWorkf
 		c.Phase = v1alpha1.ExperimentPending
 		return nil
 	case !ofWorkflow || by.UID != w.UID:
-		// A workflow that was made again waits for what is left of the one before.
+		// A recreated workflow waits until its predecessor's experiments are deleted.
 		if e.DeletionTimestamp != nil || ofWorkflow && by.Name == w.Name {
 			return nil
 		}
