@@ -1,4 +1,6 @@
-// Package guard forwards to package soak, which contains the implementation. New code should import that package.
+// Package guard forwards to package soak.
+//
+// Deprecated: Use github.com/mooring-dev/mooring/agent/soak instead.
 package guard
 
 import (
