@@ -1,9 +1,13 @@
 package sqltext
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/cmd/compat"
 )
 
 // TestCompatKeys holds keys that release 4051edf6 computed. Dashboards and alerts refer to them as digest IDs.
@@ -40,4 +44,20 @@ func TestCompatKeys(t *testing.T) {
 	} {
 		require.Equal(t, c.key, key(c.d, c.text), "%q", c.text)
 	}
+}
+
+// Release 391cc97f changed how these kinds of statement are normalized, and recorded their keys.
+func TestCompatKeysOfDriverStatements(t *testing.T) {
+	var facts []string
+	for name, k := range map[string]uint64{
+		"savepoint":       key(knownPG, "SAVEPOINT sa_savepoint_1"),
+		"cursor":          key(knownPG, `DECLARE "c_1" CURSOR FOR SELECT a FROM t`),
+		"list with casts": key(knownPG, "SELECT a FROM t WHERE b IN ($1::INTEGER, $2::INTEGER)"),
+		"long":            key(knownPG, "SELECT "+strings.Repeat("t.a, ", 400)+"b FROM t WHERE c = 1"),
+		"escaped quote":   key(knownMySQL, `SELECT a FROM t WHERE b = 'it\'s' AND c = 1`),
+		"non-ASCII name":  key(knownMySQL, "SELECT `名称` FROM `订单` WHERE a = 1"),
+	} {
+		facts = append(facts, fmt.Sprintf("%s = %016x", name, k))
+	}
+	compat.Check(t, "keys", facts)
 }
