@@ -1,0 +1,36 @@
+package agent
+
+import (
+	"testing"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/cmd/compat"
+)
+
+// Results are compared as JSON, which is also how the agent stores them.
+func TestEveryFieldOfAPolicyIsReceived(t *testing.T) {
+	p := compat.Filled[agentpb.Policy]()
+	p.Instances[0].Statements.Audit = []string{"ddl"}
+	compat.UsesEveryField(t, p, func(p *agentpb.Policy) any {
+		d, _ := declarationOf(p.Instances[0], "") // a field that is only validated must not count as used
+		return []any{p.Digest, d, thresholdsOf(p.Lines)}
+	}, nil)
+}
+
+// The controller learns of a change of an ignored field only with the next periodic status.
+func TestEveryFieldChangesTheOutline(t *testing.T) {
+	compat.UsesEveryField(t, compat.Filled[state.Snapshot](), func(s *state.Snapshot) any { return outline(s) }, compat.Ignored{
+		"": "Time NodeName Version Missing UnknownListeners Epoch CertificateExpires Resizes Collectors Nodes Machine Pool " +
+			"Probe Records DigestTable Gap",
+		"Faults": "Kind Instance Params Started Deadline Ended LeaseUntil",
+		"Instances": "Operations Statements Active Usage UsageBefore PeerTraffic Advice OwnCPUs Moving LastMove Disk " +
+			"DiskNodes RuntimeSpec",
+		"Instances.Instance": "Name Namespace Pod Container Source MainPID MainStarted PIDs Ports DataDir DataDevice NetNS " +
+			"HostNetwork HostLink",
+		"Instances.Instance.Cgroup": "Version Path Paths",
+		"Instances.Placement":       "Policy",
+		"Instances.Resources": "CPUBurstMillicores CPUUsage CPUThrottled MemoryUsageBytes MemoryInUseBytes OOMKills " +
+			"PodOOMKills NodeBytes",
+	})
+}

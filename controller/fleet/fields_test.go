@@ -1,0 +1,29 @@
+package fleet
+
+import (
+	"testing"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/cmd/compat"
+)
+
+// A change of an ignored field triggers no reconciliation. Ignore a field if it changes constantly, if it changes only
+// together with another one, or if the controller polls it or does not read it.
+func TestEveryFieldChangesTheFingerprint(t *testing.T) {
+	r := compat.Filled[agentpb.StatusReply]()
+	r.Faults[0].Instance = r.Instances[0].Id
+	compat.UsesEveryField(t, r, func(r *agentpb.StatusReply) any {
+		node, faults := fingerprint(r)
+		return []uint64{node, faults}
+	}, compat.Ignored{
+		"":       "ProtocolVersion Time NodeName UnknownListeners Collectors Nodes Probe Journal Epoch Pool",
+		"Faults": "Kind Params Started LeaseUntil",
+		"Instances": "Name Namespace Pod Engine Source Cgroup CgroupVersion MainPid Processes Ports DataDir DataDevice " +
+			"HostNetwork LocalShare Operations ContainerId Traffic Transactions Open Errors Digests TlsText Load Moving " +
+			"Disk DiskNodes LastMove Resizing OwnCpus RuntimeSpec",
+		"Instances.Resources": "CpuUsage CpuThrottled CpuBurstMillicores MemoryUsageBytes MemoryInUseBytes OomKills Cpus " +
+			"MemoryNodes NodeBytes",
+		"Instances.Active":        "ReadOnly Lag LagBytes HeartbeatAge Replicating MultiPrimary",
+		"Instances.Active.Probes": "Ended Took Failures",
+	})
+}

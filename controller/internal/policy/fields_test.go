@@ -1,0 +1,41 @@
+package policy
+
+import (
+	"testing"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/cmd/compat"
+	"github.com/mooring-dev/mooring/controller/internal/fixture"
+	"github.com/mooring-dev/mooring/controller/internal/inventory"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+// The ignored fields are those that only the controller reads.
+func TestEveryFieldOfAPolicyIsSent(t *testing.T) {
+	spec := compat.Filled[v1alpha1.DatabasePolicySpec]()
+	spec.Access, spec.NUMA, spec.Cores = v1alpha1.AccessBursty, v1alpha1.NUMAPack, v1alpha1.CoresOwn
+	spec.Statements.Text = v1alpha1.TextOff
+	spec.Probe.Write.Mode, spec.Probe.TLS = v1alpha1.ProbeWriteReplicated, v1alpha1.ProbeTLSVerifyCA
+	primary, replica := fixture.Pod(0), fixture.Pod(1)
+	primary.Labels = map[string]string{spec.Role.Label: spec.Role.PrimaryValues[0], spec.ClusterLabel: "orders"}
+	replica.Labels = map[string]string{spec.Role.Label: spec.Role.ReplicaValues[0]}
+	compat.UsesEveryField(t, spec, func(spec *v1alpha1.DatabasePolicySpec) any {
+		p := &v1alpha1.DatabasePolicy{Spec: *spec}
+		return []any{declared(p, primary), declared(p, replica)}
+	}, compat.Ignored{"": "Selector Grade Chaos Resize"})
+}
+
+// The ignored fields are those that only the controller reads.
+func TestEveryFieldOfAPoolIsSent(t *testing.T) {
+	spec := compat.Filled[v1alpha1.NodePoolSpec]()
+	spec.Rebalance = v1alpha1.RebalanceQuietHours
+	compat.UsesEveryField(t, spec, func(spec *v1alpha1.NodePoolSpec) any {
+		return inventory.PoolThresholds(&v1alpha1.NodePool{Spec: *spec})
+	}, compat.Ignored{"": "NodeSelector ForbidAboveRed Admits"})
+}
+
+// The controller does not send a policy to an agent that already reports its digest.
+func TestEveryFieldChangesTheDigest(t *testing.T) {
+	compat.UsesEveryField(t, compat.Filled[agentpb.Policy](), func(p *agentpb.Policy) any { return digest(p) },
+		compat.Ignored{"": "Digest"})
+}
