@@ -130,7 +130,7 @@ func (pk *podKiller) candidates(ctx context.Context, t *run) ([]inventory.Member
 	}), nil
 }
 
-// awaitReplacement ends a target's fault once its pod is replaced or the wait is over.
+// awaitReplacement ends a target's fault once its pod is replaced or the wait has timed out.
 func (t *run) awaitReplacement(x *v1alpha1.ChaosTargetStatus, heirs []inventory.Member) {
 	switch i := inventory.Replacement(x, heirs); {
 	case i >= 0:

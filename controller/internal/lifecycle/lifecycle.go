@@ -98,7 +98,7 @@ func NodeFault(f *v1alpha1.Fault) bool { return f.NodeIsolate != nil || TakesNod
 // TakesNodeDown reports whether a fault takes down the node, including its agent.
 func TakesNodeDown(f *v1alpha1.Fault) bool { return f.NodeRestart != nil || f.NodePowerOff != nil }
 
-// Resumable reports whether a fault that ended for this reason is started again for the remaining time. A fault
+// Resumable reports whether a fault that ended for this reason is resumed for the remaining time. A fault
 // that takes the node down always ends with its agent and is not resumed. Neither is one without a record, because
 // the next fault would take its residue for the original state.
 func Resumable(e *v1alpha1.ChaosExperiment, reason string) bool {
