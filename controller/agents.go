@@ -43,8 +43,8 @@ func (r *reconcilers) findAgents(ctx context.Context) error {
 // newer reports whether to prefer pod a to pod b. During an upgrade, a node can briefly have two agent
 // pods.
 func newer(a, b *corev1.Pod) bool {
-	if going := a.DeletionTimestamp != nil; going != (b.DeletionTimestamp != nil) {
-		return !going
+	if deleting := a.DeletionTimestamp != nil; deleting != (b.DeletionTimestamp != nil) {
+		return !deleting
 	}
 	return b.CreationTimestamp.Before(&a.CreationTimestamp)
 }

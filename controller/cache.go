@@ -33,10 +33,10 @@ func newScheme() *runtime.Scheme {
 // too much memory in a large cluster.
 func cacheOptions() cache.Options {
 	// The controller never modifies a cached pod, so the cache need not copy pods.
-	asTheyAre := true
+	noCopy := true
 	return cache.Options{
 		DefaultTransform: cache.TransformStripManagedFields(),
-		ByObject:         map[client.Object]cache.ByObject{&corev1.Pod{}: {Transform: strip, UnsafeDisableDeepCopy: &asTheyAre}},
+		ByObject:         map[client.Object]cache.ByObject{&corev1.Pod{}: {Transform: strip, UnsafeDisableDeepCopy: &noCopy}},
 	}
 }
 

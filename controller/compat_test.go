@@ -165,7 +165,7 @@ func TestCompatObjectsOfARealCluster(t *testing.T) {
 func compatObject(t *testing.T, stored []byte) runtime.Object {
 	var untyped unstructured.Unstructured
 	require.NoError(t, untyped.UnmarshalJSON(stored))
-	require.NoError(t, readable(&untyped), "the controller would replace this object's status")
+	require.NoError(t, checkDecodable(&untyped), "the controller would replace this object's status")
 	o, _, err := serializer.NewCodecFactory(newScheme(), serializer.EnableStrict).UniversalDeserializer().Decode(stored, nil, nil)
 	require.NoError(t, err)
 	compat.Whole(t, stored, o)

@@ -34,9 +34,9 @@ const (
 	// workers is the number of concurrent reconciliations per queue. One that waits for a slow agent
 	// must not delay the lease renewals of other faults.
 	workers = 16
-	// firstRetry and lastRetry bound the backoff after a failed reconciliation.
-	firstRetry = 20 * time.Millisecond
-	lastRetry  = 30 * time.Second
+	// minBackoff and maxBackoff bound the backoff after a failed reconciliation.
+	minBackoff = 20 * time.Millisecond
+	maxBackoff = 30 * time.Second
 	// eventSource names the controller in events.
 	eventSource = "mooring-controller"
 )
@@ -93,7 +93,7 @@ type Controller struct {
 	log      *slog.Logger
 	registry *prometheus.Registry
 	fleet    *fleet.Fleet
-	lanes    lanes
+	queues   workQueues
 	r        *reconcilers
 	source   *source
 	// waits describes what the controller is waiting for. It is empty when the controller is ready.
@@ -128,7 +128,7 @@ func New(o Options) (*Controller, error) {
 	o.Config.QPS, o.Config.Burst = 50, 100
 	c := &Controller{opts: o, log: o.Log, registry: prometheus.NewRegistry(), unreadable: make(chan struct{}, 1)}
 	c.wait("the API server")
-	c.lanes = newLanes()
+	c.queues = newWorkQueues()
 	c.fleet = fleet.New(fleet.Options{
 		TLSDir: o.TLSDir, ServerName: o.AgentName, Log: o.Log,
 		OnChange: func(node string) { c.source.agent(node) }, OnFaults: func(node string) { c.source.faults(node) },
@@ -156,8 +156,8 @@ func New(o Options) (*Controller, error) {
 		return nil, fmt.Errorf("extender: %w", err)
 	}
 	c.r = newReconcilers(d)
-	c.source = &source{r: c.r, add: c.lanes}
-	c.registry.MustRegister(newGauges(c.cached, c.lanes.Len, c.fleet.Count, c.fleet.Without, c.fleet.CertificateExpires))
+	c.source = &source{r: c.r, add: c.queues}
+	c.registry.MustRegister(newGauges(c.cached, c.queues.Len, c.fleet.Count, c.fleet.Without, c.fleet.CertificateExpires))
 	return c, nil
 }
 
@@ -190,7 +190,7 @@ func (c *Controller) cached() client.Reader {
 func (c *Controller) Run(ctx context.Context, l net.Listener) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	defer c.lanes.shutDown()
+	defer c.queues.shutDown()
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() {
@@ -236,19 +236,19 @@ func (c *Controller) Run(ctx context.Context, l net.Listener) error {
 		})
 	}
 	if !c.awaitKinds(ctx) {
-		return ended(ctx)
+		return exitError(ctx)
 	}
 	server := c.awaitVersion(ctx)
 	if server == nil {
-		return ended(ctx)
+		return exitError(ctx)
 	}
 	cl, err := c.newCluster(ctx, server)
 	if err != nil {
 		return err
 	}
-	wg.Go(func() { c.mendAll(ctx) })
+	wg.Go(func() { c.repairLoop(ctx) })
 	if !c.subscribe(ctx, cl) {
-		return ended(ctx)
+		return exitError(ctx)
 	}
 	wg.Go(func() {
 		if err := cl.Start(ctx); err != nil {
@@ -256,14 +256,14 @@ func (c *Controller) Run(ctx context.Context, l net.Listener) error {
 		}
 	})
 	if !c.awaitCache(ctx, cl) {
-		return ended(ctx)
+		return exitError(ctx)
 	}
 	c.wait("")
 	c.log.Info("controller ready", "component", "controller", "identity", c.opts.Identity, "namespace", c.opts.Namespace)
 	if err := c.elect(ctx); err != nil {
 		return err
 	}
-	return ended(ctx)
+	return exitError(ctx)
 }
 
 // currentLeader returns the last known leader, and whether that is this controller.
@@ -274,8 +274,8 @@ func (c *Controller) currentLeader() (name string, self bool) {
 	return name, c.source.leading.Load()
 }
 
-// ended returns the error that ended ctx, or nil after an ordinary cancellation.
-func ended(ctx context.Context) error {
+// exitError returns the error that ended ctx, or nil after an ordinary cancellation.
+func exitError(ctx context.Context) error {
 	if err := context.Cause(ctx); !errors.Is(err, context.Canceled) {
 		return err
 	}
@@ -290,7 +290,7 @@ func (c *Controller) newCluster(ctx context.Context, server *version.Version) (c
 	}
 	cl, err := cluster.New(config, func(o *cluster.Options) {
 		o.Scheme, o.Cache = newScheme(), cacheOptions()
-		o.Cache.DefaultWatchErrorHandler = c.unread
+		o.Cache.DefaultWatchErrorHandler = c.onWatchError
 		if before119 {
 			o.Cache.NewInformer = newListingInformer
 		}
@@ -334,7 +334,7 @@ func (c *Controller) subscribe(ctx context.Context, cl cluster.Cluster) bool {
 func (c *Controller) awaitCache(ctx context.Context, cl cluster.Cluster) bool {
 	c.wait("the initial cache sync with the API server")
 	for ctx.Err() == nil {
-		some, cancel := context.WithTimeout(ctx, sayEvery)
+		some, cancel := context.WithTimeout(ctx, waitLogInterval)
 		synced := cl.GetCache().WaitForCacheSync(some)
 		cancel()
 		if synced {
@@ -367,16 +367,16 @@ func (c *Controller) lead(ctx context.Context, epoch uint64) {
 	}
 	var wg sync.WaitGroup
 	for range workers {
-		for _, q := range c.lanes.all() {
+		for _, q := range c.queues.all() {
 			wg.Go(func() { c.work(ctx, q) })
 		}
 	}
-	if err := c.source.everything(ctx); err != nil {
+	if err := c.source.enqueueAll(ctx); err != nil {
 		c.log.Error("failed to list resources", "component", "controller", "err", err)
 	}
 	<-ctx.Done()
 	c.source.leading.Store(false)
-	c.lanes.wake()
+	c.queues.wake()
 	wg.Wait()
 	c.r.term.ObserveLeader(time.Now())
 	c.fleet.SetEpoch(0)
@@ -394,7 +394,7 @@ func (c *Controller) work(ctx context.Context, q queue) {
 			return
 		}
 		if ctx.Err() == nil && k.kind != "" {
-			c.turn(ctx, q, k)
+			c.process(ctx, q, k)
 		} else {
 			q.Forget(k)
 		}
@@ -402,17 +402,17 @@ func (c *Controller) work(ctx context.Context, q queue) {
 	}
 }
 
-// turn reconciles one key and requeues it if necessary.
-func (c *Controller) turn(ctx context.Context, q queue, k key) {
-	begun := time.Now()
+// process reconciles one key and requeues it if necessary.
+func (c *Controller) process(ctx context.Context, q queue, k key) {
+	startedAt := time.Now()
 	after, err := c.r.attempt(ctx, k)
 	if apierrors.IsConflict(err) {
 		// The object has changed since it was read. This does not count as an error.
-		c.r.metrics.turn(k.kind, time.Since(begun), nil)
+		c.r.metrics.observe(k.kind, time.Since(startedAt), nil)
 		q.AddRateLimited(k)
 		return
 	}
-	c.r.metrics.turn(k.kind, time.Since(begun), err)
+	c.r.metrics.observe(k.kind, time.Since(startedAt), err)
 	if err != nil {
 		if ctx.Err() == nil {
 			c.log.Error("reconcile failed, will retry", "component", "controller", "kind", string(k.kind), "name", k.object().String(), "err", err)

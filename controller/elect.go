@@ -23,8 +23,8 @@ const (
 	leaseDuration = 7 * time.Second
 	renewDeadline = 5 * time.Second
 	retryPeriod   = 500 * time.Millisecond
-	// lookAtLease is how often the leader checks whether the Lease was recreated.
-	lookAtLease = 2 * time.Second
+	// leaseCheckInterval is how often the leader checks whether the Lease was recreated.
+	leaseCheckInterval = 2 * time.Second
 )
 
 // elect takes part in leader elections until ctx ends. The process does not exit when it loses the
@@ -105,7 +105,7 @@ func (c *Controller) term(ctx context.Context, lock resourcelock.Interface, leas
 				defer cancel()
 				defer context.AfterFunc(ctx, cancel)()
 				for both.Err() == nil {
-					c.leadOn(both, leases)
+					c.leadForEpoch(both, leases)
 				}
 			},
 			OnStoppedLeading: func() {},
@@ -123,10 +123,10 @@ func (c *Controller) term(ctx context.Context, lock resourcelock.Interface, leas
 	return nil
 }
 
-// leadOn leads until the Lease's epoch changes. If a user deletes the Lease, the leader recreates it
+// leadForEpoch leads until the Lease's epoch changes. If a user deletes the Lease, the leader recreates it
 // with a higher epoch and stays the leader. This regains control of agents that have seen a higher epoch
 // than the current one, for example after a restore of etcd.
-func (c *Controller) leadOn(ctx context.Context, leases coordinationv1.LeasesGetter) {
+func (c *Controller) leadForEpoch(ctx context.Context, leases coordinationv1.LeasesGetter) {
 	epoch, ok := c.readEpoch(ctx, leases)
 	if !ok {
 		return
@@ -138,10 +138,10 @@ func (c *Controller) leadOn(ctx context.Context, leases coordinationv1.LeasesGet
 		for same.Err() == nil {
 			select {
 			case <-same.Done():
-			case <-time.After(lookAtLease):
+			case <-time.After(leaseCheckInterval):
 			}
 			// The elector handles an unreachable API server.
-			if now, err := c.lookAtEpoch(same, leases); err == nil && now != epoch {
+			if now, err := c.currentEpoch(same, leases); err == nil && now != epoch {
 				return
 			}
 		}
@@ -149,8 +149,8 @@ func (c *Controller) leadOn(ctx context.Context, leases coordinationv1.LeasesGet
 	c.lead(same, epoch)
 }
 
-// lookAtEpoch returns the epoch of the Lease, or 0 if this controller does not hold it.
-func (c *Controller) lookAtEpoch(ctx context.Context, leases coordinationv1.LeasesGetter) (uint64, error) {
+// currentEpoch returns the epoch of the Lease, or 0 if this controller does not hold it.
+func (c *Controller) currentEpoch(ctx context.Context, leases coordinationv1.LeasesGetter) (uint64, error) {
 	l, err := leases.Leases(c.opts.Namespace).Get(ctx, leaseName, metav1.GetOptions{})
 	if err != nil || l.Spec.HolderIdentity == nil || *l.Spec.HolderIdentity != c.opts.Identity {
 		return 0, err
@@ -166,7 +166,7 @@ func (c *Controller) lookAtEpoch(ctx context.Context, leases coordinationv1.Leas
 // false if the Lease is lost first.
 func (c *Controller) readEpoch(ctx context.Context, leases coordinationv1.LeasesGetter) (uint64, bool) {
 	for ctx.Err() == nil {
-		epoch, err := c.lookAtEpoch(ctx, leases)
+		epoch, err := c.currentEpoch(ctx, leases)
 		if epoch != 0 {
 			return epoch, true
 		}

@@ -57,7 +57,7 @@ func newCandidate(t *testing.T, name string, leases *fake.Clientset) *candidate 
 			_ = c.term(ctx, lock, leases.CoordinationV1())
 		}
 	}()
-	out.stop = func() { cancel(); <-done; c.lanes.shutDown() }
+	out.stop = func() { cancel(); <-done; c.queues.shutDown() }
 	return out
 }
 
@@ -111,7 +111,7 @@ func TestALeaseThatWasDeletedGivesALaterEpoch(t *testing.T) {
 		time.Sleep(time.Minute)
 		require.Equal(t, first, a.leadsUnder())
 		require.NoError(t, leases.CoordinationV1().Leases("mooring-system").Delete(t.Context(), leaseName, metav1.DeleteOptions{}))
-		time.Sleep(lookAtLease + 2*time.Second)
+		time.Sleep(leaseCheckInterval + 2*time.Second)
 		require.Greater(t, a.leadsUnder(), first)
 		a.stop()
 	})

@@ -19,14 +19,14 @@ import (
 	"github.com/mooring-dev/mooring/controller/internal/webhook"
 )
 
-// mostClients limits the connections to each of the metrics, webhook and extender ports, which every pod
-// can reach. mostScrapes limits concurrent scrapes.
-const mostClients, mostScrapes = 64, 8
+// maxClients limits the connections to each of the metrics, webhook and extender ports, which every pod
+// can reach. maxScrapes limits concurrent scrapes.
+const maxClients, maxScrapes = 64, 8
 
 // serveHTTP serves /metrics, /healthz and /readyz until ctx ends. Liveness does not depend on the API
 // server, because restarting the controller would not end an outage.
 func (c *Controller) serveHTTP(ctx context.Context, l net.Listener) error {
-	return serveOn(ctx, crowd.New(l, mostClients), c.handler())
+	return serveOn(ctx, crowd.New(l, maxClients), c.handler())
 }
 
 // serveOn answers short requests on l until ctx ends.
@@ -43,7 +43,7 @@ func (c *Controller) handler() http.Handler {
 	process := prometheus.NewRegistry()
 	process.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(prometheus.Gatherers{c.registry, process}, promhttp.HandlerOpts{MaxRequestsInFlight: mostScrapes}))
+	mux.Handle("GET /metrics", promhttp.HandlerFor(prometheus.Gatherers{c.registry, process}, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes}))
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
 		if waits := c.Waits(); waits != "" {
@@ -103,7 +103,7 @@ func ListenExtender(address, dir string) (net.Listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listen for the scheduler: %w", err)
 	}
-	return tls.NewListener(crowd.New(l, mostClients), &tls.Config{
+	return tls.NewListener(crowd.New(l, maxClients), &tls.Config{
 		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return extenderTLS(dir) },
 	}), nil
 }
@@ -118,11 +118,11 @@ func extenderTLS(dir string) (*tls.Config, error) {
 
 // serveWebhook serves the admission webhook on l until ctx ends.
 func (r *reconcilers) serveWebhook(ctx context.Context, l net.Listener) error {
-	return serveOn(ctx, tls.NewListener(crowd.New(l, mostClients), r.registrar.TLSConfig()), r.registrar.Protect(r.admission))
+	return serveOn(ctx, tls.NewListener(crowd.New(l, maxClients), r.registrar.TLSConfig()), r.registrar.Protect(r.admission))
 }
 
 // serveAdmission serves the webhook of package admission on l until ctx ends.
 func (r *reconcilers) serveAdmission(ctx context.Context, l net.Listener) error {
-	l = tls.NewListener(crowd.New(l, mostClients), r.enforcerRegistrar.TLSConfig())
+	l = tls.NewListener(crowd.New(l, maxClients), r.enforcerRegistrar.TLSConfig())
 	return serveOn(ctx, l, r.enforcerRegistrar.Protect(webhook.Reviewer(r.enforcer.Review)))
 }

@@ -9,22 +9,22 @@ import (
 // queue contains the keys that wait to be reconciled.
 type queue = workqueue.TypedRateLimitingInterface[key]
 
-// lanes separates work by urgency. Faults have their own queue, so that a lease renewal or an abort does
+// workQueues separates work by urgency. Faults have their own queue, so that a lease renewal or an abort does
 // not wait behind updates from a thousand nodes. The kill switch also has its own, so that it does not
 // wait for agents that are slow to start faults.
-type lanes struct{ halt, faults, rest queue }
+type workQueues struct{ halt, faults, rest queue }
 
-func newLanes() lanes {
+func newWorkQueues() workQueues {
 	make := func() queue {
-		return workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[key](firstRetry, lastRetry))
+		return workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[key](minBackoff, maxBackoff))
 	}
-	return lanes{halt: make(), faults: make(), rest: make()}
+	return workQueues{halt: make(), faults: make(), rest: make()}
 }
 
-func (l lanes) all() []queue { return []queue{l.halt, l.faults, l.rest} }
+func (l workQueues) all() []queue { return []queue{l.halt, l.faults, l.rest} }
 
 // Add adds a key to the queue for its kind.
-func (l lanes) Add(k key) {
+func (l workQueues) Add(k key) {
 	switch k.kind {
 	case kindConfig:
 		l.halt.Add(k)
@@ -36,10 +36,10 @@ func (l lanes) Add(k key) {
 }
 
 // Len returns the number of waiting keys.
-func (l lanes) Len() int { return l.halt.Len() + l.faults.Len() + l.rest.Len() }
+func (l workQueues) Len() int { return l.halt.Len() + l.faults.Len() + l.rest.Len() }
 
 // wake unblocks every worker with a key that has no kind, so that the worker checks its context.
-func (l lanes) wake() {
+func (l workQueues) wake() {
 	for i := range workers {
 		for _, q := range l.all() {
 			q.Add(key{name: fmt.Sprint(i)})
@@ -47,7 +47,7 @@ func (l lanes) wake() {
 	}
 }
 
-func (l lanes) shutDown() {
+func (l workQueues) shutDown() {
 	for _, q := range l.all() {
 		q.ShutDown()
 	}

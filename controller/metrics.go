@@ -43,8 +43,8 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	return m
 }
 
-// turn records one reconciliation.
-func (m *metrics) turn(k kind, took time.Duration, err error) {
+// observe records one reconciliation.
+func (m *metrics) observe(k kind, took time.Duration, err error) {
 	m.reconciles.WithLabelValues(string(k)).Inc()
 	m.duration.WithLabelValues(string(k)).Observe(took.Seconds())
 	if err != nil {

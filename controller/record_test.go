@@ -100,7 +100,7 @@ func TestAnExperimentThatIsDeletedByForceLeavesNoFault(t *testing.T) {
 
 func TestAHundredThousandEventsAreAFewTurns(t *testing.T) {
 	w := newWorld(t)
-	queues := newLanes()
+	queues := newWorkQueues()
 	defer queues.shutDown()
 	s := &source{r: w.r, add: queues}
 	s.leading.Store(true)

@@ -284,7 +284,7 @@ func TestWhenAScheduleCreatesNothing(t *testing.T) {
 		s, own, after := w.drill()
 		require.Empty(t, own)
 		require.Nil(t, s.Status.LastTime)
-		require.LessOrEqual(t, after, lastRetry, "and it is tried again")
+		require.LessOrEqual(t, after, maxBackoff, "and it is tried again")
 		requireCondition(t, s.Status.Conditions, v1alpha1.Scheduled, metav1.ConditionFalse, reasonNotCreated, "no more experiments")
 	})
 }

@@ -261,9 +261,9 @@ func (s *source) experiments(ctx context.Context, node string) {
 	}
 }
 
-// resizes enqueues the resizes that target a pod or wait to start in its namespace. If the last argument
+// resizes enqueues the resizes that target a pod or wait to start in its namespace. If includeRecreated
 // is true, it includes finished resizes whose target was replaced by this pod.
-func (s *source) resizes(ctx context.Context, pod *corev1.Pod, anew bool) {
+func (s *source) resizes(ctx context.Context, pod *corev1.Pod, includeRecreated bool) {
 	var list v1alpha1.InstanceResizeList
 	if s.r.kube.List(ctx, &list, client.InNamespace(pod.Namespace), kube.NoCopy) != nil {
 		return
@@ -273,7 +273,7 @@ func (s *source) resizes(ctx context.Context, pod *corev1.Pod, anew bool) {
 		at := slices.IndexFunc(z.Status.Targets, func(t v1alpha1.ResizeTargetStatus) bool { return t.Pod == pod.Name })
 		due := at >= 0 || len(z.Status.Targets) == 0
 		if lifecycle.ResizeFinished(z.Status.Phase) {
-			due = anew && at >= 0 && z.Status.Targets[at].UID != string(pod.UID)
+			due = includeRecreated && at >= 0 && z.Status.Targets[at].UID != string(pod.UID)
 		}
 		if due {
 			s.add.Add(keyOf(kindResize, z))
@@ -281,8 +281,8 @@ func (s *source) resizes(ctx context.Context, pod *corev1.Pod, anew bool) {
 	}
 }
 
-// everything enqueues all objects at the start of a leadership term.
-func (s *source) everything(ctx context.Context) error {
+// enqueueAll enqueues all objects at the start of a leadership term.
+func (s *source) enqueueAll(ctx context.Context) error {
 	s.add.Add(key{kind: kindAgents})
 	s.add.Add(key{kind: kindConfig, name: v1alpha1.ConfigName})
 	s.pools()

@@ -371,7 +371,7 @@ func TestWithoutTheFlagNothingIsPublished(t *testing.T) {
 			w.fresh(publishing)
 		}
 		var q keys
-		require.NoError(t, (&source{r: w.r, add: &q}).everything(t.Context()))
+		require.NoError(t, (&source{r: w.r, add: &q}).enqueueAll(t.Context()))
 		require.Equal(t, on, slices.Contains(q, key{kind: kindTopology}))
 	}
 }

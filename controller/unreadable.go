@@ -24,16 +24,16 @@ import (
 // accepts some times and quantities that Go cannot decode. Validation rules keep them out of a spec. A
 // status can contain one only after a manual edit, and this file replaces such a status.
 
-// lookThroughAgain is the minimum time between two scans for undecodable objects.
-const lookThroughAgain = 10 * time.Second
+// rescanInterval is the minimum time between two scans for undecodable objects.
+const rescanInterval = 10 * time.Second
 
-// unread handles a watch error. It triggers a scan unless the error came from the API server or the
+// onWatchError handles a watch error. It triggers a scan unless the error came from the API server or the
 // network.
-func (c *Controller) unread(ctx context.Context, r *toolscache.Reflector, err error) {
+func (c *Controller) onWatchError(ctx context.Context, r *toolscache.Reflector, err error) {
 	toolscache.DefaultWatchErrorHandler(ctx, r, err)
 	var answer apierrors.APIStatus
-	var away *url.Error
-	if errors.As(err, &answer) || errors.As(err, &away) {
+	var networkErr *url.Error
+	if errors.As(err, &answer) || errors.As(err, &networkErr) {
 		return
 	}
 	select {
@@ -42,30 +42,30 @@ func (c *Controller) unread(ctx context.Context, r *toolscache.Reflector, err er
 	}
 }
 
-// mendAll repairs undecodable objects whenever a list fails to decode, until ctx ends.
-func (c *Controller) mendAll(ctx context.Context) {
+// repairLoop repairs undecodable objects whenever a list fails to decode, until ctx ends.
+func (c *Controller) repairLoop(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-c.unreadable:
 		}
-		if err := c.r.lookThrough(ctx); err != nil && ctx.Err() == nil {
+		if err := c.r.repairAll(ctx); err != nil && ctx.Err() == nil {
 			c.log.Error("some objects cannot be decoded, which blocks all objects of their kind", "component", "controller", "err", err)
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(lookThroughAgain):
+		case <-time.After(rescanInterval):
 		}
 	}
 }
 
-// lookThrough scans Mooring's custom resources and repairs the undecodable ones.
-func (r *reconcilers) lookThrough(ctx context.Context) error {
+// repairAll scans Mooring's custom resources and repairs the undecodable ones.
+func (r *reconcilers) repairAll(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	var errs []error
-	for _, kind := range needed() {
+	for _, kind := range requiredKinds() {
 		all := &unstructured.UnstructuredList{}
 		all.SetGroupVersionKind(v1alpha1.GroupVersion().WithKind(kind + "List"))
 		if err := r.kube.Live.List(ctx, all); err != nil {
@@ -73,27 +73,27 @@ func (r *reconcilers) lookThrough(ctx context.Context) error {
 			continue
 		}
 		for i := range all.Items {
-			errs = append(errs, r.mend(ctx, &all.Items[i]))
+			errs = append(errs, r.repairStatus(ctx, &all.Items[i]))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// mend replaces an object's status if it cannot be decoded.
-func (r *reconcilers) mend(ctx context.Context, o *unstructured.Unstructured) error {
-	wrong := readable(o)
-	if wrong == nil {
+// repairStatus replaces an object's status if it cannot be decoded.
+func (r *reconcilers) repairStatus(ctx context.Context, o *unstructured.Unstructured) error {
+	decodeErr := checkDecodable(o)
+	if decodeErr == nil {
 		return nil
 	}
 	name := fmt.Sprintf("%s %s/%s", o.GetKind(), o.GetNamespace(), o.GetName())
 	bare := o.DeepCopy()
 	delete(bare.Object, "status")
-	if err := readable(bare); err != nil {
+	if err := checkDecodable(bare); err != nil {
 		return fmt.Errorf("%s must be corrected or deleted: %w", name, err)
 	}
 	patch, err := json.Marshal([]map[string]any{
 		{"op": "test", "path": "/metadata/resourceVersion", "value": o.GetResourceVersion()},
-		{"op": "replace", "path": "/status", "value": r.instead(o, wrong)},
+		{"op": "replace", "path": "/status", "value": r.replacementStatus(o, decodeErr)},
 	})
 	if err == nil {
 		err = r.kube.Status().Patch(ctx, bare, client.RawPatch(types.JSONPatchType, patch))
@@ -101,12 +101,12 @@ func (r *reconcilers) mend(ctx context.Context, o *unstructured.Unstructured) er
 	if err != nil {
 		return fmt.Errorf("replace the status of %s: %w", name, err)
 	}
-	r.log.Warn("replaced a status that could not be decoded", "component", "controller", "of", name, "err", wrong)
+	r.log.Warn("replaced a status that could not be decoded", "component", "controller", "of", name, "err", decodeErr)
 	return nil
 }
 
-// readable returns an error if an object cannot be decoded.
-func readable(o *unstructured.Unstructured) error {
+// checkDecodable returns an error if an object cannot be decoded.
+func checkDecodable(o *unstructured.Unstructured) error {
 	typed, err := newScheme().New(o.GroupVersionKind())
 	if err != nil {
 		return err
@@ -118,21 +118,21 @@ func readable(o *unstructured.Unstructured) error {
 	return json.Unmarshal(text, typed)
 }
 
-// instead returns the replacement for an undecodable status. An experiment, workflow or resize fails,
+// replacementStatus returns the replacement for an undecodable status. An experiment, workflow or resize fails,
 // because its progress is unknown. Other kinds get an empty status, which their reconciler rebuilds.
-func (r *reconcilers) instead(o *unstructured.Unstructured, wrong error) map[string]any {
-	over := func(phase any, kind string) map[string]any {
-		c := kube.Condition(kind, metav1.ConditionFalse, o.GetGeneration(), lifecycle.ReasonForged, kube.Clip("the status was not written by a Mooring controller and cannot be decoded: "+wrong.Error()))
+func (r *reconcilers) replacementStatus(o *unstructured.Unstructured, decodeErr error) map[string]any {
+	failed := func(phase any, kind string) map[string]any {
+		c := kube.Condition(kind, metav1.ConditionFalse, o.GetGeneration(), lifecycle.ReasonForged, kube.Clip("the status was not written by a Mooring controller and cannot be decoded: "+decodeErr.Error()))
 		c.LastTransitionTime = metav1.NewTime(r.now())
 		return map[string]any{"phase": phase, "conditions": []metav1.Condition{c}}
 	}
 	switch o.GetKind() {
 	case "ChaosExperiment":
-		return over(v1alpha1.ExperimentFailed, v1alpha1.TargetsResolved)
+		return failed(v1alpha1.ExperimentFailed, v1alpha1.TargetsResolved)
 	case "ChaosWorkflow":
-		return over(v1alpha1.WorkflowFailed, v1alpha1.WorkflowComplete)
+		return failed(v1alpha1.WorkflowFailed, v1alpha1.WorkflowComplete)
 	case "InstanceResize":
-		return over(v1alpha1.ResizeFailed, v1alpha1.ResizeComplete)
+		return failed(v1alpha1.ResizeFailed, v1alpha1.ResizeComplete)
 	}
 	return map[string]any{}
 }

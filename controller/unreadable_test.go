@@ -67,7 +67,7 @@ func TestAStatusThatCannotBeReadIsReplaced(t *testing.T) {
 	spoilt := rawObject("ChaosExperiment", "spoilt", "2026-03-01T12:00:00.000000Z")
 	spoilt.Object["spec"] = map[string]any{"duration": "soon"}
 	w.r.kube.Live = raw{w.kube, []unstructured.Unstructured{rawObject("ChaosExperiment", "sound", "2026-03-01T12:00:00.000000Z"), rawObject("ChaosExperiment", "lag", byHand), spoilt}}
-	require.ErrorContains(t, w.r.lookThrough(t.Context()), "ChaosExperiment db/spoilt must be corrected or deleted")
+	require.ErrorContains(t, w.r.repairAll(t.Context()), "ChaosExperiment db/spoilt must be corrected or deleted")
 	require.Len(t, mended, 1)
 	require.Equal(t, v1alpha1.ExperimentFailed, mended["lag"].Phase)
 	requireCondition(t, mended["lag"].Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, lifecycle.ReasonForged, "cannot be decoded", byHand)

@@ -15,14 +15,14 @@ import (
 )
 
 const (
-	// tryEvery is the retry interval of a startup step.
-	tryEvery = 2 * time.Second
-	// sayEvery is how often the controller logs that it is still waiting.
-	sayEvery = 30 * time.Second
+	// startupRetryInterval is the retry interval of a startup step.
+	startupRetryInterval = 2 * time.Second
+	// waitLogInterval is how often the controller logs that it is still waiting.
+	waitLogInterval = 30 * time.Second
 )
 
-// needed returns the kinds whose CRDs must be installed.
-func needed() []string {
+// requiredKinds returns the kinds whose CRDs must be installed.
+func requiredKinds() []string {
 	return []string{"DatabasePolicy", "InstanceResize", "ChaosExperiment", "ChaosSchedule", "ChaosWorkflow", "MooringConfig", "NodePool"}
 }
 
@@ -56,7 +56,7 @@ func missingKinds(list *metav1.APIResourceList) []string {
 		}
 	}
 	var missing []string
-	for _, k := range needed() {
+	for _, k := range requiredKinds() {
 		if !served[k] {
 			missing = append(missing, k)
 		}
@@ -67,7 +67,7 @@ func missingKinds(list *metav1.APIResourceList) []string {
 // retry calls do until it succeeds, and returns false if ctx ends first. It shows the error at /readyz,
 // and logs it immediately and then periodically.
 func (c *Controller) retry(ctx context.Context, step string, do func() error) bool {
-	var said time.Time
+	var logged time.Time
 	for ctx.Err() == nil {
 		err := do()
 		if err == nil {
@@ -77,13 +77,13 @@ func (c *Controller) retry(ctx context.Context, step string, do func() error) bo
 			return false
 		}
 		c.wait(fmt.Sprintf("%s: %s", step, err))
-		if time.Since(said) >= sayEvery {
-			said = time.Now()
+		if time.Since(logged) >= waitLogInterval {
+			logged = time.Now()
 			c.log.Warn("waiting", "component", "controller", "step", step, "err", err)
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(tryEvery):
+		case <-time.After(startupRetryInterval):
 		}
 	}
 	return false

@@ -113,7 +113,7 @@ func TestWhatIsMissingIsWaitedForAndNamed(t *testing.T) {
 func flood(t *testing.T, address string) {
 	t.Helper()
 	var first, last net.Conn
-	for range 2 * mostClients {
+	for range 2 * maxClients {
 		c, err := new(net.Dialer).DialContext(t.Context(), "tcp", address)
 		require.NoError(t, err)
 		t.Cleanup(func() { c.Close() })

@@ -12,9 +12,9 @@ import (
 	"strings"
 )
 
-// maxWhere limits the length of the archive's URL. It leaves space for file names in an S3 key, which
+// maxLocationBytes limits the length of the archive's URL. It leaves space for file names in an S3 key, which
 // has at most 1,024 bytes.
-const maxWhere = 670
+const maxLocationBytes = 670
 
 // Archive is a directory or a bucket. It is safe for concurrent use.
 type Archive struct {
@@ -40,8 +40,8 @@ func Open(where string) (*Archive, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n := len(a.at.String()); n > maxWhere {
-		return nil, fmt.Errorf("the archive location is %d bytes long, but the maximum is %d", n, maxWhere)
+	if n := len(a.at.String()); n > maxLocationBytes {
+		return nil, fmt.Errorf("the archive location is %d bytes long, but the maximum is %d", n, maxLocationBytes)
 	}
 	return a, nil
 }

@@ -56,7 +56,7 @@ func TestADirectoryThatHangsHoldsNobody(t *testing.T) {
 	a, err := Open(t.TempDir())
 	require.NoError(t, err)
 	hang := make(chan struct{})
-	a.put = patient(func(string, []byte) error {
+	a.put = cancelable(func(string, []byte) error {
 		<-hang
 		return nil
 	})
@@ -118,11 +118,11 @@ func TestAnImageWithoutAuthoritiesKnowsThePublicOnes(t *testing.T) {
 	server := httptest.NewTLSServer(nil)
 	defer server.Close()
 	own.AddCert(server.Certificate())
-	got, err := authorities(own)
+	got, err := rootCAs(own)
 	require.NoError(t, err)
 	require.True(t, got.Equal(own))
 
-	got, err = authorities(none)
+	got, err = rootCAs(none)
 	require.NoError(t, err)
 	for r := range bundle.Roots() {
 		c, err := x509.ParseCertificate(r.Certificate)

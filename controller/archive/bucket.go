@@ -54,7 +54,7 @@ func openBucket(where string) (*Archive, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read the system's CA certificates: %w", err)
 		}
-		if transport.TLSClientConfig.RootCAs, err = authorities(system); err != nil {
+		if transport.TLSClientConfig.RootCAs, err = rootCAs(system); err != nil {
 			return nil, err
 		}
 	}
@@ -70,9 +70,9 @@ func openBucket(where string) (*Archive, error) {
 	}}, nil
 }
 
-// authorities returns the system's CA certificates. If there are none, as in the controller's image, it
+// rootCAs returns the system's CA certificates. If there are none, as in the controller's image, it
 // returns the embedded Mozilla bundle.
-func authorities(system *x509.CertPool) (*x509.CertPool, error) {
+func rootCAs(system *x509.CertPool) (*x509.CertPool, error) {
 	if !system.Equal(x509.NewCertPool()) {
 		return system, nil
 	}

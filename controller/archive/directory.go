@@ -18,14 +18,14 @@ func openDirectory(dir string) (*Archive, error) {
 	if !info.IsDir() {
 		return nil, fmt.Errorf("%s is not a directory", dir)
 	}
-	return &Archive{at: &url.URL{Scheme: "file", Path: dir}, put: patient(func(name string, data []byte) error {
+	return &Archive{at: &url.URL{Scheme: "file", Path: dir}, put: cancelable(func(name string, data []byte) error {
 		return write(dir, name, data)
 	})}, nil
 }
 
-// patient wraps write so that the caller stops waiting when its context ends. A hung network volume can
+// cancelable wraps write so that the caller stops waiting when its context ends. A hung network volume can
 // block a write indefinitely, so only one write runs at a time.
-func patient(write func(name string, data []byte) error) func(context.Context, string, []byte) error {
+func cancelable(write func(name string, data []byte) error) func(context.Context, string, []byte) error {
 	busy := make(chan struct{}, 1)
 	return func(ctx context.Context, name string, data []byte) error {
 		select {

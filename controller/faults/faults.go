@@ -129,17 +129,17 @@ func Peers(f *v1alpha1.Fault) string {
 	case t.OtherSites != "":
 		return "with other sites"
 	case t.PeerPods != nil:
-		return "with pods " + metav1.FormatLabelSelector(t.PeerPods) + elsewhere(t)
+		return "with pods " + metav1.FormatLabelSelector(t.PeerPods) + namespaceSuffix(t)
 	case t.PeerService != "":
-		return "with service " + t.PeerService + elsewhere(t)
+		return "with service " + t.PeerService + namespaceSuffix(t)
 	case t.PeerRole != "":
 		return "with each " + string(t.PeerRole)
 	}
 	return ""
 }
 
-// elsewhere describes the peers' namespace if the fault specifies one.
-func elsewhere(t *v1alpha1.NetworkTraffic) string {
+// namespaceSuffix describes the peers' namespace if the fault specifies one.
+func namespaceSuffix(t *v1alpha1.NetworkTraffic) string {
 	if t.PeerNamespace == "" {
 		return ""
 	}

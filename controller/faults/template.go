@@ -53,7 +53,7 @@ func setFields(f *v1alpha1.Fault, set map[string]v1alpha1.FaultValue) error {
 				return fmt.Errorf("the fault has no field %q", name)
 			}
 			var changed v1alpha1.Fault
-			for _, value := range readings(string(set[name])) {
+			for _, value := range interpretations(string(set[name])) {
 				fields[name] = value
 				changed = v1alpha1.Fault{}
 				if err = convert.FromUnstructuredWithValidation(whole, &changed, true); err == nil {
@@ -69,8 +69,8 @@ func setFields(f *v1alpha1.Fault, set map[string]v1alpha1.FaultValue) error {
 	return nil
 }
 
-// readings returns the possible interpretations of a text: as a string, a number or a Boolean.
-func readings(text string) []any {
+// interpretations returns the possible interpretations of a text: as a string, a number or a Boolean.
+func interpretations(text string) []any {
 	all := []any{text}
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 		all = append(all, n)

@@ -15,37 +15,37 @@ import (
 )
 
 const (
-	// inStep is how far ahead a correct clock may appear to be.
-	inStep = 2 * time.Second
-	// late is how far behind a correct clock may appear to be. It is larger because a status can be
+	// aheadTolerance is how far ahead a correct clock may appear to be.
+	aheadTolerance = 2 * time.Second
+	// behindTolerance is how far behind a correct clock may appear to be. It is larger because a status can be
 	// delayed by several seconds under load.
-	late = 10 * time.Second
+	behindTolerance = 10 * time.Second
 )
 
-// ahead returns how far an agent's clock is ahead of the controller's, or 0 if they agree. It keeps the
+// clockOffset returns how far an agent's clock is ahead of the controller's, or 0 if they agree. It keeps the
 // previous offset while that is plausible, so that converted timestamps stay stable.
-func ahead(s *agentpb.StatusReply, came time.Time, was time.Duration) time.Duration {
+func clockOffset(s *agentpb.StatusReply, received time.Time, was time.Duration) time.Duration {
 	if s.GetTime() == nil {
 		return 0
 	}
-	is := s.GetTime().AsTime().Sub(came)
+	is := s.GetTime().AsTime().Sub(received)
 	for _, known := range []time.Duration{0, was} {
-		if is <= known+inStep && is >= known-late {
+		if is <= known+aheadTolerance && is >= known-behindTolerance {
 			return known
 		}
 	}
 	return is
 }
 
-// translate is a gRPC interceptor that converts timestamps to and from the agent's clock.
-func (p *peer) translate(ctx context.Context, method string, r, reply any, conn *grpc.ClientConn, ask grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+// convertTimes is a gRPC interceptor that converts timestamps to and from the agent's clock.
+func (p *peer) convertTimes(ctx context.Context, method string, r, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 	s, _ := p.status()
 	request, answer := r.(proto.Message), reply.(proto.Message)
 	if s.Ahead != 0 {
 		request = proto.Clone(request)
 		shift(request, s.Ahead)
 	}
-	err := ask(ctx, method, request, answer, conn, opts...)
+	err := invoke(ctx, method, request, answer, conn, opts...)
 	shift(answer, -s.Ahead)
 	return err
 }

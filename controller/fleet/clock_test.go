@@ -21,7 +21,7 @@ func TestClockOffsetIgnoresDeliveryDelay(t *testing.T) {
 		"corrected":                   {0, time.Hour, 0},
 	} {
 		status := &agentpb.StatusReply{Time: timestamppb.New(received.Add(tt.offset))}
-		require.Equal(t, tt.want, ahead(status, received, tt.previous), name)
+		require.Equal(t, tt.want, clockOffset(status, received, tt.previous), name)
 	}
 }
 
@@ -68,7 +68,7 @@ func TestAgentsWithWrongClocksAreUnderstood(t *testing.T) {
 				for range 2 { // it was set, and it has connected
 					require.Equal(t, "n1", <-changes)
 				}
-				agent.set(func(*agentpb.StatusReply) { *agent.ahead -= (late - inStep) / 2 }) // mid-tolerance
+				agent.set(func(*agentpb.StatusReply) { *agent.ahead -= (behindTolerance - aheadTolerance) / 2 }) // mid-tolerance
 				agent.set(func(r *agentpb.StatusReply) { r.Faults = append(r.Faults, &agentpb.Fault{Uid: "g"}) })
 				require.Equal(t, "n1", <-changes)
 				require.Empty(t, changes)

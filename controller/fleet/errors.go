@@ -48,33 +48,33 @@ type Error struct {
 }
 
 func (e *Error) Error() string {
-	says := fmt.Sprintf("the agent on node %q ", e.Node)
+	message := fmt.Sprintf("the agent on node %q ", e.Node)
 	switch e.Reason {
 	case Missing:
-		says = fmt.Sprintf("no agent runs on node %q", e.Node)
+		message = fmt.Sprintf("no agent runs on node %q", e.Node)
 	case NotReady:
-		says += "is not ready"
+		message += "is not ready"
 	case Connecting:
-		says += "is not connected yet"
+		message += "is not connected yet"
 	case Unreachable:
-		says += "cannot be reached"
+		message += "cannot be reached"
 	case Certificate:
-		says += "and the controller do not trust each other's certificates"
+		message += "and the controller do not trust each other's certificates"
 	case TooOld:
-		says += "is too old for this controller"
+		message += "is too old for this controller"
 	case Stale:
-		says += "is connected but does not respond"
+		message += "is connected but does not respond"
 	case WrongNode:
-		says += "reports a different node name"
+		message += "reports a different node name"
 	case Replaced:
-		says += "has reconnected since its last status"
+		message += "has reconnected since its last status"
 	case NotLeading:
-		says = "this controller is not the leader"
+		message = "this controller is not the leader"
 	}
 	if e.Err != nil {
-		says += ": " + Text(e.Err)
+		message += ": " + Text(e.Err)
 	}
-	return says
+	return message
 }
 
 func (e *Error) Unwrap() error { return e.Err }

@@ -12,14 +12,14 @@ import (
 // which change constantly; TestEveryFieldChangesTheFingerprint lists the omitted fields. Faults have a
 // separate hash, because each hit changes it and fewer reconcilers depend on it.
 func fingerprint(r *agentpb.StatusReply) (node, faults uint64) {
-	h, broken := sum{fnv.New64a()}, sum{fnv.New64a()}
-	under := map[string]bool{}
+	h, faultHash := sum{fnv.New64a()}, sum{fnv.New64a()}
+	faulted := map[string]bool{}
 	for _, f := range r.GetFaults() {
-		broken.text(f.GetUid(), f.GetPhase(), f.GetReason(), f.GetError())
-		broken.text(f.GetResidue()...)
-		broken.number(truth(f.GetVerified()), int64(f.GetHits()), f.GetDeadline().GetSeconds(), f.GetEnded().GetSeconds())
+		faultHash.text(f.GetUid(), f.GetPhase(), f.GetReason(), f.GetError())
+		faultHash.text(f.GetResidue()...)
+		faultHash.number(boolToInt(f.GetVerified()), int64(f.GetHits()), f.GetDeadline().GetSeconds(), f.GetEnded().GetSeconds())
 		if f.GetPhase() != "ended" {
-			under[f.GetInstance()] = true
+			faulted[f.GetInstance()] = true
 		}
 	}
 	h.text(r.GetPolicyDigest(), r.GetLimitsWriter(), r.GetVersion())
@@ -34,11 +34,11 @@ func fingerprint(r *agentpb.StatusReply) (node, faults uint64) {
 		}
 		up := int64(-1)
 		if a := in.GetActive(); a != nil && a.Up != nil {
-			up = truth(a.GetUp())
+			up = boolToInt(a.GetUp())
 		}
 		h.number(node, up, in.GetResources().GetCpuMillicores(), in.GetResources().GetMemoryLimitBytes())
 		// When a fault ends and its instance is still unhealthy, the liveness check must run.
-		h.number(truth((up == 0 || in.GetError() != "" || in.GetShared() != "") && under[in.GetId()]))
+		h.number(boolToInt((up == 0 || in.GetError() != "" || in.GetShared() != "") && faulted[in.GetId()]))
 	}
 	for _, c := range r.GetCapabilities() {
 		h.text(c.GetName(), c.GetDetail())
@@ -47,10 +47,10 @@ func fingerprint(r *agentpb.StatusReply) (node, faults uint64) {
 		}
 	}
 	h.text(r.GetUnresolved()...)
-	return h.Sum64(), broken.Sum64()
+	return h.Sum64(), faultHash.Sum64()
 }
 
-func truth(b bool) int64 {
+func boolToInt(b bool) int64 {
 	if b {
 		return 1
 	}

@@ -19,16 +19,16 @@ const (
 	watchInterval = 5 * time.Second
 	// staleAfter is the age at which a status expires.
 	staleAfter = 3 * watchInterval
-	// firstPause and lastPause bound the reconnection backoff.
-	firstPause = 500 * time.Millisecond
-	lastPause  = 15 * time.Second
-	// spread is the average time between connection attempts when many agents are added together.
-	spread = 3 * time.Millisecond
+	// minBackoff and maxBackoff bound the reconnection backoff.
+	minBackoff = 500 * time.Millisecond
+	maxBackoff = 15 * time.Second
+	// connectSpacing is the average time between connection attempts when many agents are added together.
+	connectSpacing = 3 * time.Millisecond
 	// headStart is the longest extra delay of other connections in favor of priority nodes.
 	headStart = time.Second
-	// restartTakes is how long an agent may be disconnected before the metrics count it. During an
+	// restartGrace is how long an agent may be disconnected before the metrics count it. During an
 	// upgrade of a large cluster, some agent is always restarting.
-	restartTakes = 5 * time.Minute
+	restartGrace = 5 * time.Minute
 	// minVersion is the first protocol with epochs, leases and policies.
 	minVersion = 2
 )
@@ -74,16 +74,16 @@ type Fleet struct {
 	endpoints map[string]Endpoint
 	peers     map[string]*peer
 	first     map[string]bool
-	// heard is the time of each node's latest status. Entries expire after a few minutes.
-	heard map[string]time.Time
+	// lastSeen is the time of each node's latest status. Entries expire after a few minutes.
+	lastSeen map[string]time.Time
 }
 
 // New returns an empty Fleet. It opens no connections until SetEpoch is called.
 func New(o Options) *Fleet {
 	f := &Fleet{
 		files:    newFiles(o.TLSDir, o.ServerName, o.Log),
-		onChange: o.OnChange, onFaults: o.OnFaults, log: o.Log, stale: staleAfter, pause: firstPause,
-		endpoints: map[string]Endpoint{}, peers: map[string]*peer{}, heard: map[string]time.Time{},
+		onChange: o.OnChange, onFaults: o.OnFaults, log: o.Log, stale: staleAfter, pause: minBackoff,
+		endpoints: map[string]Endpoint{}, peers: map[string]*peer{}, lastSeen: map[string]time.Time{},
 	}
 	if f.onChange == nil {
 		f.onChange = func(string) {}
@@ -130,7 +130,7 @@ func (f *Fleet) Set(all []Endpoint) {
 		}
 	}
 	f.endpoints = want
-	maps.DeleteFunc(f.heard, func(_ string, at time.Time) bool { return time.Since(at) > restartTakes })
+	maps.DeleteFunc(f.lastSeen, func(_ string, at time.Time) bool { return time.Since(at) > restartGrace })
 	f.startMissing()
 	f.mu.Unlock()
 	for _, p := range gone {
@@ -165,9 +165,9 @@ func (f *Fleet) startDelay(node string, missing int) time.Duration {
 	if f.first[node] {
 		return 0
 	}
-	wait := time.Duration(rand.Int64N(int64(missing)*int64(spread) + 1))
+	wait := time.Duration(rand.Int64N(int64(missing)*int64(connectSpacing) + 1))
 	if len(f.first) > 0 {
-		wait += min(headStart, time.Duration(missing)*spread)
+		wait += min(headStart, time.Duration(missing)*connectSpacing)
 	}
 	return wait
 }
@@ -256,7 +256,7 @@ func (f *Fleet) Apply(ctx context.Context, node string, session uint64, r *agent
 	if err != nil {
 		return nil, err
 	}
-	c, err := p.caller(session)
+	c, err := p.clientFor(session)
 	if err != nil {
 		return nil, err
 	}
@@ -276,7 +276,7 @@ func (f *Fleet) History(ctx context.Context, node string, r *agentpb.HistoryRequ
 	if err != nil {
 		return nil, err
 	}
-	c, err := p.caller(0)
+	c, err := p.clientFor(0)
 	if err != nil {
 		return nil, err
 	}
@@ -289,7 +289,7 @@ func (f *Fleet) Reach(ctx context.Context, node string, r *agentpb.ReachRequest)
 	if err != nil {
 		return nil, err
 	}
-	c, err := p.caller(0)
+	c, err := p.clientFor(0)
 	if err != nil {
 		return nil, err
 	}
@@ -305,17 +305,17 @@ func (f *Fleet) CertificateExpires() time.Time {
 	return config.Certificates[0].Leaf.NotAfter
 }
 
-// hears records that a node's agent has sent a status.
-func (f *Fleet) hears(node string, at time.Time) {
+// markSeen records that a node's agent has sent a status.
+func (f *Fleet) markSeen(node string, at time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.heard[node] = at
+	f.lastSeen[node] = at
 }
 
-// restarts reports whether a disconnected agent was connected recently. The caller holds mu.
-func (f *Fleet) restarts(node string) bool {
-	at, ok := f.heard[node]
-	return ok && time.Since(at) < restartTakes
+// mayBeRestarting reports whether a disconnected agent was connected recently. The caller holds mu.
+func (f *Fleet) mayBeRestarting(node string) bool {
+	at, ok := f.lastSeen[node]
+	return ok && time.Since(at) < restartGrace
 }
 
 // Count returns the number of agents by state, which is "connected" or a Reason. It omits agents that
@@ -327,7 +327,7 @@ func (f *Fleet) Count() map[string]int {
 	for node, p := range f.peers {
 		if _, err := p.status(); err == nil {
 			counts["connected"]++
-		} else if !f.restarts(node) {
+		} else if !f.mayBeRestarting(node) {
 			counts[string(reasonOf(err, nil))]++
 		}
 	}
@@ -344,7 +344,7 @@ func (f *Fleet) Without(nodes map[string]bool) int {
 	defer f.mu.Unlock()
 	n := 0
 	for node := range nodes {
-		if f.peers[node] == nil && !f.restarts(node) {
+		if f.peers[node] == nil && !f.mayBeRestarting(node) {
 			n++
 		}
 	}

@@ -202,8 +202,8 @@ func TestARequestHasAnEndWhoeverMakesIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		soon, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		for want, ctx := range map[time.Duration]context.Context{answerWithin: t.Context(), time.Second: soon} {
-			require.NoError(t, bounded(ctx, "", nil, nil, nil, func(ctx context.Context, _ string, _, _ any, _ *grpc.ClientConn, _ ...grpc.CallOption) error {
+		for want, ctx := range map[time.Duration]context.Context{requestTimeout: t.Context(), time.Second: soon} {
+			require.NoError(t, withDefaultTimeout(ctx, "", nil, nil, nil, func(ctx context.Context, _ string, _, _ any, _ *grpc.ClientConn, _ ...grpc.CallOption) error {
 				end, ok := ctx.Deadline()
 				require.True(t, ok)
 				require.Equal(t, want, time.Until(end))
@@ -250,8 +250,8 @@ func TestWhoIsToBeFirstWaitsForNobody(t *testing.T) {
 		require.GreaterOrEqual(t, delay, headStart)
 		longest = max(longest, delay)
 	}
-	require.Greater(t, longest, agents*spread/2, "the other connections are staggered")
-	require.LessOrEqual(t, longest, headStart+agents*spread)
+	require.Greater(t, longest, agents*connectSpacing/2, "the other connections are staggered")
+	require.LessOrEqual(t, longest, headStart+agents*connectSpacing)
 }
 
 func TestCertificatesAreRotatedWithoutARestart(t *testing.T) {
@@ -286,7 +286,7 @@ func TestAnAgentThatRestartsIsNotCountedAsAway(t *testing.T) {
 	f, _ := newFleet(t, dir)
 	f.Set([]Endpoint{{Node: "n1", Address: agent.address, Ready: true}})
 	becomes(t, f, "")
-	long := func() { f.hears("n1", time.Now().Add(-restartTakes)) }
+	long := func() { f.markSeen("n1", time.Now().Add(-restartGrace)) }
 
 	f.Set([]Endpoint{{Node: "n1", Address: "127.0.0.1:1", Ready: true}})
 	becomes(t, f, Unreachable)
@@ -294,7 +294,7 @@ func TestAnAgentThatRestartsIsNotCountedAsAway(t *testing.T) {
 	long()
 	require.Equal(t, map[string]int{string(Unreachable): 1}, f.Count())
 
-	f.hears("n1", time.Now())
+	f.markSeen("n1", time.Now())
 	f.Set(nil)
 	require.Zero(t, f.Without(map[string]bool{"n1": true}), "its pod is being made anew")
 	long()

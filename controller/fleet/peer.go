@@ -21,8 +21,8 @@ const (
 	// buffer is the size of a connection's read and write buffer. gRPC's own
 	// default would cost 64 KiB for each agent.
 	buffer = 4 << 10
-	// answerWithin is the timeout of a request whose context has no deadline.
-	answerWithin = time.Minute
+	// requestTimeout is the timeout of a request whose context has no deadline.
+	requestTimeout = time.Minute
 	// maxReply is larger than any node's brief status.
 	maxReply = 16 << 20
 )
@@ -40,10 +40,10 @@ type peer struct {
 
 	mu sync.Mutex
 	// client is nil until the session's first status has confirmed the agent's identity.
-	client        agentpb.AgentClient
-	last          Status
-	print, faults uint64
-	fail          *Error
+	client               agentpb.AgentClient
+	last                 Status
+	nodeHash, faultsHash uint64
+	fail                 *Error
 }
 
 // status returns the last status of the session, or why there is none.
@@ -59,8 +59,8 @@ func (p *peer) status() (Status, error) {
 	return Status{}, &Error{Node: p.node, Reason: Connecting}
 }
 
-// caller returns the agent's client. If session is not 0, it must be the current session.
-func (p *peer) caller(session uint64) (agentpb.AgentClient, error) {
+// clientFor returns the agent's client. If session is not 0, it must be the current session.
+func (p *peer) clientFor(session uint64) (agentpb.AgentClient, error) {
 	if _, err := p.status(); err != nil {
 		return nil, err
 	}
@@ -77,18 +77,18 @@ func (p *peer) run(ctx context.Context, wait time.Duration) {
 	defer close(p.done)
 	pause := p.fleet.pause
 	for sleep(ctx, wait) {
-		begun := time.Now()
+		startedAt := time.Now()
 		h := &handshaker{files: p.fleet.files}
 		err := p.session(ctx, h)
 		if ctx.Err() != nil {
 			break
 		}
 		p.failed(err, h.failure())
-		if time.Since(begun) > lastPause {
+		if time.Since(startedAt) > maxBackoff {
 			pause = p.fleet.pause
 		}
 		wait = pause/2 + time.Duration(rand.Int64N(int64(pause)))
-		pause = min(2*pause, lastPause)
+		pause = min(2*pause, maxBackoff)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -115,7 +115,7 @@ func (p *peer) session(ctx context.Context, h *handshaker) error {
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxReply)),
 		grpc.WithDisableServiceConfig(),
 		grpc.WithNoProxy(),
-		grpc.WithChainUnaryInterceptor(bounded, p.translate),
+		grpc.WithChainUnaryInterceptor(withDefaultTimeout, p.convertTimes),
 	)
 	if err != nil {
 		return fmt.Errorf("connect: %w", err)
@@ -140,18 +140,18 @@ func (p *peer) session(ctx context.Context, h *handshaker) error {
 			return err
 		}
 		silent.Reset(p.fleet.stale)
-		p.heard(client, id, reply)
+		p.recordStatus(client, id, reply)
 	}
 }
 
-// bounded is a gRPC interceptor that adds a timeout to requests without a deadline.
-func bounded(ctx context.Context, method string, r, reply any, conn *grpc.ClientConn, ask grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+// withDefaultTimeout is a gRPC interceptor that adds a timeout to requests without a deadline.
+func withDefaultTimeout(ctx context.Context, method string, r, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 	if _, ok := ctx.Deadline(); !ok {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, answerWithin)
+		ctx, cancel = context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
 	}
-	return ask(ctx, method, r, reply, conn, opts...)
+	return invoke(ctx, method, r, reply, conn, opts...)
 }
 
 // ended distinguishes a status timeout from other connection errors.
@@ -176,28 +176,28 @@ func (p *peer) check(r *agentpb.StatusReply) error {
 	return nil
 }
 
-func (p *peer) heard(client agentpb.AgentClient, session uint64, r *agentpb.StatusReply) {
+func (p *peer) recordStatus(client agentpb.AgentClient, session uint64, r *agentpb.StatusReply) {
 	was, _ := p.status()
 	s := Status{Reply: r, At: time.Now(), Session: session}
-	s.Ahead = ahead(r, s.At, was.Ahead)
+	s.Ahead = clockOffset(r, s.At, was.Ahead)
 	shift(r, -s.Ahead)
-	print, faults := fingerprint(r)
+	nodeHash, faults := fingerprint(r)
 	p.mu.Lock()
 	first := p.client == nil
-	news := first || print != p.print || s.Ahead != was.Ahead
-	broken := faults != p.faults
-	p.client, p.last, p.print, p.faults, p.fail = client, s, print, faults, nil
+	changed := first || nodeHash != p.nodeHash || s.Ahead != was.Ahead
+	faultsChanged := faults != p.faultsHash
+	p.client, p.last, p.nodeHash, p.faultsHash, p.fail = client, s, nodeHash, faults, nil
 	p.mu.Unlock()
-	p.fleet.hears(p.node, s.At)
+	p.fleet.markSeen(p.node, s.At)
 	if s.Ahead != was.Ahead && s.Ahead != 0 {
 		p.fleet.log.Warn("the clocks of the agent and the controller differ", "component", "fleet", "node", p.node, "ahead", s.Ahead.String())
 	}
 	if first {
 		p.fleet.log.Info("agent connected", "component", "fleet", "node", p.node, "address", p.address, "version", r.GetVersion())
 	}
-	if news {
+	if changed {
 		p.fleet.onChange(p.node)
-	} else if broken {
+	} else if faultsChanged {
 		p.fleet.onFaults(p.node)
 	}
 }
@@ -210,10 +210,10 @@ func (p *peer) failed(err, handshake error) {
 		fail = own
 	}
 	p.mu.Lock()
-	news := p.fail == nil || p.fail.Reason != reason
+	changed := p.fail == nil || p.fail.Reason != reason
 	p.client, p.fail, p.last = nil, fail, Status{}
 	p.mu.Unlock()
-	if news {
+	if changed {
 		p.fleet.log.Warn("agent not connected", "component", "fleet", "node", p.node, "address", p.address, "reason", string(reason), "err", Text(err))
 		p.fleet.onChange(p.node)
 	}

@@ -102,7 +102,7 @@ func CheckAllowed(c *v1alpha1.ChaosConfig, e *v1alpha1.ChaosExperiment, p *v1alp
 func (ch *Checker) checkSlots(c *v1alpha1.ChaosConfig, e *v1alpha1.ChaosExperiment, all []v1alpha1.ChaosExperiment, beside int) *kube.Rejection {
 	active, ahead := 0, 0
 	all = ch.active.withReserved(e, all)
-	begun := ch.active.startedRecently()
+	startedAt := ch.active.startedRecently()
 	for i := range all {
 		o := &all[i]
 		switch {
@@ -116,11 +116,11 @@ func (ch *Checker) checkSlots(c *v1alpha1.ChaosConfig, e *v1alpha1.ChaosExperime
 				active++
 			}
 			if since := ch.now().Sub(lifecycle.AdmittedAt(o)); since >= -lifecycle.MaxClockSkew && since < time.Hour {
-				begun[o.UID] = true
+				startedAt[o.UID] = true
 			}
 		}
 	}
-	maps.DeleteFunc(begun, func(uid types.UID, lately bool) bool { return !lately || uid == e.UID })
+	maps.DeleteFunc(startedAt, func(uid types.UID, lately bool) bool { return !lately || uid == e.UID })
 	line := ""
 	if ahead > 0 {
 		line = fmt.Sprintf(", and %d others are ahead in the queue", ahead)
@@ -131,8 +131,8 @@ func (ch *Checker) checkSlots(c *v1alpha1.ChaosConfig, e *v1alpha1.ChaosExperime
 	if c.MaxActive != nil && active+ahead+beside >= int(*c.MaxActive) {
 		return kube.RejectBusy(reasonTooMany, "%d experiments are in progress%s: spec.chaos.maxActive of MooringConfig allows %d in the cluster", active, line, *c.MaxActive)
 	}
-	if c.MaxPerHour != nil && len(begun)+ahead+beside >= int(*c.MaxPerHour) {
-		return kube.RejectBusy(reasonTooFast, "%d experiments started in the last hour%s: spec.chaos.maxPerHour of MooringConfig allows %d in the cluster", len(begun), line, *c.MaxPerHour)
+	if c.MaxPerHour != nil && len(startedAt)+ahead+beside >= int(*c.MaxPerHour) {
+		return kube.RejectBusy(reasonTooFast, "%d experiments started in the last hour%s: spec.chaos.maxPerHour of MooringConfig allows %d in the cluster", len(startedAt), line, *c.MaxPerHour)
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func (pl *Planner) setGuards(ctx context.Context, e *v1alpha1.ChaosExperiment, p
 		return nil
 	}
 	kind, _ := faults.Of(&e.Spec.Fault)
-	if !lasts(kind) {
+	if !hasDuration(kind) {
 		return kube.Reject("InvalidGuard", "%s cannot be stopped, so guards have no effect: remove the guards and use the report to see the impact", kind)
 	}
 	for i := range e.Spec.Guards {
@@ -91,8 +91,8 @@ func guardWindow(g *v1alpha1.Guard) time.Duration {
 	return d
 }
 
-// lasts reports whether a kind of fault has a duration and can be stopped early.
-func lasts(kind string) bool {
+// hasDuration reports whether a kind of fault has a duration and can be stopped early.
+func hasDuration(kind string) bool {
 	k, err := chaos.Find(kind)
 	return err == nil && k.Lasts()
 }

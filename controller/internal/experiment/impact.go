@@ -51,7 +51,7 @@ func (pl *Planner) peersOf(ctx context.Context, e *v1alpha1.ChaosExperiment, m i
 		out, err = pl.podAddresses(ctx, namespace, s)
 	case t.PeerService != "":
 		out, no, err = pl.serviceAddresses(ctx, namespace, t.PeerService)
-	case t.Replication && e.Spec.Fault.NetworkBandwidth != nil && onlySends(m, own):
+	case t.Replication && e.Spec.Fault.NetworkBandwidth != nil && isSolePrimary(m, own):
 		return nil, kube.Reject("WrongEnd", "networkBandwidth limits incoming traffic, and primary %q receives only replication acknowledgements: target a replica", m.Pod.Name), nil
 	default:
 		out, err = pl.instanceAddresses(ctx, m, own, t.PeerRole)
@@ -72,8 +72,8 @@ func (pl *Planner) peersOf(ctx context.Context, e *v1alpha1.ChaosExperiment, m i
 	return out, nil, nil
 }
 
-// onlySends reports whether m is a primary and all other members of its database cluster are replicas.
-func onlySends(m inventory.Member, own []inventory.Member) bool {
+// isSolePrimary reports whether m is a primary and all other members of its database cluster are replicas.
+func isSolePrimary(m inventory.Member, own []inventory.Member) bool {
 	return m.Role == v1alpha1.Primary && !slices.ContainsFunc(own, func(o inventory.Member) bool {
 		return o.Cluster == m.Cluster && o.Pod.UID != m.Pod.UID && o.Role != v1alpha1.Replica
 	})

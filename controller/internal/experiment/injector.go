@@ -154,9 +154,9 @@ func (inj *injector) act(ctx context.Context, t *run) {
 	}
 	// An active fault expires at its deadline without a request. A fault that may or may not have
 	// started needs one.
-	byItself := !t.stopRequested() && !t.startFailed() && !lifecycle.GuardViolated(t.e)
+	expiresAlone := !t.stopRequested() && !t.startFailed() && !lifecycle.GuardViolated(t.e)
 	t.eachLive(func(_ int, x *v1alpha1.ChaosTargetStatus) {
-		if !byItself || x.State == v1alpha1.ChaosPending {
+		if !expiresAlone || x.State == v1alpha1.ChaosPending {
 			inj.withdraw(ctx, x)
 		}
 	})
@@ -298,11 +298,11 @@ func nextAttempt(uid string) string {
 
 // expireSilent stops waiting for agents that never report a result, because other work waits for this experiment.
 func (inj *injector) expireSilent(t *run) {
-	patience := silentTimeout
+	maxWait := silentTimeout
 	if lifecycle.TakesNodeDown(&t.e.Spec.Fault) {
-		patience = lifecycle.PowerOnTimeout
+		maxWait = lifecycle.PowerOnTimeout
 	}
-	if !t.ending() || inj.term.Waited(t.expiry()) <= patience {
+	if !t.ending() || inj.term.Waited(t.expiry()) <= maxWait {
 		return
 	}
 	for i := range t.targets() {
@@ -313,8 +313,8 @@ func (inj *injector) expireSilent(t *run) {
 	}
 }
 
-// uncontradicted reports whether no reachable agent still has one of the faults.
-func (inj *injector) uncontradicted(t *run) bool {
+// noAgentHasFault reports whether no reachable agent still has one of the faults.
+func (inj *injector) noAgentHasFault(t *run) bool {
 	for i := range t.targets() {
 		if x := &t.targets()[i]; !lifecycle.TargetEnded(x) {
 			if _, err := inj.agents.Status(x.Node); err == nil {

@@ -117,7 +117,7 @@ func TestScenariosOfTheLibraryAreTaken(t *testing.T) {
 			e.UID = "u"
 			require.Nil(t, checkPolicy(e, &policy))
 			first := template.Spec.Emergency[0]
-			if kind, _ := faults.Of(&e.Spec.Fault); lasts(kind) {
+			if kind, _ := faults.Of(&e.Spec.Fault); hasDuration(kind) {
 				require.Contains(t, first, "kubectl mooring chaos abort NAME")
 				for i := range e.Spec.Guards {
 					require.GreaterOrEqual(t, e.Spec.Duration.Duration, guardWindow(&e.Spec.Guards[i])+guardLate, "the guard could end nothing")

@@ -57,12 +57,12 @@ func NewQuerier(url, tokenFile, caFile string) (Querier, error) {
 		if err != nil {
 			return 0, err
 		}
-		return only(v)
+		return singleValue(v)
 	}, nil
 }
 
-// only returns the single value of a query result.
-func only(v model.Value) (float64, error) {
+// singleValue returns the single value of a query result.
+func singleValue(v model.Value) (float64, error) {
 	switch v := v.(type) {
 	case *model.Scalar:
 		return float64(v.Value), nil
@@ -158,7 +158,7 @@ func (pl *Planner) setMetrics(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 	if pl.prometheus == nil {
 		return kube.Reject("NotMeasured", "spec.metrics requires Prometheus: start the controller with --prometheus")
 	}
-	if kind, _ := faults.Of(&e.Spec.Fault); !lasts(kind) {
+	if kind, _ := faults.Of(&e.Spec.Fault); !hasDuration(kind) {
 		return kube.Reject("InvalidGuard", "%s completes immediately, so a metric cannot stop it: remove spec.metrics", kind)
 	}
 	values, errs := queryAll(ctx, pl.prometheus, e.Spec.Metrics)

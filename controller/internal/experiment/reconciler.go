@@ -116,8 +116,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 		}
 		return r.reporter.ReportExperiment(ctx, &e)
 	case lifecycle.Admitted(&e):
-		if says := lifecycle.Forged(&e); says != "" {
-			return 0, r.close(ctx, &e, v1alpha1.ExperimentFailed, kube.Reject(lifecycle.ReasonForged, "the status was not written by a Mooring controller and is ignored: %s", says))
+		if message := lifecycle.Forged(&e); message != "" {
+			return 0, r.close(ctx, &e, v1alpha1.ExperimentFailed, kube.Reject(lifecycle.ReasonForged, "the status was not written by a Mooring controller and is ignored: %s", message))
 		}
 		return r.follow(ctx, &e, false)
 	}
@@ -178,22 +178,22 @@ func (r *Reconciler) start(ctx context.Context, e *v1alpha1.ChaosExperiment) (ti
 
 // rejectOrWait rejects an experiment that has not started, or keeps it pending if waiting may help.
 func (r *Reconciler) rejectOrWait(ctx context.Context, e *v1alpha1.ChaosExperiment, no *kube.Rejection) (time.Duration, error) {
-	patience := time.Duration(0)
+	maxWait := time.Duration(0)
 	if no.Transient {
-		patience = lifecycle.StartGrace
+		maxWait = lifecycle.StartGrace
 	}
 	if d := e.Spec.StartingDeadline; d != nil && (no.Transient || no.Busy) {
 		t, err := d.Parse()
 		if err != nil {
 			return 0, r.close(ctx, e, v1alpha1.ExperimentRefused, kube.Reject("InvalidDeadline", "startingDeadline: %s", err))
 		}
-		patience = max(patience, t)
+		maxWait = max(maxWait, t)
 	}
-	if patience > 0 && meta.FindStatusCondition(e.Status.Conditions, v1alpha1.CanaryReady) != nil {
-		patience += faults.CanaryStartWithin // the wait for the canary does not use up the starting deadline
+	if maxWait > 0 && meta.FindStatusCondition(e.Status.Conditions, v1alpha1.CanaryReady) != nil {
+		maxWait += faults.CanaryStartWithin // the wait for the canary does not use up the starting deadline
 	}
 	waited := r.term.Waited(r.term.WaitingSince(e))
-	if waited >= patience {
+	if waited >= maxWait {
 		return 0, r.close(ctx, e, v1alpha1.ExperimentRefused, no)
 	}
 	after := e.DeepCopy()
@@ -203,7 +203,7 @@ func (r *Reconciler) rejectOrWait(ctx context.Context, e *v1alpha1.ChaosExperime
 	c.LastTransitionTime = metav1.NewTime(r.now())
 	meta.SetStatusCondition(&after.Status.Conditions, c)
 	// Poll less often as the wait gets longer.
-	return min(max(time.Second, waited/10), maxRequeue, patience-waited), r.update(ctx, e, after)
+	return min(max(time.Second, waited/10), maxRequeue, maxWait-waited), r.update(ctx, e, after)
 }
 
 func (r *Reconciler) markSuspended(ctx context.Context, e *v1alpha1.ChaosExperiment) error {
@@ -319,7 +319,7 @@ func (r *Reconciler) follow(ctx context.Context, e *v1alpha1.ChaosExperiment, ad
 		r.Forget(e)
 		return 0, r.removeFinalizer(ctx, e)
 	}
-	if e.DeletionTimestamp != nil && r.term.Waited(t.expiry()) > lateAfter && r.injector.uncontradicted(t) {
+	if e.DeletionTimestamp != nil && r.term.Waited(t.expiry()) > lateAfter && r.injector.noAgentHasFault(t) {
 		r.Forget(e)
 		// All faults have expired. An agent that never returns must not block the deletion of a
 		// namespace.

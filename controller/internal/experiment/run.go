@@ -240,14 +240,14 @@ func (t *run) updateEffect(over bool) {
 		t.set(v1alpha1.EffectObserved, metav1.ConditionTrue, "Hits", "the fault had hits on every target")
 		return
 	}
-	says := "the fault has had no hits yet on " + strings.Join(kube.ClipList(none, 8), ", ")
+	detail := "the fault has had no hits yet on " + strings.Join(kube.ClipList(none, 8), ", ")
 	if over {
-		says = "the fault had no hits on " + strings.Join(kube.ClipList(none, 8), ", ") + ": this run is inconclusive"
+		detail = "the fault had no hits on " + strings.Join(kube.ClipList(none, 8), ", ") + ": this run is inconclusive"
 		if len(none) < len(t.targets()) {
-			says += " for these targets"
+			detail += " for these targets"
 		}
 	}
-	t.set(v1alpha1.EffectObserved, metav1.ConditionFalse, "NoHits", says)
+	t.set(v1alpha1.EffectObserved, metav1.ConditionFalse, "NoHits", detail)
 }
 
 func (t *run) recovering() {

@@ -272,16 +272,16 @@ func (inv *Inventory) InstanceOf(p *v1alpha1.DatabasePolicy, m Member) (Instance
 
 // unresolved returns an agent's explanation for a pod in which it found no instance.
 func unresolved(s *agentpb.StatusReply, pod *corev1.Pod) string {
-	var says []string
+	var message []string
 	for _, u := range s.GetUnresolved() {
 		if strings.Contains(u, pod.Name) || strings.Contains(u, string(pod.UID)) {
-			says = append(says, u)
+			message = append(message, u)
 		}
 	}
-	if len(says) == 0 {
+	if len(message) == 0 {
 		return " yet"
 	}
-	return ": " + strings.Join(says, "; ")
+	return ": " + strings.Join(message, "; ")
 }
 
 // Replacement returns the index of the candidate that replaced a deleted target, or -1. That is the pod with the

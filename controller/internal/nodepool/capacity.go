@@ -52,8 +52,8 @@ func limits(in *agentpb.Instance) (of [2]int64, ok bool) {
 	return of, of[0] > 0 && of[1] > 0 && in.GetPod() != "" && in.GetPolicy() != ""
 }
 
-// takes reports whether an instance fits below the blue thresholds of a node without a member of its cluster.
-func (h *host) takes(in *agentpb.Instance, size [2]int64) bool {
+// canAccept reports whether an instance fits below the blue thresholds of a node without a member of its cluster.
+func (h *host) canAccept(in *agentpb.Instance, size [2]int64) bool {
 	return h.below((*agentpb.PoolPlace).GetBlue, size) && !slices.ContainsFunc(h.instances, func(o *agentpb.Instance) bool {
 		return in.GetCluster() != "" && o.GetCluster() == in.GetCluster() && o.GetNamespace() == in.GetNamespace()
 	})
@@ -87,8 +87,8 @@ func (d *departure) compare(o *departure) int {
 	return cmp.Or(order, cmp.Compare(d.in.GetId(), o.in.GetId()))
 }
 
-// departs returns the best instance to move off a node, or nil.
-func (h *host) departs(all []*host) *departure {
+// bestDeparture returns the best instance to move off a node, or nil.
+func (h *host) bestDeparture(all []*host) *departure {
 	var best *departure
 	for _, in := range h.instances {
 		d := &departure{in: in}
@@ -97,7 +97,7 @@ func (h *host) departs(all []*host) *departure {
 			continue
 		}
 		for _, to := range all {
-			if to != h && to.takes(in, d.size) && (d.to == nil || to.share(1, 0) < d.to.share(1, 0)) {
+			if to != h && to.canAccept(in, d.size) && (d.to == nil || to.share(1, 0) < d.to.share(1, 0)) {
 				d.to = to
 			}
 		}
@@ -115,11 +115,11 @@ func (h *host) departs(all []*host) *departure {
 }
 
 // suggestMoves describes which instances could leave each node above a yellow threshold. It modifies the hosts.
-func suggestMoves(all []*host) (says []string) {
+func suggestMoves(all []*host) (message []string) {
 	for _, h := range all {
 		var who []string
 		for len(who) < maxSuggestions && !h.below((*agentpb.PoolPlace).GetYellow, [2]int64{}) {
-			d := h.departs(all)
+			d := h.bestDeparture(all)
 			if d == nil {
 				who = append(who, "no other node has capacity for more of its instances")
 				break
@@ -133,8 +133,8 @@ func suggestMoves(all []*host) (says []string) {
 			who = append(who, fmt.Sprintf("%s/%s could run on %q", d.in.GetNamespace(), d.in.GetPod(), d.to.node))
 		}
 		if len(who) > 0 {
-			says = append(says, fmt.Sprintf("%q: %s", h.node, strings.Join(who, ", ")))
+			message = append(message, fmt.Sprintf("%q: %s", h.node, strings.Join(who, ", ")))
 		}
 	}
-	return says
+	return message
 }

@@ -60,7 +60,7 @@ type proposal struct {
 }
 
 // addLastMove records a node's last move. If the node is unreachable, the previous record is kept.
-func (t *census) addLastMove(node string, s *agentpb.StatusReply) {
+func (t *statusBuilder) addLastMove(node string, s *agentpb.StatusReply) {
 	st := &t.p.Status
 	if s == nil {
 		if i := slices.IndexFunc(t.before, func(m v1alpha1.PoolMove) bool { return m.Node == node }); i >= 0 {
@@ -81,8 +81,8 @@ func (t *census) addLastMove(node string, s *agentpb.StatusReply) {
 	} else if m.Message != "" {
 		m.State = v1alpha1.MoveFailed
 	} else { // the latencies are stable only after the move
-		felt := last.GetClients()
-		m.P99Before, m.P99During, m.P99After = p99Of(felt.GetBefore()), p99Of(felt.GetDuring()), p99Of(felt.GetAfter())
+		impact := last.GetClients()
+		m.P99Before, m.P99During, m.P99After = p99Of(impact.GetBefore()), p99Of(impact.GetDuring()), p99Of(impact.GetAfter())
 	}
 	st.Moves = append(st.Moves, m)
 }
@@ -94,7 +94,7 @@ func p99Of(t *agentpb.StatementTimes) v1alpha1.Duration {
 	return v1alpha1.DurationOf(t.GetP99().AsDuration().Round(time.Microsecond))
 }
 
-func (t *census) addProposals(node string, s fleet.Status) {
+func (t *statusBuilder) addProposals(node string, s fleet.Status) {
 	for _, m := range s.Reply.GetPool().GetMoves() {
 		t.p.Status.Proposed++
 		for _, in := range s.Reply.GetInstances() {
@@ -106,7 +106,7 @@ func (t *census) addProposals(node string, s fleet.Status) {
 }
 
 // rebalance starts a proposed move if the pool allows it, and sets the Balanced condition.
-func (rb *rebalancer) rebalance(ctx context.Context, t *census) error {
+func (rb *rebalancer) rebalance(ctx context.Context, t *statusBuilder) error {
 	st := &t.p.Status
 	slices.SortStableFunc(st.Moves, func(a, b v1alpha1.PoolMove) int {
 		if under := a.State == v1alpha1.MoveMoving; under != (b.State == v1alpha1.MoveMoving) {
@@ -122,7 +122,7 @@ func (rb *rebalancer) rebalance(ctx context.Context, t *census) error {
 		meta.RemoveStatusCondition(&st.Conditions, v1alpha1.PoolBalanced)
 		return nil
 	}
-	is, reason, says := metav1.ConditionFalse, "Waiting", ""
+	is, reason, message := metav1.ConditionFalse, "Waiting", ""
 	i := slices.IndexFunc(st.Moves, func(m v1alpha1.PoolMove) bool {
 		s, _ := rb.agents.Status(m.Node)
 		return m.State == v1alpha1.MoveMoving && (s.Reply != nil || rb.now().Sub(m.StartedAt.Time) < moveTimeout)
@@ -135,13 +135,13 @@ func (rb *rebalancer) rebalance(ctx context.Context, t *census) error {
 	}
 	switch {
 	case i >= 0:
-		reason, says = "Moving", moveText(&st.Moves[i])
+		reason, message = "Moving", moveText(&st.Moves[i])
 	case len(t.proposals) == 0:
-		is, reason, says = metav1.ConditionTrue, "Balanced", "no agent proposes to move an instance to another NUMA node"
+		is, reason, message = metav1.ConditionTrue, "Balanced", "no agent proposes to move an instance to another NUMA node"
 	case rb.term.Waited(time.Time{}) < startupDelay:
-		says = "this controller has just become the leader and is checking for moves in progress"
+		message = "this controller has just become the leader and is checking for moves in progress"
 	case len(failed) >= maxFailures:
-		says = fmt.Sprintf("%d moves failed in the last 24 hours (see status.moves): rebalancing is paused until %s", len(failed), utc(failed[maxFailures-1].Add(failureWindow)))
+		message = fmt.Sprintf("%d moves failed in the last 24 hours (see status.moves): rebalancing is paused until %s", len(failed), utc(failed[maxFailures-1].Add(failureWindow)))
 	default:
 		began, waits, err := rb.startOne(ctx, t)
 		if err != nil {
@@ -150,12 +150,12 @@ func (rb *rebalancer) rebalance(ctx context.Context, t *census) error {
 		if began != nil {
 			older := slices.DeleteFunc(st.Moves, func(m v1alpha1.PoolMove) bool { return m.Node == began.Node })
 			st.Moves = append([]v1alpha1.PoolMove{*began}, older[:min(len(older), maxMoves-1)]...)
-			reason, says = "Moving", moveText(began)
+			reason, message = "Moving", moveText(began)
 			break
 		}
-		says = fmt.Sprintf("%d moves are proposed, but none can start now: %s", len(t.proposals), strings.Join(kube.ClipList(waits, 8), "; "))
+		message = fmt.Sprintf("%d moves are proposed, but none can start now: %s", len(t.proposals), strings.Join(kube.ClipList(waits, 8), "; "))
 	}
-	meta.SetStatusCondition(&st.Conditions, kube.Condition(v1alpha1.PoolBalanced, is, t.p.Generation, reason, kube.Clip(says)))
+	meta.SetStatusCondition(&st.Conditions, kube.Condition(v1alpha1.PoolBalanced, is, t.p.Generation, reason, kube.Clip(message)))
 	return nil
 }
 
@@ -167,7 +167,7 @@ func moveText(m *v1alpha1.PoolMove) string {
 func utc(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 
 // startOne starts the first possible move, replicas and small instances first, or explains why each must wait.
-func (rb *rebalancer) startOne(ctx context.Context, t *census) (began *v1alpha1.PoolMove, waits []string, err error) {
+func (rb *rebalancer) startOne(ctx context.Context, t *statusBuilder) (began *v1alpha1.PoolMove, waits []string, err error) {
 	slices.SortStableFunc(t.proposals, func(a, b proposal) int {
 		return cmp.Or(cmp.Compare(inventory.RoleOrder(v1alpha1.Role(a.in.GetRole())), inventory.RoleOrder(v1alpha1.Role(b.in.GetRole()))), cmp.Compare(a.GetBytes(), b.GetBytes()))
 	})
@@ -203,7 +203,7 @@ func (rb *rebalancer) startOne(ctx context.Context, t *census) (began *v1alpha1.
 }
 
 // start requests a move from its agent. It returns why the move did not start, or "" if it did.
-func (rb *rebalancer) start(ctx context.Context, t *census, m *proposal) string {
+func (rb *rebalancer) start(ctx context.Context, t *statusBuilder, m *proposal) string {
 	log := rb.log.With("component", "pool", "node", m.node, "instance", m.GetInstance(), "from", m.GetFrom(), "to", m.GetTo())
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
@@ -231,18 +231,18 @@ func (rb *rebalancer) start(ctx context.Context, t *census, m *proposal) string 
 }
 
 // announceResults emits an event for each move that has finished.
-func (rb *rebalancer) announceResults(t *census) {
+func (rb *rebalancer) announceResults(t *statusBuilder) {
 	for _, was := range t.before {
 		i := slices.IndexFunc(t.p.Status.Moves, func(m v1alpha1.PoolMove) bool { return m.Node == was.Node && m.Instance == was.Instance })
 		if was.State != v1alpha1.MoveMoving || i < 0 || t.p.Status.Moves[i].State == v1alpha1.MoveMoving {
 			continue
 		}
 		m := &t.p.Status.Moves[i]
-		kind, says := corev1.EventTypeNormal, fmt.Sprintf("%s on node %q moved to NUMA node %d", m.Instance, m.Node, m.To)
+		kind, message := corev1.EventTypeNormal, fmt.Sprintf("%s on node %q moved to NUMA node %d", m.Instance, m.Node, m.To)
 		if m.State == v1alpha1.MoveFailed {
-			kind, says = corev1.EventTypeWarning, fmt.Sprintf("%s on node %q failed to move to NUMA node %d: %s", m.Instance, m.Node, m.To, m.Message)
+			kind, message = corev1.EventTypeWarning, fmt.Sprintf("%s on node %q failed to move to NUMA node %d: %s", m.Instance, m.Node, m.To, m.Message)
 		}
 		rb.moves.WithLabelValues(strings.ToLower(string(m.State))).Inc()
-		rb.kube.Events.Eventf(t.p, nil, kind, string(m.State), "Rebalance", "%s", kube.Clip(says))
+		rb.kube.Events.Eventf(t.p, nil, kind, string(m.State), "Rebalance", "%s", kube.Clip(message))
 	}
 }

@@ -95,7 +95,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	slices.SortFunc(nodes.Items, func(a, b metav1.PartialObjectMetadata) int { return cmp.Compare(a.Name, b.Name) })
 	after := p.DeepCopy()
 	after.Status = v1alpha1.NodePoolStatus{ObservedGeneration: p.Generation, Conditions: after.Status.Conditions}
-	t := &census{p: after, before: p.Status.Moves}
+	t := &statusBuilder{p: after, before: p.Status.Moves}
 	for i := range nodes.Items {
 		n := &nodes.Items[i]
 		if !inventory.InPool(&p, n.Labels) {
@@ -127,8 +127,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	return again, nil
 }
 
-// census accumulates the status of one pool from its nodes.
-type census struct {
+// statusBuilder accumulates the status of one pool from its nodes.
+type statusBuilder struct {
 	p *v1alpha1.NodePool
 	// committed and capacity are the totals of the nodes, by resource.
 	committed, capacity [2]float64
@@ -141,7 +141,7 @@ type census struct {
 	hosts []*host
 }
 
-func (r *Reconciler) count(ctx context.Context, t *census, node string) error {
+func (r *Reconciler) count(ctx context.Context, t *statusBuilder, node string) error {
 	st := &t.p.Status
 	st.Nodes++
 	s, err := r.agents.Status(node)
@@ -188,7 +188,7 @@ func (r *Reconciler) count(ctx context.Context, t *census, node string) error {
 	return nil
 }
 
-func (r *Reconciler) findNotAdmitted(ctx context.Context, t *census, node string, s *agentpb.StatusReply) error {
+func (r *Reconciler) findNotAdmitted(ctx context.Context, t *statusBuilder, node string, s *agentpb.StatusReply) error {
 	if t.p.Spec.Admits == nil {
 		return nil
 	}
@@ -227,7 +227,7 @@ func notAdmitted(a *v1alpha1.PoolAdmission, engine v1alpha1.Engine, pod *corev1.
 }
 
 // conclude sets the percentages and the conditions.
-func (t *census) conclude() {
+func (t *statusBuilder) conclude() {
 	st := &t.p.Status
 	for i, out := range []*int32{&st.CPUPercent, &st.MemoryPercent} {
 		if t.capacity[i] > 0 {

@@ -89,7 +89,7 @@ func (ro *rollout) stageProbes(ctx context.Context, node string, p *agentpb.Poli
 	for _, d := range p.GetInstances() {
 		in, was := known[d.GetPodUid()], told[d.GetPodUid()]
 		if inForce == nil {
-			was = guessed(d, in)
+			was = inferDeclaration(d, in)
 		}
 		for _, x := range all {
 			t := ro.observeProbe(x, node, d, was, in)
@@ -119,8 +119,8 @@ func (ro *rollout) stageProbes(ctx context.Context, node string, p *agentpb.Poli
 	return held, nil
 }
 
-// guessed infers from an agent's status what a previous leader declared for an instance.
-func guessed(d *agentpb.Declared, in *agentpb.Instance) *agentpb.Declared {
+// inferDeclaration infers from an agent's status what a previous leader declared for an instance.
+func inferDeclaration(d *agentpb.Declared, in *agentpb.Instance) *agentpb.Declared {
 	was := &agentpb.Declared{Policy: d.GetPolicy(), Statements: &agentpb.StatementsPolicy{TlsText: in.GetTlsText() != nil}}
 	if in.GetActive() != nil {
 		was.Probe = d.GetProbe()

@@ -87,27 +87,27 @@ func (t *progress) observe(node string, s *agentpb.StatusReply, now time.Time) {
 		w := setting{in.GetPolicy(), in.GetNuma()}
 		switch {
 		case w.value == "" || w.value == inventory.PlacementNone:
-		case (in.NumaNode != nil || onSome(in, s.GetNodes())) && in.GetPlacementError() == "":
+		case (in.NumaNode != nil || onSomeNodes(in, s.GetNodes())) && in.GetPlacementError() == "":
 			t.proven[w] = true
 		case in.GetMoving() || t.canary[w].node == "":
 			t.canary[w] = canary{node, now}
 		}
 	}
 	for w, first := range t.canary {
-		if first.node == node && everywhere(w, s) {
+		if first.node == node && allSpanAllNodes(w, s) {
 			t.canary[w] = canary{node: node}
 		}
 	}
 }
 
-// everywhere reports whether all instances with a setting span all NUMA nodes. Nothing moved, so it proves nothing.
-func everywhere(w setting, s *agentpb.StatusReply) bool {
+// allSpanAllNodes reports whether all instances with a setting span all NUMA nodes. Nothing moved, so it proves nothing.
+func allSpanAllNodes(w setting, s *agentpb.StatusReply) bool {
 	found := false
 	for _, in := range s.GetInstances() {
 		if (setting{in.GetPolicy(), in.GetNuma()}) != w {
 			continue
 		}
-		if in.GetNumaNodes() == "" || in.GetPlacementError() != "" || onSome(in, s.GetNodes()) {
+		if in.GetNumaNodes() == "" || in.GetPlacementError() != "" || onSomeNodes(in, s.GetNodes()) {
 			return false
 		}
 		found = true
@@ -115,8 +115,8 @@ func everywhere(w setting, s *agentpb.StatusReply) bool {
 	return found
 }
 
-// onSome reports whether an instance was placed on several, but not all, NUMA nodes.
-func onSome(in *agentpb.Instance, nodes []*agentpb.NumaNode) bool {
+// onSomeNodes reports whether an instance was placed on several, but not all, NUMA nodes.
+func onSomeNodes(in *agentpb.Instance, nodes []*agentpb.NumaNode) bool {
 	on, err := inventory.ParseCPUSet(in.GetNumaNodes())
 	return err == nil && !on.IsEmpty() && slices.ContainsFunc(nodes, func(n *agentpb.NumaNode) bool { return !on.Contains(int(n.GetId())) })
 }

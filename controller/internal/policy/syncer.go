@@ -104,7 +104,7 @@ func (sy *Syncer) Reconcile(ctx context.Context, node types.NamespacedName) (tim
 		o.message, o.rejected = fleet.Text(err), !inventory.Unanswered(err)
 	}
 	// The policy is resent until it is fully applied, but logged only once.
-	if news := sy.recordSent(name, want, o); news {
+	if changed := sy.recordSent(name, want, o); changed {
 		sy.logOutcome(name, want, o)
 	}
 	// The digest in the agent's next status confirms the policy. Without that confirmation, resend it.

@@ -43,28 +43,28 @@ type actuator struct {
 
 // apply requests a size unless that was done, and describes its progress. final is the reason for a permanent failure.
 // Memory is reclaimed before a smaller limit, and the cache grows after a larger one.
-func (ac *actuator) apply(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, old, want *v1alpha1.ResizeResources) (done bool, says, final string, err error) {
+func (ac *actuator) apply(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, old, want *v1alpha1.ResizeResources) (done bool, message, final string, err error) {
 	less := shrinks(old, want)
 	if there, _ := ac.observer.readBack(x, want); less && !there {
-		fits, says, final := ac.fit(ctx, z, x, want)
+		fits, message, final := ac.fit(ctx, z, x, want)
 		// The page cache can grow again until the kubelet has applied the limit.
 		if final != "" || !fits && !hasLimits(pod, x.Container, want) {
-			return false, says, final, nil
+			return false, message, final, nil
 		}
 	}
-	done, says, final, err = ac.applyLimits(ctx, z, x, pod, old, want)
+	done, message, final, err = ac.applyLimits(ctx, z, x, pod, old, want)
 	if !done || less || x.Cache == nil || restarted(x, pod) != "" { // a restarted server uses its configured cache size
-		return done, says, final, err
+		return done, message, final, err
 	}
 	fits, cache, final := ac.fit(ctx, z, x, want)
 	if fits {
-		return true, says + ", " + cache, "", nil
+		return true, message + ", " + cache, "", nil
 	}
 	return false, cache, final, nil
 }
 
 // applyLimits is apply for the limits alone. It records the requested size in x.
-func (ac *actuator) applyLimits(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, _, want *v1alpha1.ResizeResources) (done bool, says, final string, err error) {
+func (ac *actuator) applyLimits(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, _, want *v1alpha1.ResizeResources) (done bool, message, final string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 	if x.Method == methodAgent {
@@ -211,7 +211,7 @@ func pending(pod *corev1.Pod) *corev1.PodCondition {
 }
 
 // restoreRequests restores the requests of a pod that has its original limits. done is false after a new request.
-func (ac *actuator) restoreRequests(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, had string) (done bool, says string, err error) {
+func (ac *actuator) restoreRequests(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, had string) (done bool, message string, err error) {
 	c := containerOf(pod, x.Container)
 	if x.Method != methodKubelet || !requestsLast(x, pod) || c == nil {
 		return true, had, nil
@@ -313,7 +313,7 @@ func dryRunResult(f *agentpb.Fitting, err error) (string, error) {
 func temporary(err error) bool { return status.Code(err) == codes.Aborted }
 
 // fit continues to reclaim memory for a limit. final is the reason for a permanent failure.
-func (ac *actuator) fit(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) (done bool, says, final string) {
+func (ac *actuator) fit(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) (done bool, message, final string) {
 	var cache *int64
 	if x.Cache != nil {
 		to := cacheFor(x, want)

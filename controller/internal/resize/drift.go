@@ -35,12 +35,12 @@ type driftDetector struct {
 func (dd *driftDetector) detect(ctx context.Context, z *v1alpha1.InstanceResize) (time.Duration, error) {
 	after := z.DeepCopy()
 	var again time.Duration
-	var lost, news []string
+	var lost, changed []string
 	var recreated []recreation
 	permanent := ""
-	told := "" // older CRDs drop a target's templateSize, but keep this message
+	previousMessage := "" // older CRDs drop a target's templateSize, but keep this message
 	if c := meta.FindStatusCondition(z.Status.Conditions, v1alpha1.ResizeKept); c != nil {
-		told = c.Message
+		previousMessage = c.Message
 	}
 	for i := range after.Status.Targets {
 		x := &after.Status.Targets[i]
@@ -69,10 +69,10 @@ func (dd *driftDetector) detect(ctx context.Context, z *v1alpha1.InstanceResize)
 		if permanent == "" {
 			permanent = makePermanent(pod, x)
 		}
-		says := fmt.Sprintf("pod %q %s", x.Pod, lostText(z, x))
-		lost = append(lost, says)
-		if z.Status.Targets[i].TemplateSize == nil && !strings.Contains(told, says) {
-			news = append(news, says)
+		message := fmt.Sprintf("pod %q %s", x.Pod, lostText(z, x))
+		lost = append(lost, message)
+		if z.Status.Targets[i].TemplateSize == nil && !strings.Contains(previousMessage, message) {
+			changed = append(changed, message)
 		}
 	}
 	next, err := dd.reapplier.reconcile(ctx, z, recreated)
@@ -88,8 +88,8 @@ func (dd *driftDetector) detect(ctx context.Context, z *v1alpha1.InstanceResize)
 	if err := dd.status.update(ctx, z, after); err != nil {
 		return 0, err
 	}
-	for _, says := range news {
-		dd.kube.Events.Eventf(after, nil, corev1.EventTypeWarning, reasonTemplateSize, "Resize", "%s", kube.Clip(says+". "+permanent))
+	for _, message := range changed {
+		dd.kube.Events.Eventf(after, nil, corev1.EventTypeWarning, reasonTemplateSize, "Resize", "%s", kube.Clip(message+". "+permanent))
 	}
 	return again, nil
 }

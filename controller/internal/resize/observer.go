@@ -147,7 +147,7 @@ func instanceIn(s *agentpb.StatusReply, x *v1alpha1.ResizeTargetStatus) *agentpb
 }
 
 // actuated reports whether the kubelet has applied a size, or why not. final means that it will not retry.
-func actuated(pod *corev1.Pod, container string, want *v1alpha1.ResizeResources, since time.Time) (done bool, says string, final bool) {
+func actuated(pod *corev1.Pod, container string, want *v1alpha1.ResizeResources, since time.Time) (done bool, message string, final bool) {
 	for _, c := range pod.Status.Conditions {
 		if c.Status != corev1.ConditionTrue || c.Type != corev1.PodResizePending && c.Type != corev1.PodResizeInProgress {
 			continue
@@ -156,19 +156,19 @@ func actuated(pod *corev1.Pod, container string, want *v1alpha1.ResizeResources,
 		if c.ObservedGeneration != 0 && c.ObservedGeneration < pod.Generation || c.ObservedGeneration == 0 && c.LastTransitionTime.Add(time.Second).Before(since) {
 			continue
 		}
-		says = strings.TrimSuffix(fmt.Sprintf("kubelet: %s %s: %s", c.Type, c.Reason, c.Message), ": ")
+		message = strings.TrimSuffix(fmt.Sprintf("kubelet: %s %s: %s", c.Type, c.Reason, c.Message), ": ")
 		if c.Reason == corev1.PodReasonInfeasible {
-			return false, says, true
+			return false, message, true
 		}
 	}
 	s := statusOf(pod, container)
-	if says == "" && s != nil && s.Resources != nil && reported(s.Resources.Limits, want) {
+	if message == "" && s != nil && s.Resources != nil && reported(s.Resources.Limits, want) {
 		return true, "", false
 	}
-	if says == "" {
-		says = "waiting for the kubelet"
+	if message == "" {
+		message = "waiting for the kubelet"
 	}
-	return false, says, false
+	return false, message, false
 }
 
 // lacksObservedGeneration reports whether the kubelet's conditions have no generation, as before Kubernetes 1.34.

@@ -113,11 +113,11 @@ func mergeRejections(all []*kube.Rejection) *kube.Rejection {
 		return nil
 	}
 	whole := *all[max(0, slices.IndexFunc(all, func(no *kube.Rejection) bool { return !no.Transient }))]
-	var says []string
+	var detail []string
 	for _, no := range all {
-		says = append(says, no.Message)
+		detail = append(detail, no.Message)
 	}
-	whole.Message = strings.Join(kube.ClipList(says, 8), "; ")
+	whole.Message = strings.Join(kube.ClipList(detail, 8), "; ")
 	return &whole
 }
 
@@ -178,9 +178,9 @@ func (pl *planner) planTarget(ctx context.Context, z *v1alpha1.InstanceResize, p
 			return none, no
 		}
 	}
-	says := ""
+	detail := ""
 	if err == nil {
-		says, err = pl.actuator.dryRunFit(ctx, z, &x)
+		detail, err = pl.actuator.dryRunFit(ctx, z, &x)
 	}
 	if err != nil {
 		return none, rejected(m.Pod.Name, err)
@@ -192,8 +192,8 @@ func (pl *planner) planTarget(ctx context.Context, z *v1alpha1.InstanceResize, p
 	if n := len(stepsTo(x.From, &z.Spec.Resources)); n > 1 {
 		x.Message += fmt.Sprintf(" in %d steps", n)
 	}
-	if says != "" {
-		x.Message += ": " + says
+	if detail != "" {
+		x.Message += ": " + detail
 	}
 	x.Message = kube.Clip(x.Message + mayWait(&x, pod, &z.Spec.Resources))
 	return x, nil

@@ -203,13 +203,13 @@ func (r *Reconciler) step(ctx context.Context, z *v1alpha1.InstanceResize) (time
 	}
 	x := &after.Status.Targets[i]
 	if to == v1alpha1.TargetResizing {
-		reason, says := r.checkHeld(ctx, after, x)
+		reason, message := r.checkHeld(ctx, after, x)
 		after.Status.Next = ""
 		if reason == reasonApproval {
 			after.Status.Next = x.Pod
 		}
 		if reason != "" {
-			setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reason, says)
+			setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reason, message)
 			return heldInterval, r.status.update(ctx, z, after) // a spec change causes an event, but a role change needs polling
 		}
 	}
@@ -295,7 +295,7 @@ func lastVerified(targets []v1alpha1.ResizeTargetStatus) int {
 }
 
 // checkHeld explains why a suspension or a missing approval holds the next target. The reason is "" if none does.
-func (r *Reconciler) checkHeld(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) (reason, says string) {
+func (r *Reconciler) checkHeld(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) (reason, message string) {
 	// The gate repeats this check against the API server. Checking the cache first saves requests to the
 	// API server and the agents during a suspension.
 	if c, err := kube.Config(ctx, r.kube); err == nil && c.Resize.Suspend {
@@ -312,13 +312,13 @@ func (r *Reconciler) checkHeld(ctx context.Context, z *v1alpha1.InstanceResize, 
 	if x.Role != "" {
 		what = x.Role
 	}
-	says = fmt.Sprintf("%s %q is waiting for approval: add it to spec.approved", what, x.Pod)
+	message = fmt.Sprintf("%s %q is waiting for approval: add it to spec.approved", what, x.Pod)
 	if x.Role == string(v1alpha1.Primary) {
-		says += ", or switch over first"
+		message += ", or switch over first"
 	} else if z.Status.Approval == v1alpha1.ApprovalPrimary {
-		says += "; its role is unknown, so it may be the primary"
+		message += "; its role is unknown, so it may be the primary"
 	}
-	return reasonApproval, says
+	return reasonApproval, message
 }
 
 // prepareTarget records a target's current size and guards before it is resized.
@@ -418,14 +418,14 @@ func (r *Reconciler) awaitAdmission(ctx context.Context, z *v1alpha1.InstanceRes
 
 // recordApprovals writes the approvers to the status immediately, because the next leader will not know them.
 func (r *Reconciler) recordApprovals(ctx context.Context, z *v1alpha1.InstanceResize) error {
-	after, news := z.DeepCopy(), false
+	after, changed := z.DeepCopy(), false
 	for i := range after.Status.Targets {
 		x := &after.Status.Targets[i]
 		if who := r.requesters.User(requester.ResizeApprovalKey(z, x.Pod)); who != "" && who != x.ApprovedBy {
-			x.ApprovedBy, news = who, true
+			x.ApprovedBy, changed = who, true
 		}
 	}
-	if !news {
+	if !changed {
 		return nil
 	}
 	return r.status.update(ctx, z, after)
@@ -439,16 +439,16 @@ func (r *Reconciler) recordAbort(ctx context.Context, z *v1alpha1.InstanceResize
 	after := z.DeepCopy()
 	st := &after.Status
 	st.Next = ""
-	says := "the resize was aborted"
+	message := "the resize was aborted"
 	if who := r.requesters.User(requester.ResizeAbortKey(z)); who != "" {
-		says += " by " + who
+		message += " by " + who
 	}
 	for i := range st.Targets {
 		if x := &st.Targets[i]; inProgress(x.State) {
-			x.State, x.StartedAt, x.Message = v1alpha1.TargetRollingBack, kube.MicroTime(r.now()), says
+			x.State, x.StartedAt, x.Message = v1alpha1.TargetRollingBack, kube.MicroTime(r.now()), message
 		}
 	}
-	setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonAborted, says+rollbackSuffix)
+	setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonAborted, message+rollbackSuffix)
 	return r.status.update(ctx, z, after)
 }
 
@@ -497,11 +497,11 @@ func (r *Reconciler) finish(ctx context.Context, z *v1alpha1.InstanceResize) {
 	st.Progress = progress(st.Targets)
 	if !lifecycle.RollingBack(z) {
 		st.Phase = v1alpha1.ResizeDone
-		says := fmt.Sprintf("all %d instances have the new size, verified in their cgroups", len(st.Targets))
+		message := fmt.Sprintf("all %d instances have the new size, verified in their cgroups", len(st.Targets))
 		if z.Spec.Cache == v1alpha1.CacheFollow {
-			says += r.actuator.keepCaches(ctx, z)
+			message += r.actuator.keepCaches(ctx, z)
 		}
-		setCondition(z, v1alpha1.ResizeComplete, metav1.ConditionTrue, "Verified", says)
+		setCondition(z, v1alpha1.ResizeComplete, metav1.ConditionTrue, "Verified", message)
 		return
 	}
 	st.Phase = v1alpha1.ResizeRolledBack

@@ -37,7 +37,7 @@ func (r *Reconciler) resizeTarget(ctx context.Context, z *v1alpha1.InstanceResiz
 		return r.fail(ctx, z, i, no)
 	}
 	late := r.now().Sub(x.StartedAt.Time) > timeout(z)
-	done, says, final := false, x.Message, ""
+	done, detail, final := false, x.Message, ""
 	to, bring := due(x, &z.Spec.Resources), r.actuator.apply
 	if !equalSize(to, nextSize(x.From, &z.Spec.Resources)) {
 		bring = r.actuator.applyLimits // the first step has already changed the memory
@@ -50,29 +50,29 @@ func (r *Reconciler) resizeTarget(ctx context.Context, z *v1alpha1.InstanceResiz
 		return 0, err
 	}
 	if promoted != "" && !requested {
-		says = promoted
+		detail = promoted
 	} else if !late || requested {
-		if done, says, final, err = bring(ctx, z, x, pod, x.From, to); err != nil {
+		if done, detail, final, err = bring(ctx, z, x, pod, x.From, to); err != nil {
 			return 0, err
 		}
 	}
 	switch {
 	case done && (soakPlan(z, x).Monitored() || observesOwner(after, x)):
-		x.State, x.StartedAt, x.Message = v1alpha1.TargetSoaking, kube.MicroTime(r.now()), kube.Clip(says)
+		x.State, x.StartedAt, x.Message = v1alpha1.TargetSoaking, kube.MicroTime(r.now()), kube.Clip(detail)
 		setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonRunning, soakMessage(z, x))
 	case done:
-		x.State, x.FinishedAt, x.Message = v1alpha1.TargetVerified, kube.MicroTime(r.now()), kube.Clip(says)
+		x.State, x.FinishedAt, x.Message = v1alpha1.TargetVerified, kube.MicroTime(r.now()), kube.Clip(detail)
 		after.Status.Progress = progress(after.Status.Targets)
 	case final != "" || late:
 		reason := cmp.Or(final, "Timeout")
-		x.State, x.StartedAt, x.Message = v1alpha1.TargetRollingBack, kube.MicroTime(r.now()), kube.Clip(says)
-		message := fmt.Sprintf("%q was not resized: %s", x.Pod, says)
+		x.State, x.StartedAt, x.Message = v1alpha1.TargetRollingBack, kube.MicroTime(r.now()), kube.Clip(detail)
+		message := fmt.Sprintf("%q was not resized: %s", x.Pod, detail)
 		if final == "" {
-			message = fmt.Sprintf("%q was not resized within %v: %s", x.Pod, timeout(z), says)
+			message = fmt.Sprintf("%q was not resized within %v: %s", x.Pod, timeout(z), detail)
 		}
 		setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reason, message+rollbackSuffix)
 	default:
-		x.Message = kube.Clip(says)
+		x.Message = kube.Clip(detail)
 		return stepInterval, r.status.update(ctx, z, after)
 	}
 	return r.advance(ctx, z, after)
@@ -136,21 +136,21 @@ func (r *Reconciler) stepDown(ctx context.Context, z, after *v1alpha1.InstanceRe
 		setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonWaits, promoted)
 		return soakInterval, r.status.update(ctx, z, after)
 	}
-	done, says, final, err := r.actuator.applyLimits(ctx, z, x, pod, x.Asked, next)
+	done, detail, final, err := r.actuator.applyLimits(ctx, z, x, pod, x.Asked, next)
 	switch {
 	case err != nil:
 		return 0, err
 	case final != "":
-		return r.startRollback(ctx, z, after, i, final, fmt.Sprintf("%q was not resized to %s: %s", x.Pod, sizeText(next), says))
+		return r.startRollback(ctx, z, after, i, final, fmt.Sprintf("%q was not resized to %s: %s", x.Pod, sizeText(next), detail))
 	case done:
-		x.StartedAt, x.Message = kube.MicroTime(r.now()), kube.Clip(says)
+		x.StartedAt, x.Message = kube.MicroTime(r.now()), kube.Clip(detail)
 		setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonRunning, soakMessage(z, x))
 		return stepInterval, r.status.update(ctx, z, after)
 	case !equalSize(x.Asked, next):
-		x.Message = kube.Clip(says)
+		x.Message = kube.Clip(detail)
 		return stepInterval, r.status.update(ctx, z, after)
 	}
-	return r.stepStarted(ctx, z, after, i, says)
+	return r.stepStarted(ctx, z, after, i, detail)
 }
 
 // promoted explains why a target in progress must not be changed any further, or returns "".
@@ -168,9 +168,9 @@ func (r *Reconciler) promoted(ctx context.Context, z *v1alpha1.InstanceResize, x
 }
 
 // stepStarted records that the next step was requested.
-func (r *Reconciler) stepStarted(ctx context.Context, z, after *v1alpha1.InstanceResize, i int, says string) (time.Duration, error) {
+func (r *Reconciler) stepStarted(ctx context.Context, z, after *v1alpha1.InstanceResize, i int, detail string) (time.Duration, error) {
 	x := &after.Status.Targets[i]
-	x.State, x.StartedAt, x.Message = v1alpha1.TargetResizing, kube.MicroTime(r.now()), kube.Clip(sizeText(x.Asked)+": "+says)
+	x.State, x.StartedAt, x.Message = v1alpha1.TargetResizing, kube.MicroTime(r.now()), kube.Clip(sizeText(x.Asked)+": "+detail)
 	setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonRunning, fmt.Sprintf("%q is being resized to %s, an intermediate step toward %s", x.Pod, sizeText(x.Asked), sizeText(&z.Spec.Resources)))
 	return stepInterval, r.status.update(ctx, z, after)
 }
@@ -205,9 +205,9 @@ func (r *Reconciler) rollBackTarget(ctx context.Context, z *v1alpha1.InstanceRes
 	if no != nil {
 		return r.fail(ctx, z, i, no)
 	}
-	done, says, final, err := r.actuator.apply(ctx, z, x, pod, &z.Spec.Resources, x.From)
+	done, detail, final, err := r.actuator.apply(ctx, z, x, pod, &z.Spec.Resources, x.From)
 	if err == nil && done {
-		done, says, err = r.actuator.restoreRequests(ctx, z, x, pod, says)
+		done, detail, err = r.actuator.restoreRequests(ctx, z, x, pod, detail)
 	}
 	if err != nil {
 		x.Message = kube.Clip("not rolled back yet: " + err.Error())
@@ -218,17 +218,17 @@ func (r *Reconciler) rollBackTarget(ctx context.Context, z *v1alpha1.InstanceRes
 	if lacksObservedGeneration(pod) || r.observer.containerReplaced(x, pod) {
 		final = ""
 	}
-	if says == requestedFromKubelet {
+	if detail == requestedFromKubelet {
 		x.StartedAt = kube.MicroTime(r.now()) // the timeout counts from the request, which may have been delayed
 	}
 	late := r.now().Sub(x.StartedAt.Time) > timeout(z)
 	switch {
 	case done:
-		x.State, x.FinishedAt, x.Message = v1alpha1.TargetRolledBack, kube.MicroTime(r.now()), kube.Clip("rolled back: "+says)
+		x.State, x.FinishedAt, x.Message = v1alpha1.TargetRolledBack, kube.MicroTime(r.now()), kube.Clip("rolled back: "+detail)
 	case final != "" || late:
-		x.State, x.FinishedAt, x.Message = v1alpha1.TargetFailed, kube.MicroTime(r.now()), kube.Clip("failed to roll back to "+sizeText(x.From)+": "+says+retryNote(pod))
+		x.State, x.FinishedAt, x.Message = v1alpha1.TargetFailed, kube.MicroTime(r.now()), kube.Clip("failed to roll back to "+sizeText(x.From)+": "+detail+retryNote(pod))
 	default:
-		x.Message = kube.Clip("rolling back: " + says)
+		x.Message = kube.Clip("rolling back: " + detail)
 		return stepInterval, r.status.update(ctx, z, after)
 	}
 	after.Status.Progress = progress(after.Status.Targets)

@@ -100,7 +100,7 @@ func fromStatus(s *agentpb.StatusReply) *nodeTopology {
 		if knowsRoom {
 			memory[i] = max(memory[i], n.GetTotalBytes()-n.GetRoomBytes())
 		}
-		memory[i] = inParts(memory[i], n.GetTotalBytes())
+		memory[i] = roundMemory(memory[i], n.GetTotalBytes())
 		z.Resources = []topologyResource{
 			zoneResource("cpu", millicores, cpu[i]+1000*int64(reserved.Size()), func(n int64) resource.Quantity { return *resource.NewMilliQuantity(n, resource.DecimalSI) }),
 			zoneResource("memory", n.GetTotalBytes(), memory[i], inBytes),
@@ -115,8 +115,8 @@ func fromStatus(s *agentpb.StatusReply) *nodeTopology {
 	return t
 }
 
-// inParts rounds memory up to 1/128 of its zone, which is below the tolerance, so that noise causes no writes.
-func inParts(taken, all int64) int64 {
+// roundMemory rounds memory up to 1/128 of its zone, which is below the tolerance, so that noise causes no writes.
+func roundMemory(taken, all int64) int64 {
 	part := max(1, all/128)
 	return (taken + part - 1) / part * part
 }

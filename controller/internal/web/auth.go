@@ -234,16 +234,16 @@ func (d *authenticator) maySee(ctx context.Context, v *viewer, namespace string)
 func (w *Server) login(out http.ResponseWriter, in *http.Request) {
 	in.Body = http.MaxBytesReader(out, in.Body, maxFormBytes)
 	token := strings.TrimSpace(in.PostFormValue("token"))
-	says := "Enter a token."
+	message := "Enter a token."
 	if token != "" {
-		says = ""
+		message = ""
 		if _, err := w.auth.byToken(in.Context(), token); err != nil {
-			says = strings.TrimPrefix(err.Error(), "not logged in: ")
+			message = strings.TrimPrefix(err.Error(), "not logged in: ")
 		}
 	}
-	if says != "" {
+	if message != "" {
 		out.WriteHeader(http.StatusUnauthorized)
-		_ = page.Login(out, says) // fails only if the client has disconnected
+		_ = page.Login(out, message) // fails only if the client has disconnected
 		return
 	}
 	http.SetCookie(out, &http.Cookie{Name: sessionCookie, Value: w.auth.startSession(token), Path: "/", HttpOnly: true, Secure: in.TLS != nil, SameSite: http.SameSiteStrictMode})

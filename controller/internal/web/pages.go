@@ -31,12 +31,12 @@ import (
 const (
 	// maxNodes and maxExperiments limit the rows of a page.
 	maxNodes, maxExperiments = 60, 200
-	// pagePast is the period that the page of an instance shows.
-	pagePast = 30 * time.Minute
+	// historyPeriod is the period that the page of an instance shows.
+	historyPeriod = 30 * time.Minute
 )
 
-// policiesSeen lists the policies that a user may see in a namespace, or with "" in all, by namespace.
-func (w *Server) policiesSeen(ctx context.Context, v *viewer, namespace string) (map[string][]v1alpha1.DatabasePolicy, error) {
+// visiblePolicies lists the policies that a user may see in a namespace, or with "" in all, by namespace.
+func (w *Server) visiblePolicies(ctx context.Context, v *viewer, namespace string) (map[string][]v1alpha1.DatabasePolicy, error) {
 	var list v1alpha1.DatabasePolicyList
 	if err := w.kube.List(ctx, &list, client.InNamespace(namespace)); err != nil {
 		return nil, fmt.Errorf("list policies: %w", err)
@@ -55,8 +55,8 @@ func (w *Server) policiesSeen(ctx context.Context, v *viewer, namespace string) 
 	return out, nil
 }
 
-// instancesSeen lists the instances of policies, those with problems first.
-func (w *Server) instancesSeen(ctx context.Context, policies map[string][]v1alpha1.DatabasePolicy) ([]page.Instance, error) {
+// visibleInstances lists the instances of policies, those with problems first.
+func (w *Server) visibleInstances(ctx context.Context, policies map[string][]v1alpha1.DatabasePolicy) ([]page.Instance, error) {
 	lost, err := resize.LostSizes(ctx, w.kube)
 	if err != nil {
 		return nil, err
@@ -101,10 +101,10 @@ func (w *Server) shown(p *v1alpha1.DatabasePolicy, m inventory.Member) page.Inst
 		Namespace: m.Pod.Namespace, Pod: m.Pod.Name, Cluster: m.Cluster, Role: string(m.Role), Engine: string(p.Spec.Engine), Node: m.Pod.Spec.NodeName, Figures: report.Figures{},
 	}
 	in, no := w.inventory.InstanceOf(p, m)
-	says := w.liveness.Suspicion(m.Pod.UID)
+	message := w.liveness.Suspicion(m.Pod.UID)
 	switch {
-	case says != "":
-		x.Trouble = says
+	case message != "":
+		x.Trouble = message
 	case !kube.PodReady(m.Pod):
 		x.Trouble = "the pod is not ready"
 	case no != nil:
@@ -122,7 +122,7 @@ func (w *Server) shown(p *v1alpha1.DatabasePolicy, m inventory.Member) page.Inst
 		x.Zone = strconv.Itoa(int(in.GetNumaNode()))
 	}
 	x.CPULimit, x.MemoryLimit = float64(in.GetResources().GetCpuMillicores())/1000, float64(in.GetResources().GetMemoryLimitBytes())
-	figures(x.Figures, in.Instance)
+	addMeasurements(x.Figures, in.Instance)
 	for _, f := range in.Status.Reply.GetFaults() {
 		if f.GetPhase() != "ended" && f.GetInstance() == in.GetId() {
 			x.Faults = append(x.Faults, f.GetKind())
@@ -131,8 +131,8 @@ func (w *Server) shown(p *v1alpha1.DatabasePolicy, m inventory.Member) page.Inst
 	return x
 }
 
-// figures adds an instance's current measurements to f.
-func figures(f report.Figures, in *agentpb.Instance) {
+// addMeasurements adds an instance's current measurements to f.
+func addMeasurements(f report.Figures, in *agentpb.Instance) {
 	l := in.GetLoad()
 	if l != nil && l.StatementsPerSecond != nil {
 		figure := report.Errors
@@ -163,11 +163,11 @@ func isGateway(p *v1alpha1.DatabasePolicy, pod *corev1.Pod) bool {
 }
 
 func (w *Server) fleetPage(ctx context.Context, v *viewer, by page.By, namespace, host string) (page.Main, error) {
-	policies, err := w.policiesSeen(ctx, v, "")
+	policies, err := w.visiblePolicies(ctx, v, "")
 	if err != nil {
 		return page.Main{}, err
 	}
-	all, err := w.instancesSeen(ctx, policies)
+	all, err := w.visibleInstances(ctx, policies)
 	if err != nil {
 		return page.Main{}, err
 	}
@@ -217,7 +217,7 @@ func (w *Server) machines(ctx context.Context, only string) ([]page.Node, error)
 		if err != nil {
 			x.Trouble = fleet.Text(err)
 		}
-		x.Lines = linesAt(s.Reply, nil)
+		x.Lines = thresholdsAt(s.Reply, nil)
 		all = append(all, x)
 	}
 	return all, err
@@ -259,9 +259,9 @@ func (w *Server) nodesPage(ctx context.Context, v *viewer, only, after string) (
 }
 
 func machine(name string, s *agentpb.StatusReply) page.Node {
-	n := page.Node{Name: name, Version: s.GetVersion(), Lines: linesAt(s, nil)}
+	n := page.Node{Name: name, Version: s.GetVersion(), Lines: thresholdsAt(s, nil)}
 	for _, z := range s.GetNodes() {
-		n.Zones = append(n.Zones, page.Zone{ID: int(z.GetId()), CPUs: z.GetCpus(), Total: float64(z.GetTotalBytes()), Free: float64(z.GetFreeBytes()), Lines: linesAt(s, &z.Id)})
+		n.Zones = append(n.Zones, page.Zone{ID: int(z.GetId()), CPUs: z.GetCpus(), Total: float64(z.GetTotalBytes()), Free: float64(z.GetFreeBytes()), Lines: thresholdsAt(s, &z.Id)})
 	}
 	for _, in := range s.GetInstances() {
 		x := page.Instance{Namespace: in.GetNamespace(), Pod: cmp.Or(in.GetPod(), in.GetName()), Role: in.GetRole()}
@@ -280,8 +280,8 @@ func machine(name string, s *agentpb.StatusReply) page.Node {
 	return n
 }
 
-// linesAt returns the thresholds of a NUMA node, or with nil those of the machine.
-func linesAt(s *agentpb.StatusReply, zone *int32) []page.Line {
+// thresholdsAt returns the thresholds of a NUMA node, or with nil those of the machine.
+func thresholdsAt(s *agentpb.StatusReply, zone *int32) []page.Line {
 	var all []page.Line
 	for _, p := range s.GetPool().GetPlaces() {
 		if (p.NumaNode == nil) != (zone == nil) || zone != nil && *zone != p.GetNumaNode() || p.GetCapacity() <= 0 {
@@ -300,11 +300,11 @@ func (w *Server) instancePage(ctx context.Context, v *viewer, namespace, pod str
 	if namespace == "" {
 		return page.Main{}, errNoPage
 	}
-	policies, err := w.policiesSeen(ctx, v, namespace)
+	policies, err := w.visiblePolicies(ctx, v, namespace)
 	if err != nil {
 		return page.Main{}, err
 	}
-	all, err := w.instancesSeen(ctx, policies)
+	all, err := w.visibleInstances(ctx, policies)
 	if err != nil {
 		return page.Main{}, err
 	}
@@ -322,14 +322,14 @@ func (w *Server) instancePage(ctx context.Context, v *viewer, namespace, pod str
 	}
 	// Round to a measurement step, so that the charts change only once per step.
 	now := w.now().Truncate(liveEveryStep)
-	m := w.inventory.History(ctx, x.Node, id, now.Add(-pagePast), now, inventory.Addresses(ctx, w.kube, policies[namespace]...)...)
+	m := w.inventory.History(ctx, x.Node, id, now.Add(-historyPeriod), now, inventory.Addresses(ctx, w.kube, policies[namespace]...)...)
 	var steps []report.Step
 	for _, s := range m.Steps {
 		s.At = s.Start.Sub(now).Seconds()
 		steps = append(steps, s.Step)
 	}
 	everywhere, err := w.auth.maySee(ctx, v, "")
-	return x.Detail(steps, -pagePast.Seconds(), m.Findings, m.Missing, everywhere), err
+	return x.Detail(steps, -historyPeriod.Seconds(), m.Findings, m.Missing, everywhere), err
 }
 
 func (w *Server) experimentsPage(ctx context.Context, v *viewer) (page.Main, error) {
@@ -392,10 +392,10 @@ func (w *Server) experimentPage(ctx context.Context, v *viewer, namespace, name 
 	}
 	c := courseOf(&e)
 	for i := range c.Targets {
-		c.Targets[i].Figures = w.figuresNow(&e.Status.Targets[i])
+		c.Targets[i].Figures = w.currentMeasurements(&e.Status.Targets[i])
 	}
 	if c.Report {
-		all, err := w.reportsSeen(ctx, v, namespace)
+		all, err := w.visibleReports(ctx, v, namespace)
 		if err != nil {
 			return page.Main{}, err
 		}
@@ -405,13 +405,13 @@ func (w *Server) experimentPage(ctx context.Context, v *viewer, namespace, name 
 	return c.Main(w.now()), nil
 }
 
-// figuresNow returns a target's current measurements.
-func (w *Server) figuresNow(t *v1alpha1.ChaosTargetStatus) report.Figures {
+// currentMeasurements returns a target's current measurements.
+func (w *Server) currentMeasurements(t *v1alpha1.ChaosTargetStatus) report.Figures {
 	f := report.Figures{}
 	s, _ := w.agents.Status(t.Node) // an unreachable agent provides no measurements
 	for _, in := range s.Reply.GetInstances() {
 		if in.GetId() == t.Instance {
-			figures(f, in)
+			addMeasurements(f, in)
 		}
 	}
 	return f

@@ -25,8 +25,8 @@ type noReport string
 
 func (e noReport) Error() string { return string(e) }
 
-// reportsSeen lists the experiments with reports that a user may see in a namespace, or with "" in all, newest first.
-func (w *Server) reportsSeen(ctx context.Context, v *viewer, namespace string) ([]page.Experiment, error) {
+// visibleReports lists the experiments with reports that a user may see in a namespace, or with "" in all, newest first.
+func (w *Server) visibleReports(ctx context.Context, v *viewer, namespace string) ([]page.Experiment, error) {
 	var list v1alpha1.ChaosExperimentList
 	if err := w.kube.List(ctx, &list, client.InNamespace(namespace)); err != nil {
 		return nil, fmt.Errorf("list experiments: %w", err)
@@ -57,7 +57,7 @@ func sameRun(a, b *page.Experiment) bool {
 }
 
 func (w *Server) reportsPage(ctx context.Context, v *viewer) (page.Main, error) {
-	all, err := w.reportsSeen(ctx, v, "")
+	all, err := w.visibleReports(ctx, v, "")
 	if err != nil {
 		return page.Main{}, err
 	}
@@ -65,7 +65,7 @@ func (w *Server) reportsPage(ctx context.Context, v *viewer) (page.Main, error) 
 	for i := range shown {
 		shown[i].Before = runBefore(all[i+1:], &shown[i])
 	}
-	drills, err := w.drillsSeen(ctx, v)
+	drills, err := w.visibleWorkflows(ctx, v)
 	return page.Reports(drills, shown, len(all)-len(shown)), err
 }
 
@@ -147,15 +147,15 @@ func (w *Server) send(out http.ResponseWriter, in *http.Request, data map[string
 	_, _ = io.Copy(out, text) // fails only if the client has disconnected
 }
 
-// beside serves the comparison of two runs.
-func (w *Server) beside(out http.ResponseWriter, in *http.Request) {
+// compare serves the comparison of two runs.
+func (w *Server) compare(out http.ResponseWriter, in *http.Request) {
 	if v := w.enter(out, in); v != nil {
-		m, err := w.besidePage(in, v)
+		m, err := w.comparisonPage(in, v)
 		w.write(out, in, v, m, err)
 	}
 }
 
-func (w *Server) besidePage(in *http.Request, v *viewer) (page.Main, error) {
+func (w *Server) comparisonPage(in *http.Request, v *viewer) (page.Main, error) {
 	namespace := in.PathValue("namespace")
 	var runs [2]*page.Experiment
 	var reports [2]*report.Report
@@ -172,7 +172,7 @@ func (w *Server) besidePage(in *http.Request, v *viewer) (page.Main, error) {
 		}
 		runs[i] = e
 	}
-	all, err := w.reportsSeen(in.Context(), v, namespace)
+	all, err := w.visibleReports(in.Context(), v, namespace)
 	if err != nil {
 		return page.Main{}, err
 	}
@@ -185,8 +185,8 @@ func (w *Server) besidePage(in *http.Request, v *viewer) (page.Main, error) {
 // maxDrills limits the workflows on the page of reports.
 const maxDrills = 50
 
-// drillsSeen lists the workflows with reports that a user may see, newest first.
-func (w *Server) drillsSeen(ctx context.Context, v *viewer) ([]page.Drill, error) {
+// visibleWorkflows lists the workflows with reports that a user may see, newest first.
+func (w *Server) visibleWorkflows(ctx context.Context, v *viewer) ([]page.Drill, error) {
 	var list v1alpha1.ChaosWorkflowList
 	if err := w.kube.List(ctx, &list); err != nil {
 		return nil, fmt.Errorf("list workflows: %w", err)

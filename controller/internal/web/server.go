@@ -24,8 +24,8 @@ import (
 
 const (
 	// liveEvery is the interval of live updates, and liveEveryStep that of an instance's page. An expensive page waits
-	// liveRest times its rendering time, at most liveMost, so that it does not delay lease renewals.
-	liveEvery, liveEveryStep, liveMost, liveRest = 2 * time.Second, 10 * time.Second, 15 * time.Second, 20
+	// liveIdleFactor times its rendering time, at most maxLiveInterval, so that it does not delay lease renewals.
+	liveEvery, liveEveryStep, maxLiveInterval, liveIdleFactor = 2 * time.Second, 10 * time.Second, 15 * time.Second, 20
 	// liveFor is how long one stream lasts. Browsers reconnect automatically.
 	liveFor = 10 * time.Minute
 	// maxStreams limits the pages that receive live updates.
@@ -107,7 +107,7 @@ func (w *Server) Handler() http.Handler {
 	mux.HandleFunc("POST /logout", w.logout)
 	mux.HandleFunc("GET /live", w.live)
 	mux.HandleFunc("GET /reports/{namespace}/{name}/{as}", w.report)
-	mux.HandleFunc("GET /reports/{namespace}/{name}/beside/{other}", w.beside)
+	mux.HandleFunc("GET /reports/{namespace}/{name}/beside/{other}", w.compare)
 	mux.HandleFunc("GET /drills/{namespace}/{name}/{as}", w.drill)
 	mux.HandleFunc("GET /", w.show)
 	return http.HandlerFunc(func(out http.ResponseWriter, in *http.Request) {
@@ -143,25 +143,25 @@ func (w *Server) write(out http.ResponseWriter, in *http.Request, v *viewer, m p
 // enter returns the user of a request. If no page can be shown, it writes the reason and returns nil.
 func (w *Server) enter(out http.ResponseWriter, in *http.Request) *viewer {
 	if name, leads := w.leader(); !leads {
-		says := "No controller is the leader yet. Try again in a moment."
+		message := "No controller is the leader yet. Try again in a moment."
 		if name != "" {
-			says = fmt.Sprintf("The leader is %s. Only the leader is connected to the agents. To reach it, run: kubectl port-forward -n %s pod/%s 9753", name, w.namespace, name)
+			message = fmt.Sprintf("The leader is %s. Only the leader is connected to the agents. To reach it, run: kubectl port-forward -n %s pod/%s 9753", name, w.namespace, name)
 		}
 		out.WriteHeader(http.StatusServiceUnavailable)
-		_ = page.Apart(out, "This controller is not the leader", says)
+		_ = page.Apart(out, "This controller is not the leader", message)
 		return nil
 	}
 	v, err := w.auth.authenticate(in)
 	if err != nil {
 		var no *loginRequired
-		says := ""
+		message := ""
 		if !errors.As(err, &no) {
-			says = "The API server could not authenticate you: " + err.Error()
+			message = "The API server could not authenticate you: " + err.Error()
 		} else if no.why != "" {
-			says = no.why
+			message = no.why
 		}
 		out.WriteHeader(http.StatusUnauthorized)
-		_ = page.Login(out, says)
+		_ = page.Login(out, message)
 		return nil
 	}
 	return v
@@ -276,7 +276,7 @@ func (w *Server) live(out http.ResponseWriter, in *http.Request) {
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(max(every, min(liveMost, liveRest*time.Since(began)))):
+		case <-time.After(max(every, min(maxLiveInterval, liveIdleFactor*time.Since(began)))):
 		}
 		if v, err = w.auth.authenticate(in); err != nil {
 			return // the token has expired or was revoked

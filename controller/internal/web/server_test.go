@@ -327,7 +327,7 @@ func TestWebPagesShowUnreadErrorsAsUnknown(t *testing.T) {
 		"older agent": {new(0.0), &agentpb.Traffic{}, true},
 	} {
 		f := report.Figures{}
-		figures(f, &agentpb.Instance{
+		addMeasurements(f, &agentpb.Instance{
 			Load: &agentpb.Load{StatementsPerSecond: new(100.0), ErrorsPerSecond: c.errors}, Traffic: c.traffic,
 		})
 		require.Equal(t, c.unknown, report.Errors.Text(f) == "unknown", name)

@@ -87,9 +87,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 		if is == v1alpha1.WorkflowFailed || is == v1alpha1.WorkflowAborted {
 			kind = corev1.EventTypeWarning
 		}
-		says := meta.FindStatusCondition(after.Status.Conditions, v1alpha1.WorkflowComplete).Message
-		r.kube.Events.Eventf(after, nil, kind, string(is), "Workflow", "%s", says)
-		r.log.Info("workflow "+string(is), "component", "chaos", "workflow", w.Namespace+"/"+w.Name, "message", says)
+		message := meta.FindStatusCondition(after.Status.Conditions, v1alpha1.WorkflowComplete).Message
+		r.kube.Events.Eventf(after, nil, kind, string(is), "Workflow", "%s", message)
+		r.log.Info("workflow "+string(is), "component", "chaos", "workflow", w.Namespace+"/"+w.Name, "message", message)
 	}
 	return again, nil
 }
@@ -113,9 +113,9 @@ func (r *Reconciler) advance(ctx context.Context, w *v1alpha1.ChaosWorkflow) (ti
 	}
 	since := st.WaitsSince
 	st.WaitsSince = nil
-	begun, last := lifecycle.StepsStarted(w)
+	startedAt, last := lifecycle.StepsStarted(w)
 	if last != nil && last.State == v1alpha1.StepRunning {
-		again, err := r.steps.run(ctx, w, &w.Spec.Steps[begun-1], last)
+		again, err := r.steps.run(ctx, w, &w.Spec.Steps[startedAt-1], last)
 		st.Progress = progress(w)
 		return again, err
 	}
@@ -125,24 +125,24 @@ func (r *Reconciler) advance(ctx context.Context, w *v1alpha1.ChaosWorkflow) (ti
 	failed := in(v1alpha1.StepFailed)
 	st.Progress = progress(w)
 	switch {
-	case w.Spec.Abort && begun < len(w.Spec.Steps), in(v1alpha1.StepAborted) >= 0:
+	case w.Spec.Abort && startedAt < len(w.Spec.Steps), in(v1alpha1.StepAborted) >= 0:
 		setPhase(w, v1alpha1.WorkflowAborted, "aborted after %s steps", st.Progress)
 		return 0, nil
-	case failed >= 0 && (w.Spec.OnFailure != v1alpha1.FailureContinue || begun == len(w.Spec.Steps)):
+	case failed >= 0 && (w.Spec.OnFailure != v1alpha1.FailureContinue || startedAt == len(w.Spec.Steps)):
 		setPhase(w, v1alpha1.WorkflowFailed, "step %q: %s", st.Steps[failed].Name, st.Steps[failed].Message)
 		return 0, nil
-	case begun == len(w.Spec.Steps):
-		setPhase(w, v1alpha1.WorkflowSucceeded, "all %d steps succeeded", begun)
+	case startedAt == len(w.Spec.Steps):
+		setPhase(w, v1alpha1.WorkflowSucceeded, "all %d steps succeeded", startedAt)
 		return 0, nil
 	case w.Spec.Suspend:
-		setPhase(w, v1alpha1.WorkflowSuspended, "suspended before step %q", w.Spec.Steps[begun].Name)
+		setPhase(w, v1alpha1.WorkflowSuspended, "suspended before step %q", w.Spec.Steps[startedAt].Name)
 		return 0, nil
 	}
 	if c, err := kube.ChaosConfig(ctx, r.kube); err != nil || c.Halt {
 		setPhase(w, v1alpha1.WorkflowSuspended, "%s", lifecycle.Halted().Message)
 		return haltInterval, err // the kill switch aborts it in a moment
 	}
-	if begun == 0 {
+	if startedAt == 0 {
 		no, err := r.planner.Validate(ctx, w)
 		switch {
 		case err != nil:
@@ -155,7 +155,7 @@ func (r *Reconciler) advance(ctx context.Context, w *v1alpha1.ChaosWorkflow) (ti
 			return 0, nil
 		}
 	}
-	step := &w.Spec.Steps[begun]
+	step := &w.Spec.Steps[startedAt]
 	no, again, err := r.admitStep(ctx, w, step, since)
 	if again > 0 || err != nil {
 		return again, err
@@ -244,9 +244,9 @@ func validateRecord(w *v1alpha1.ChaosWorkflow) *kube.Rejection {
 	wrong := func(step string) *kube.Rejection {
 		return kube.Reject(lifecycle.ReasonForged, "the recorded result of step %q was not written by a Mooring controller: create the workflow again if you still need it", step)
 	}
-	begun, _ := lifecycle.StepsStarted(w)
+	startedAt, _ := lifecycle.StepsStarted(w)
 	known := 0
-	for i := range w.Spec.Steps[:begun] {
+	for i := range w.Spec.Steps[:startedAt] {
 		for _, step := range lifecycle.WithParallel(&w.Spec.Steps[i]) {
 			x := lifecycle.StepStatus(w, step.Name)
 			if x == nil || x.StartedAt == nil || x.State != v1alpha1.StepRunning && x.EndedAt == nil || len(x.Experiments) != len(step.Run) {
@@ -279,9 +279,9 @@ func (r *Reconciler) fail(w *v1alpha1.ChaosWorkflow, no *kube.Rejection) {
 
 // checkOverdue rejects a workflow whose next step became due while no controller was running.
 func (r *Reconciler) checkOverdue(ctx context.Context, w *v1alpha1.ChaosWorkflow) (*kube.Rejection, error) {
-	begun, last := lifecycle.StepsStarted(w)
+	startedAt, last := lifecycle.StepsStarted(w)
 	switch {
-	case w.Spec.Abort, w.Spec.Suspend, begun == len(w.Spec.Steps):
+	case w.Spec.Abort, w.Spec.Suspend, startedAt == len(w.Spec.Steps):
 		return nil, nil
 	case w.Status.Phase == "":
 		return r.term.CheckDeadline(w.CreationTimestamp.Time, 0), nil
@@ -295,7 +295,7 @@ func (r *Reconciler) checkOverdue(ctx context.Context, w *v1alpha1.ChaosWorkflow
 		}
 		return nil, nil
 	}
-	over, err := r.stepEnd(ctx, w, &w.Spec.Steps[begun-1])
+	over, err := r.stepEnd(ctx, w, &w.Spec.Steps[startedAt-1])
 	if err != nil {
 		return nil, err
 	}

@@ -79,8 +79,8 @@ func (sr *stepRunner) run(ctx context.Context, w *v1alpha1.ChaosWorkflow, step *
 }
 
 // end ends a step. The next reconciliation starts the next one.
-func (sr *stepRunner) end(x *v1alpha1.WorkflowStepStatus, state v1alpha1.StepState, says string) time.Duration {
-	x.State, x.EndedAt, x.SettledSince, x.Message = state, kube.MicroTime(sr.now()), nil, kube.Clip(says)
+func (sr *stepRunner) end(x *v1alpha1.WorkflowStepStatus, state v1alpha1.StepState, message string) time.Duration {
+	x.State, x.EndedAt, x.SettledSince, x.Message = state, kube.MicroTime(sr.now()), nil, kube.Clip(message)
 	return immediately
 }
 
@@ -168,8 +168,8 @@ func (sr *stepRunner) runExperiments(ctx context.Context, w *v1alpha1.ChaosWorkf
 
 // syncExperiment creates, observes or aborts one experiment. Its phase stays empty until it can be created.
 func (sr *stepRunner) syncExperiment(ctx context.Context, w *v1alpha1.ChaosWorkflow, x *v1alpha1.WorkflowStepStatus, name string, c *v1alpha1.StepExperiment, end bool) error {
-	ends := func(phase v1alpha1.ExperimentPhase, says string) error {
-		c.Phase, c.Message = phase, kube.Clip(says)
+	ends := func(phase v1alpha1.ExperimentPhase, message string) error {
+		c.Phase, c.Message = phase, kube.Clip(message)
 		return nil
 	}
 	var e v1alpha1.ChaosExperiment
