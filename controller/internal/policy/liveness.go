@@ -55,7 +55,8 @@ type suspect struct {
 	// port is where the server listens, and seen is when it was last checked.
 	port uint32
 	seen time.Time
-	// first is when no witness first reached it, and looked is when witnesses were last asked.
+	// first is when the witnesses first failed to reach the instance, and looked is when they were last
+	// queried.
 	first, looked time.Time
 	verdict
 }
@@ -72,7 +73,7 @@ type verdict struct {
 // death needs two other nodes that fail to reach the instance twice.
 func (lv *Liveness) check(ctx context.Context, p *v1alpha1.DatabasePolicy, own []inventory.Member) (map[types.UID]verdict, time.Duration) {
 	found, suspected := make([]verdict, len(own)), make([]bool, len(own))
-	// Once for all: when a rack fails there are hundreds to ask about.
+	// List the witnesses only once, because a rack failure affects hundreds of instances.
 	asked := sync.OnceValue(func() []string {
 		nodes, _ := lv.inventory.AgentNodes(ctx, kube.PodReady) // without witnesses, no death is confirmed
 		return nodes
@@ -167,7 +168,7 @@ func suspicion(pod *corev1.Pod, in inventory.Instance, no *kube.Rejection) strin
 	case !silent && in.GetActive() != nil && in.GetActive().Up != nil && !in.GetActive().GetUp():
 		return "its server does not respond to the agent on its node"
 	case silent && no.Reason == "Unresolved" && !kube.PodWasReady(pod):
-		return "" // its agent looks, and finds no server yet: it is being cloned or restored
+		return "" // the agent finds no server yet, as during a clone or a restore
 	case silent && !kube.PodReady(pod):
 		return "it is not ready and the agent on its node finds no server in it"
 	}
@@ -192,7 +193,7 @@ func (lv *Liveness) reach(ctx context.Context, pod *corev1.Pod, port uint32, ask
 	ctx, cancel := context.WithTimeout(ctx, reachTimeout)
 	defer cancel()
 	kube.Parallelize(len(nodes), func(i int) {
-		// One that cannot be asked, or is older, says nothing.
+		// An unreachable or older agent does not count as a witness.
 		replies[i], _ = lv.agents.Reach(ctx, nodes[i], &agentpb.ReachRequest{Address: net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(int(port)))})
 	})
 	for i, reply := range replies {
