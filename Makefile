@@ -23,7 +23,7 @@ BUILD    = $(LESS_GC) go build -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o bin/
 # Programs for an arm64 guest go to bin/arm64.
 GUEST_BIN   = bin$(if $(filter-out amd64,$(ARCH)),/$(ARCH))
 GUEST_BUILD = GOARCH=$(ARCH) go build -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o $(GUEST_BIN)/
-SETUP    = cmd/vmtest/setup.sh
+SETUP    = cmd/test/vmtest/setup.sh
 CACHE    = $(or $(MOORING_CACHE),$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/mooring)
 # With these two sets of build tags, vet and staticcheck see every file. cmd/layout_test.go checks that.
 LINT_TAGS = kernel,boots,cores,engines,servers,browser,promtool,kube,systemd,vmhost,release,containerd,drivers kernelv1
@@ -57,14 +57,14 @@ demo: ## show the agent on PostgreSQL and MariaDB in a virtual machine (ARCH=amd
 vm:
 	@$(SETUP) vm $(ARCH)
 	@$(SETUP) kernel $(KERNEL) $(ARCH)
-	@$(BUILD) ./cmd/vmtest
-	@test $(ARCH) = amd64 || $(GUEST_BUILD) ./cmd/vmtest
+	@$(BUILD) ./cmd/test/vmtest
+	@test $(ARCH) = amd64 || $(GUEST_BUILD) ./cmd/test/vmtest
 
 cli:
 	@$(GUEST_BUILD) ./cmd/mooringctl
 
 demo-programs:
-	@$(GUEST_BUILD) ./cmd/mooring-agent ./cmd/mooringctl ./cmd/demo
+	@$(GUEST_BUILD) ./cmd/mooring-agent ./cmd/mooringctl ./cmd/test/demo
 
 run: build ## run the agent on this machine and show the statement latency of its databases
 	@cmd/run.sh
@@ -77,10 +77,10 @@ unit: ## the tests that need only Go
 	go test ./...
 
 test-kernel: vm cli ## kernel tests: on the host where possible, otherwise in the virtual machine
-	cmd/vmtest/kernel-tests.sh split
+	cmd/test/vmtest/kernel-tests.sh split
 
 test-vm: vm cli ## all kernel tests in the virtual machine (KERNEL=5.10, 6.1 or 6.12; ARCH=amd64 or arm64)
-	cmd/vmtest/kernel-tests.sh vm
+	cmd/test/vmtest/kernel-tests.sh vm
 
 # Debian's 6.12 has no memory controller for cgroup v1.
 test-vm-v1: V1_KERNEL = $(if $(filter 6.12,$(KERNEL)),6.1,$(KERNEL))
@@ -110,17 +110,17 @@ install-test: ## kubectl mooring install and uninstall against real API servers:
 scheduler-test: ## the scheduler extender with a real kube-scheduler
 	@$(SETUP) kube
 	$(BUILD) ./cmd/mooring-controller
-	go test -tags kube -count 1 -timeout 20m -run '^TestARealScheduler' ./cmd/scale
+	go test -tags kube -count 1 -timeout 20m -run '^TestARealScheduler' ./cmd/test/scale
 
 runtime-test: ## pins on containerd 1.7 with NRI while containers start and stop
 	@$(SETUP) containerd
-	$(BUILD) ./cmd/e2e/pause
+	$(BUILD) ./cmd/test/e2e/pause
 	PATH="$(CACHE)/containerd/usr/bin:$(CACHE)/control/usr/sbin:$(CURDIR)/bin:$$PATH" \
-	  go test -tags containerd -count 1 -timeout 20m -run '^TestPinningOnContainerd17$$' ./cmd/e2e/testbed
+	  go test -tags containerd -count 1 -timeout 20m -run '^TestPinningOnContainerd17$$' ./cmd/test/e2e/testbed
 
 e2e: vm build ## Mooring on a real one-node Kubernetes cluster (PROFILE=current, middle or legacy; E2EFLAGS="-acts NAME,NAME")
 	@$(SETUP) profile $(PROFILE)
-	$(BUILD) ./cmd/e2e ./cmd/e2e/pause
+	$(BUILD) ./cmd/test/e2e ./cmd/test/e2e/pause
 	bin/e2e -profile $(PROFILE) $(E2EFLAGS)
 
 e2e-current: ## the current profile without the cases of e2e-legacy and the slow ones
@@ -132,12 +132,12 @@ e2e-legacy: ## the short suite on the legacy profile
 failover-test: vm build ## drills on CloudNativePG, Galera and Redis Sentinel with two nodes (E2EFLAGS="-acts NAME"); needs micromamba
 	@$(SETUP) profile current
 	@$(SETUP) operators
-	$(BUILD) ./cmd/e2e ./cmd/e2e/pause
+	$(BUILD) ./cmd/test/e2e ./cmd/test/e2e/pause
 	bin/e2e -profile failover -cpus 1 -memory 3G -timeout 3h $(E2EFLAGS)
 
 ##@ Package
 
-DIST = go run ./cmd/dist
+DIST = go run ./cmd/internal/dist
 LINUX = linux/amd64,linux/arm64
 DISTFLAGS = -version '$(VERSION)' $(if $(PLATFORMS),-platforms '$(PLATFORMS)') $(if $(DOWNLOAD_URL),-download-url '$(DOWNLOAD_URL)')
 
@@ -163,7 +163,7 @@ test-release: ## every slow suite; takes several hours
 	$(MAKE) demo ARCH=arm64 KERNEL=6.12
 	$(MAKE) demo ARCH=arm64 KERNEL=6.1
 	$(MAKE) test-vm ARCH=arm64 KERNEL=6.12
-	go test -tags vmhost -count 1 -timeout 30m ./cmd/vmtest
+	go test -tags vmhost -count 1 -timeout 30m ./cmd/test/vmtest
 	go test -tags release -count 1 -timeout 30m -run '^TestGoInstall' ./cmd/...
 	$(MAKE) e2e PROFILE=current
 	$(MAKE) e2e PROFILE=middle
@@ -216,17 +216,17 @@ servers-test: vm ## the statement probe on servers of three Debian releases and 
 
 drivers-test: build ## digests of statements as Python, Node.js and Java drivers send them to five engines; needs micromamba
 	@$(SETUP) drivers
-	go test -tags drivers -count 1 -timeout 20m -run '^TestDrivers$$' ./cmd/drivertest
+	go test -tags drivers -count 1 -timeout 20m -run '^TestDrivers$$' ./cmd/test/drivertest
 
 diagnosis-test: vm build ## wait classes and findings of explain under faults, on five engines; needs micromamba
 	@$(SETUP) engines
-	go test -tags drivers -count 1 -timeout 20m -v -run '^TestDiagnosis$$' ./cmd/drivertest
+	go test -tags drivers -count 1 -timeout 20m -v -run '^TestDiagnosis$$' ./cmd/test/drivertest
 	VMTEST_KERNEL=$(KERNEL) VMTEST_TIMEOUT=20m \
-	  go test -tags drivers -count 1 -timeout 20m -v -exec $(CURDIR)/bin/vmtest -run '^TestDiagnosisInVM$$' ./cmd/drivertest
+	  go test -tags drivers -count 1 -timeout 20m -v -exec $(CURDIR)/bin/vmtest -run '^TestDiagnosisInVM$$' ./cmd/test/drivertest
 
 monitoring: vm build ## every dashboard panel against a real Prometheus and an agent under load
 	@$(SETUP) control
-	$(BUILD) ./cmd/monitorcheck
+	$(BUILD) ./cmd/test/monitorcheck
 	bin/monitorcheck
 
 fuzz: ## fuzz every parser for a minute; needs root, because one runs in the kernel
@@ -237,13 +237,13 @@ fuzz: ## fuzz every parser for a minute; needs root, because one runs in the ker
 ##@ Benchmarks
 
 bench: vm build ## overhead and accuracy of the statement probe on this machine
-	$(BUILD) ./cmd/bench
+	$(BUILD) ./cmd/test/bench
 	bin/bench
 
 BASELINE = bin/mooring-agent-$(RELEASED)
 
 bench-cost: vm build $(BASELINE) ## BPF time per statement against the last release; memory (BENCHFLAGS="-pairs 2 -seconds 1" is quick)
-	$(BUILD) ./cmd/bench
+	$(BUILD) ./cmd/test/bench
 	bin/bench -only cost,growth -baseline $(BASELINE) $(BENCHFLAGS)
 
 bin/mooring-agent-$(RELEASED):
@@ -252,7 +252,7 @@ bin/mooring-agent-$(RELEASED):
 
 bench-scale: build ## the controller with 100 and 1,000 simulated nodes
 	@$(SETUP) kube
-	$(BUILD) ./cmd/scale
+	$(BUILD) ./cmd/test/scale
 	bin/scale $(SCALEFLAGS)
 
 accuracy: vm demo-programs ## how precisely faults match their parameters

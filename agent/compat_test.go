@@ -19,7 +19,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/capacity"
 	"github.com/mooring-dev/mooring/agent/internal/collect"
 	"github.com/mooring-dev/mooring/agent/journal"
-	"github.com/mooring-dev/mooring/cmd/compat"
+	"github.com/mooring-dev/mooring/cmd/test/compat"
 )
 
 func compatJournal(t *testing.T, dir string) []journal.Record {

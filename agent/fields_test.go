@@ -5,7 +5,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/state"
-	"github.com/mooring-dev/mooring/cmd/compat"
+	"github.com/mooring-dev/mooring/cmd/test/compat"
 )
 
 // Results are compared as JSON, which is also how the agent stores them.

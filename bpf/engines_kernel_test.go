@@ -25,7 +25,7 @@ import (
 	"github.com/mooring-dev/mooring/bpf/kerneltest/wire"
 )
 
-// The tests of this file need what cmd/vmtest/setup.sh engines makes, on the machine
+// The tests of this file need what cmd/test/vmtest/setup.sh engines makes, on the machine
 // itself.
 
 func TestStatementsOfMySQL(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
 )
 
-// The tests of this file need what cmd/vmtest/setup.sh servers makes, on the machine
+// The tests of this file need what cmd/test/vmtest/setup.sh servers makes, on the machine
 // itself.
 
 func TestStatementsOfReleases(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/mooring-dev/mooring/cmd/compat"
+	"github.com/mooring-dev/mooring/cmd/test/compat"
 	"github.com/mooring-dev/mooring/controller/internal/extender"
 	"github.com/mooring-dev/mooring/controller/internal/web"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/compat"
+	"github.com/mooring-dev/mooring/cmd/test/compat"
 )
 
 func TestCompatProfiles(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/compat"
+	"github.com/mooring-dev/mooring/cmd/test/compat"
 )
 
 // TestCompatKeys holds keys that release 4051edf6 computed. Dashboards and alerts refer to them as digest IDs.

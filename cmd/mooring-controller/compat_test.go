@@ -4,7 +4,7 @@ import (
 	"io"
 	"testing"
 
-	"github.com/mooring-dev/mooring/cmd/compat"
+	"github.com/mooring-dev/mooring/cmd/test/compat"
 )
 
 func TestCompatCommands(t *testing.T) {

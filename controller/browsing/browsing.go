@@ -45,7 +45,7 @@ func Measure(t *testing.T, page string, width int, script string, out any, args 
 	t.Fatal("the browser measured nothing")
 }
 
-// Run runs Chromium from the cache folder, which `cmd/vmtest/setup.sh browser` fills, and
+// Run runs Chromium from the cache folder, which `cmd/test/vmtest/setup.sh browser` fills, and
 // returns what it printed.
 func Run(t *testing.T, args ...string) []byte {
 	t.Helper()

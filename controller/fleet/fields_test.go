@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/cmd/compat"
+	"github.com/mooring-dev/mooring/cmd/test/compat"
 )
 
 // A change of an ignored field triggers no reconciliation. Ignore a field if it changes constantly, if it changes only

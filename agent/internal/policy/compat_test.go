@@ -11,7 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/pods"
 	"github.com/mooring-dev/mooring/agent/pool"
 	"github.com/mooring-dev/mooring/agent/state"
-	"github.com/mooring-dev/mooring/cmd/compat"
+	"github.com/mooring-dev/mooring/cmd/test/compat"
 )
 
 func TestCompatPolicyFiles(t *testing.T) {

@@ -81,7 +81,7 @@ func engine(name, program string) (string, error) {
 	}
 	path := filepath.Join(cache, "servers", name, "bin", program)
 	if _, err := os.Stat(path); err != nil {
-		return "", fmt.Errorf("find %s (cmd/vmtest/setup.sh engines installs it): %w", program, err)
+		return "", fmt.Errorf("find %s (cmd/test/vmtest/setup.sh engines installs it): %w", program, err)
 	}
 	return path, nil
 }

@@ -16,7 +16,7 @@ const (
 	ferretDB    = "ferretdb"
 )
 
-// Cache returns the folder that cmd/vmtest/setup.sh fills.
+// Cache returns the folder that cmd/test/vmtest/setup.sh fills.
 func Cache() (string, error) {
 	if dir := os.Getenv("MOORING_CACHE"); dir != "" {
 		return dir, nil
@@ -44,7 +44,7 @@ func Tree(release string) (string, error) {
 		tree, step = filepath.Join(cache, "rootfs"), "vm"
 	}
 	if _, err := os.Stat(filepath.Join(tree, ".stamp")); err != nil {
-		return "", fmt.Errorf("find the tree of %s (cmd/vmtest/setup.sh %s makes it): %w", release, step, err)
+		return "", fmt.Errorf("find the tree of %s (cmd/test/vmtest/setup.sh %s makes it): %w", release, step, err)
 	}
 	return tree, nil
 }
@@ -101,7 +101,7 @@ func startBuilt(ctx context.Context, o Options, program string, args ...string) 
 	o.Root = "/"
 	path := filepath.Join(cache, "servers/go/bin", program)
 	if _, err := os.Stat(path); err != nil {
-		return nil, fmt.Errorf("find %s (cmd/vmtest/setup.sh servers builds it): %w", program, err)
+		return nil, fmt.Errorf("find %s (cmd/test/vmtest/setup.sh servers builds it): %w", program, err)
 	}
 	return start(ctx, o, "", path, append(args, o.Args...)...)
 }

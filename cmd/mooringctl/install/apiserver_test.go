@@ -38,7 +38,7 @@ type APIServer struct {
 	nodes      *fakeNodes
 }
 
-// cachedProgram returns the path of a program that cmd/vmtest/setup.sh installs.
+// cachedProgram returns the path of a program that cmd/test/vmtest/setup.sh installs.
 func cachedProgram(t *testing.T, path string) string {
 	t.Helper()
 	dir := os.Getenv("MOORING_CACHE")

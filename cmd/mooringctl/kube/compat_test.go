@@ -15,13 +15,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
-	"github.com/mooring-dev/mooring/cmd/compat"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/advise"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/explain"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/get"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/status"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/plugintest"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/resources"
+	"github.com/mooring-dev/mooring/cmd/test/compat"
 	"github.com/mooring-dev/mooring/controller/report"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/cmd/compat"
+	"github.com/mooring-dev/mooring/cmd/test/compat"
 	"github.com/mooring-dev/mooring/controller/internal/fixture"
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"

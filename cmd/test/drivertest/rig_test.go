@@ -1,0 +1,198 @@
+//go:build drivers
+
+package drivertest
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
+	"github.com/mooring-dev/mooring/cmd/test/internal/lab"
+)
+
+const (
+	// patience bounds every wait for something that must happen.
+	patience = 30 * time.Second
+	poll     = 250 * time.Millisecond
+	// tick is how often the agent reads its counters.
+	tick = time.Second
+)
+
+// TestMain reruns the tests in a mount namespace of their own, so that no mount outlives them.
+func TestMain(m *testing.M) {
+	const inside = "MOORING_TEST_OWN_MOUNTS"
+	if os.Getenv(inside) != "" {
+		os.Exit(m.Run())
+	}
+	cmd := exec.Command("/proc/self/exe", os.Args[1:]...)
+	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), inside+"=1"), os.Stdout, os.Stderr
+	cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS, Pdeathsig: syscall.SIGKILL}
+	if err := cmd.Run(); err != nil {
+		if exit := (*exec.ExitError)(nil); !errors.As(err, &exit) {
+			fmt.Fprintln(os.Stderr, "enter a mount namespace, which needs root:", err)
+		}
+		os.Exit(1)
+	}
+}
+
+type engine string
+
+const (
+	postgres engine = "postgres"
+	mariadb  engine = "mariadb"
+	mysql    engine = "mysql"
+	redis    engine = "redis"
+	mongodb  engine = "mongodb"
+)
+
+// debianTree mounts the tree that holds PostgreSQL 15, MariaDB and Redis.
+func debianTree(t *testing.T) string {
+	dir := t.TempDir()
+	t.Cleanup(func() {
+		for _, mount := range []string{"root", "work"} {
+			assert.NoError(t, syscall.Unmount(filepath.Join(dir, mount), syscall.MNT_DETACH))
+		}
+	})
+	root, err := lab.Tree(dir)
+	require.NoError(t, err)
+	return root
+}
+
+// cgroupOf returns the path of a server's cgroup, which is also its instance ID.
+func cgroupOf(name string) string { return fmt.Sprintf("/mooring-test-%d-%s", os.Getpid(), name) }
+
+// dataDir returns the data directory of a server, as a path inside the tree. In the virtual machine, it is on a disk.
+func dataDir(name string) string { return filepath.Join("/scratch", name, "data") }
+
+// startServer starts a server on loopback, in a cgroup of its own.
+func startServer(t *testing.T, e engine, tree, name string, args ...string) *dbserver.Server {
+	port, err := lab.FreePort()
+	require.NoError(t, err)
+	o := dbserver.Options{Root: tree, Dir: dataDir(name), Address: "127.0.0.1", Port: port, Args: args}
+	var s *dbserver.Server
+	switch e {
+	case postgres:
+		s, err = dbserver.StartPostgres(t.Context(), o)
+	case mariadb:
+		o.Args = append(o.Args, "--character-set-server=utf8mb4")
+		s, err = dbserver.StartMariaDB(t.Context(), o)
+	case redis:
+		o.Args = append(o.Args, "--enable-debug-command", "yes")
+		s, err = dbserver.StartRedis(t.Context(), o)
+	case mysql:
+		// These two come from conda-forge and run outside the tree. They only use its memory for their data.
+		o.Dir = filepath.Join(filepath.Dir(tree), "work", name)
+		o.Args = append(o.Args, "--mysql-native-password=ON", "--skip-log-bin", "--performance-schema=OFF")
+		s, err = dbserver.StartMySQL(t.Context(), "8.4", o)
+	case mongodb:
+		o.Dir = filepath.Join(filepath.Dir(tree), "work", name)
+		s, err = dbserver.StartMongoDB(t.Context(), "8", o)
+	}
+	require.NoError(t, err)
+	leave, err := lab.Apart(s.PID, cgroupOf(name))
+	t.Cleanup(func() { assert.NoError(t, errors.Join(s.Stop(), leave())) })
+	require.NoError(t, err)
+	children, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", s.PID))
+	require.NoError(t, err)
+	for child := range strings.FieldsSeq(string(children)) {
+		pid, err := strconv.Atoi(child)
+		require.NoError(t, err)
+		_, err = lab.Apart(pid, cgroupOf(name))
+		require.NoError(t, err)
+	}
+	return s
+}
+
+func query(t *testing.T, s *dbserver.Server, statements ...string) (last string) {
+	t.Helper()
+	for _, statement := range statements {
+		var err error
+		last, err = s.Query(t.Context(), statement)
+		require.NoError(t, err, statement)
+	}
+	return last
+}
+
+// agent is a running mooring-agent. All files that it writes are in dir.
+type agent struct{ dir, metricsAddress string }
+
+func executable(name string) string {
+	return filepath.Join(cmp.Or(os.Getenv("MOORING_TEST_BIN"), "../../../bin"), name)
+}
+
+func startAgent(t *testing.T, flags ...string) *agent {
+	port, err := lab.FreePort()
+	require.NoError(t, err)
+	a := &agent{dir: t.TempDir(), metricsAddress: fmt.Sprintf("127.0.0.1:%d", port)}
+	cmd := exec.Command(executable("mooring-agent"), append([]string{
+		"--state-dir", a.path("state"), "--socket", a.path("sock"), "--records", a.path("records.jsonl"),
+		"--metrics", a.metricsAddress, "--runtime", "off", "--discover", "1s",
+	}, flags...)...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
+	programs := &lab.Programs{Dir: a.dir}
+	_, err = programs.Start("agent", cmd)
+	require.NoError(t, err, "make build writes the binaries")
+	t.Cleanup(func() { assert.NoError(t, errors.Join(programs.Died(), programs.Stop())) })
+	return a
+}
+
+func (a *agent) path(name string) string { return filepath.Join(a.dir, name) }
+
+// ctl runs mooringctl and returns its standard output.
+func (a *agent) ctl(t require.TestingT, args ...string) []byte {
+	out, err := exec.Command(executable("mooringctl"), append([]string{"--socket", a.path("sock")}, args...)...).Output()
+	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
+		err = fmt.Errorf("%w: %s", err, exit.Stderr)
+	}
+	require.NoError(t, err, "mooringctl %v", args)
+	return out
+}
+
+// instance returns what the agent currently reports about a server.
+func (a *agent) instance(t require.TestingT, s *dbserver.Server) instance {
+	var reply struct{ Instances []instance }
+	require.NoError(t, json.Unmarshal(a.ctl(t, "instances", "-o", "json"), &reply))
+	for _, in := range reply.Instances {
+		if in.MainPID == s.PID && in.Traffic != nil {
+			return in
+		}
+	}
+	require.Fail(t, "the agent does not watch the server", "process %d", s.PID)
+	return instance{}
+}
+
+// await waits until the agent watches a server, and returns its instance ID.
+func (a *agent) await(t *testing.T, s *dbserver.Server) (id string) {
+	// The emulated machine needs minutes to verify the BPF programs.
+	require.EventuallyWithT(t, func(c *assert.CollectT) { id = a.instance(c, s).ID }, 10*time.Minute, tick)
+	return id
+}
+
+// metrics scrapes the agent in the OpenMetrics format, which has exemplars.
+func (a *agent) metrics(t require.TestingT) string {
+	request, err := http.NewRequest(http.MethodGet, "http://"+a.metricsAddress+"/metrics", nil)
+	require.NoError(t, err)
+	request.Header.Set("Accept", "application/openmetrics-text; version=1.0.0")
+	response, err := http.DefaultClient.Do(request)
+	require.NoError(t, err)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	require.NoError(t, err)
+	require.Equal(t, http.StatusOK, response.StatusCode)
+	return string(body)
+}
