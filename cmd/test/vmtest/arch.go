@@ -25,8 +25,7 @@ func (a architecture) platform() platform {
 			// The core of Ampere Altra and Graviton2. Unlike "max", it has no pointer
 			// authentication, which is very slow to emulate.
 			processor: "neoverse-n1",
-			// The mitigations only slow down an emulated CPU.
-			cmdline: "console=ttyAMA0 mitigations=off",
+			cmdline:   "console=ttyAMA0",
 			// Linux 6.1 has no fentry, fmod_ret or BPF LSM hooks on arm64.
 			kernel: "6.12",
 		}

@@ -3,9 +3,11 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -117,7 +119,49 @@ func (c cache) kernel(name string) (kernel, error) {
 	if _, err := os.Stat(k.image); err != nil {
 		return kernel{}, fmt.Errorf("kernel folder %s: %w", dir, err)
 	}
+	decompressed := filepath.Join(dir, "boot", "vmlinux")
+	if _, err := os.Stat(decompressed); err == nil {
+		k.image = decompressed
+	}
 	return k, nil
+}
+
+// parts are the files and trees of the cache that make up one machine.
+type parts struct {
+	qemu, rootfs string
+	// tools is a Debian tree whose programs run on the host.
+	tools  string
+	kernel kernel
+}
+
+func (c cache) parts(o options) (p parts, err error) {
+	guest := c.of(o.arch)
+	if p.qemu, err = guest.qemu(); err != nil {
+		return p, err
+	}
+	if p.tools, err = c.rootfs(); err != nil {
+		return p, err
+	}
+	if p.kernel, err = guest.kernel(o.kernel); err != nil {
+		return p, err
+	}
+	if o.systemd != "" {
+		p.rootfs, err = c.node(o.systemd)
+	} else {
+		p.rootfs, err = guest.rootfs()
+	}
+	return p, err
+}
+
+// printInputs lists the parts of the machine for command testcache.
+func printInputs(w io.Writer, o options) error {
+	p, err := cache{dir: o.cache}.parts(o)
+	if err != nil {
+		return err
+	}
+	paths := slices.Compact([]string{p.qemu, p.tools, p.rootfs, p.kernel.image, p.kernel.modules})
+	_, err = fmt.Fprintln(w, strings.Join(paths, "\n"))
+	return err
 }
 
 // foreign returns the command that runs a program of an unpacked Debian tree

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -77,6 +78,24 @@ func TestCacheKeepsTheArchitecturesApart(t *testing.T) {
 	dir, err := c.of(arm64).rootfs()
 	require.NoError(t, err)
 	require.Equal(t, filepath.Join(c.dir, "arm64/rootfs"), dir)
+}
+
+func TestInputsNameTheSelectedKernelAndTrees(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{
+		"qemu/.stamp", "rootfs/.stamp", "nodes/trixie/.stamp",
+		"kernels/5.10/.stamp", "kernels/5.10/lib/modules/r/modules.dep", "kernels/5.10/boot/vmlinuz-r",
+	} {
+		write(t, filepath.Join(dir, name))
+	}
+	inputs := func(systemd string) string {
+		var out strings.Builder
+		require.NoError(t, printInputs(&out, options{cache: dir, arch: amd64, kernel: "5.10", systemd: systemd}))
+		return strings.NewReplacer(dir+"/", "", "\n", " ").Replace(out.String())
+	}
+	require.Equal(t, "qemu rootfs kernels/5.10/boot/vmlinuz-r kernels/5.10/lib/modules/r ", inputs(""))
+	write(t, filepath.Join(dir, "kernels/5.10/boot/vmlinux"))
+	require.Equal(t, "qemu rootfs nodes/trixie kernels/5.10/boot/vmlinux kernels/5.10/lib/modules/r ", inputs("trixie"))
 }
 
 func TestQEMUArguments(t *testing.T) {

@@ -38,6 +38,7 @@ type options struct {
 	cache     string        // the folder setup.sh fills
 	coverDir  string        // GOCOVERDIR of the caller
 	verbose   bool
+	inputs    bool     // print the parts of the machine instead of starting it
 	arguments []string // the program and its arguments
 }
 
@@ -69,6 +70,7 @@ func parseOptions(arguments []string, getenv func(string) string, w io.Writer) (
 	f.IntVar(&o.cgroup, "cgroup", 2, "version of the guest's cgroups, 1 or 2; Debian's kernel 6.12 has no memory controller for 1")
 	f.StringVar(&o.systemd, "systemd", "", "boot systemd in the node tree of a Debian release: bookworm or trixie")
 	f.StringVar(&o.out, "out", "", "folder the guest may write to, under the same path")
+	f.BoolVar(&o.inputs, "inputs", false, "print the files and trees that the machine is made of, and exit")
 	f.BoolVar(&o.verbose, "v", false, "report each stage and the QEMU command")
 	if err := setFromEnvironment(f, getenv); err != nil {
 		return options{}, err
@@ -104,7 +106,7 @@ func setFromEnvironment(f *flag.FlagSet, getenv func(string) string) error {
 
 func (o *options) check() error {
 	switch {
-	case len(o.arguments) == 0:
+	case len(o.arguments) == 0 && !o.inputs:
 		return errors.New("no program to run: usage: vmtest [flags] [--] program [argument ...]")
 	case o.accel != "tcg" && o.accel != "kvm":
 		return fmt.Errorf("environment variable VMTEST_ACCEL=%q: must be tcg or kvm", o.accel)

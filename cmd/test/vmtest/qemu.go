@@ -101,11 +101,15 @@ func hardwareAddress(tap string) string {
 	return fmt.Sprintf("52:54:00:%02x:%02x:%02x", h[0], h[1], h[2])
 }
 
+// cheapEmulation disables hardening and self-tests, which protect nothing in a disposable guest.
+// QEMU cannot chain translated code across a retpoline, and it clears pages word by word.
+const cheapEmulation = "mitigations=off init_on_alloc=0 randomize_kstack_offset=off cryptomgr.notests"
+
 // kernelCommandLine is what the kernel gets. Not "quiet": the console is the
 // only witness when a guest dies. nokaslr makes the addresses in a hang's
 // register dump comparable with System.map.
 func kernelCommandLine(o options) string {
-	line := o.arch.platform().cmdline + " panic=-1 nokaslr psi=1"
+	line := o.arch.platform().cmdline + " panic=-1 nokaslr psi=1 " + cheapEmulation
 	if o.cgroup == 1 {
 		line += " swapaccount=1" // Debian's kernels before 6.1 do not count it otherwise
 	} else {

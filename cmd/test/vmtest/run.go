@@ -30,6 +30,12 @@ func run(ctx context.Context, o options, stdout, stderr io.Writer) (int, error) 
 		return exitSetup, err
 	}
 	defer lock.Close()
+	if o.inputs {
+		if err := printInputs(stdout, o); err != nil {
+			return exitSetup, err
+		}
+		return 0, nil
+	}
 	m, err := prepare(o, c)
 	if err != nil {
 		return exitSetup, err
@@ -74,20 +80,7 @@ func (e ending) crashedAtBoot() bool {
 
 // prepare finds the trees and makes a machine of them.
 func prepare(o options, c cache) (*machine, error) {
-	guest := c.of(o.arch)
-	qemu, err := guest.qemu()
-	if err != nil {
-		return nil, err
-	}
-	rootfs, err := guest.rootfs()
-	if err != nil {
-		return nil, err
-	}
-	tools, err := c.rootfs()
-	if err != nil {
-		return nil, err
-	}
-	k, err := guest.kernel(o.kernel)
+	p, err := c.parts(o)
 	if err != nil {
 		return nil, err
 	}
@@ -95,17 +88,11 @@ func prepare(o options, c cache) (*machine, error) {
 	if err != nil {
 		return nil, fmt.Errorf("find working directory: %w", err)
 	}
-	host := hostView{directory: dir, environment: os.Environ(), rootfs: rootfs, kernel: k}
-	if o.systemd != "" {
-		if host.rootfs, err = c.node(o.systemd); err != nil {
-			return nil, err
-		}
-	}
-	j, err := planJob(o, host)
+	j, err := planJob(o, hostView{directory: dir, environment: os.Environ(), rootfs: p.rootfs, kernel: p.kernel})
 	if err != nil {
 		return nil, err
 	}
-	return newMachine(o, j, k, tools, qemu)
+	return newMachine(o, j, p.kernel, p.tools, p.qemu)
 }
 
 // judge turns the ending of a run into an exit status and an explanation.

@@ -286,6 +286,16 @@ suite_apt() {
 	apt-get "${apt_options[@]}" update
 }
 
+# decompress_kernel writes boot/vmlinux, which QEMU starts by its PVH entry point. An emulated CPU
+# would spend seconds of every boot in xz. The offsets are in Documentation/arch/x86/boot.rst.
+decompress_kernel() {
+	local boot=$1/boot payload
+	[[ ! -e $boot/vmlinux && $(grep -cxE 'CONFIG_(PVH|KERNEL_XZ)=y' "$boot"/config-*) == 2 ]] || return 0
+	payload=$((($(od -An -tu1 -j0x1f1 -N1 "$boot"/vmlinuz-*) + 1) * 512 + $(od -An -tu4 -j0x248 -N4 "$boot"/vmlinuz-*)))
+	xz --decompress --single-stream < <(tail -c "+$((payload + 1))" "$boot"/vmlinuz-*) >"$work/vmlinux"
+	mv "$work/vmlinux" "$boot/vmlinux"
+}
+
 # kernel unpacks the newest kernel of one Debian release under its own release name, and points
 # the version's name at it.
 kernel() {
@@ -298,6 +308,7 @@ kernel() {
 	*) refuse "no kernel $version: 5.10, 6.1 and 6.12 are known" ;;
 	esac
 	if [[ -e $kernels/$version/.stamp ]]; then
+		decompress_kernel "$kernels/$version"
 		return
 	fi
 	suite_apt "$suite" "$arch"
@@ -311,6 +322,7 @@ kernel() {
 	[[ -d $made/lib/modules/$release && -e $made/boot/vmlinuz-$release ]] ||
 		refuse "package $package does not hold kernel $release"
 	depmod -b "$made" "$release"
+	decompress_kernel "$made"
 	put "$made" "$kernels/$release" "$release"
 	ln -sfn "$release" "$kernels/$version"
 }

@@ -66,7 +66,7 @@ func Failover() Profile {
 	p := Profiles()[0]
 	p.Name, p.Services = "failover", true
 	// Preemption and hardening cost emulation time that two nodes do not have.
-	p.KernelParameters = "preempt=none mitigations=off clearcpuid=smap,pku init_on_alloc=0 randomize_kstack_offset=off hardened_usercopy=off"
+	p.KernelParameters = "preempt=none clearcpuid=smap,pku hardened_usercopy=off"
 	// Each switch between processes empties QEMU's TLB and jump cache. Long time slices halve the number of switches.
 	p.KernelSettings = map[string]string{
 		"/sys/kernel/debug/sched/features":      "NO_WAKEUP_PREEMPTION",
