@@ -7,24 +7,27 @@ KERNEL  ?= $(if $(filter arm64,$(ARCH)),6.12,6.1)
 # How many virtual machines run kernel tests in parallel.
 VMS     ?= 2
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
+# With "off", kernel tests run even if they have passed with the same inputs.
+TESTCACHE ?= on
 
-# Tests and tools use the settings of the shipped programs, or Kubernetes' libraries compile twice.
-export CGO_ENABLED = 0
-# "make lint" runs go vet, so go test need not analyze every dependency again.
-export GOFLAGS := $(shell go env GOFLAGS) -trimpath -vet=off
-export ARCH KERNEL VMS
 # Without gRPC's trace page, the only user of templates, the linker can drop unused methods:
 # a fifth of each binary, and of the memory that it is mapped into.
 TAGS     = grpcnotrace
+# Tests and tools use the settings and tags of the shipped programs, so that each dependency compiles once.
+# "make lint" runs go vet, and the linker would discard the debug information.
+export CGO_ENABLED = 0
+export GOFLAGS := $(sort $(shell go env GOFLAGS) -trimpath -vet=off -gcflags=all=-dwarf=false -tags=$(TAGS))
 LDFLAGS  = -s -w -X main.version=$(VERSION)
 # The compiler and the analyzers are faster with less garbage collection. Tests keep the default.
 LESS_GC  = GOGC=400 GOMEMLIMIT=6GiB
-BUILD    = $(LESS_GC) go build -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o bin/
+BUILD    = $(LESS_GC) go build -ldflags '$(LDFLAGS)' -o bin/
 # Programs for an arm64 guest go to bin/arm64.
 GUEST_BIN   = bin$(if $(filter-out amd64,$(ARCH)),/$(ARCH))
-GUEST_BUILD = GOARCH=$(ARCH) go build -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o $(GUEST_BIN)/
+GUEST_BUILD = GOARCH=$(ARCH) go build -ldflags '$(LDFLAGS)' -o $(GUEST_BIN)/
 SETUP    = cmd/test/vmtest/setup.sh
 CACHE    = $(or $(MOORING_CACHE),$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/mooring)
+KERNEL_TESTS = cmd/test/vmtest/kernel-tests.sh
+export ARCH CACHE KERNEL TAGS TESTCACHE VMS
 # With these two sets of build tags, vet and staticcheck see every file. cmd/layout_test.go checks that.
 LINT_TAGS = kernel,boots,cores,engines,servers,browser,promtool,kube,systemd,vmhost,release,containerd,drivers kernelv1
 V1_PACKAGES = $(sort $(dir $(shell grep -rl '^//go:build kernelv1' --include='*_test.go' .)))
@@ -48,20 +51,27 @@ build: ## build mooring-agent, mooring-controller and mooringctl into bin/
 	@ln -sfn mooringctl bin/kubectl-mooring
 	@ln -sfn mooringctl bin/kubectl_complete-mooring
 
-demo: ## show the agent on PostgreSQL and MariaDB in a virtual machine (ARCH=amd64 or arm64)
+demo: need-root ## show the agent on PostgreSQL and MariaDB in a virtual machine (ARCH=amd64 or arm64)
 	@echo "Preparing the virtual machine and the programs (about 4 minutes the first time, then seconds)"
 	@$(MAKE) --no-print-directory -j2 vm demo-programs
 	@echo "Starting the virtual machine (the demo takes about 3 minutes)"
 	@test -t 1 || json=-json; bin/vmtest -arch $(ARCH) -memory 4G -disk 4G -timeout 45m -kernel $(KERNEL) -- $(GUEST_BIN)/demo $$json
 
-vm:
+need-root:
+	@test "$$(id -u)" = 0 || { echo 'This target needs root on Linux x86_64 for BPF, namespaces and the virtual machine.' \
+	  'Run sudo env PATH="$$PATH" make $(MAKECMDGOALS), or run "make unit", which needs only Go.' >&2; exit 2; }
+
+# The runners carry no version, because every commit would then invalidate the cached results.
+vm: LDFLAGS = -s -w
+vm: need-root
 	@$(SETUP) vm $(ARCH)
 	@$(SETUP) kernel $(KERNEL) $(ARCH)
-	@$(BUILD) ./cmd/test/vmtest
+	@$(BUILD) ./cmd/test/vmtest ./cmd/test/testcache
 	@test $(ARCH) = amd64 || $(GUEST_BUILD) ./cmd/test/vmtest
 
+cli: LDFLAGS = -s -w
 cli:
-	@$(GUEST_BUILD) ./cmd/mooringctl
+	@$(BUILD) ./cmd/mooringctl
 
 demo-programs:
 	@$(GUEST_BUILD) ./cmd/mooring-agent ./cmd/mooringctl ./cmd/test/demo
@@ -71,52 +81,57 @@ run: build ## run the agent on this machine and show the statement latency of it
 
 ##@ Test
 
-test: unit monitoring-test report-test test-kernel test-vm-v1 ## unit, alert, browser and kernel tests; fetches what they need
+test: need-root ## unit tests, alert rules, kernel tests on the host, and a smoke test in the virtual machine
+	@$(MAKE) --no-print-directory -j2 vm compile
+	@$(MAKE) --no-print-directory unit monitoring-test test-quick
 
-unit: ## the tests that need only Go
+compile:
+	@$(LESS_GC) go list -export -test -f '{{""}}' ./...
+
+unit: compile ## the tests that need only Go
 	go test ./...
 
-test-kernel: vm cli ## kernel tests: on the host where possible, otherwise in the virtual machine
-	cmd/test/vmtest/kernel-tests.sh split
+test-quick: vm
+	$(KERNEL_TESTS) quick
 
-test-vm: vm cli ## all kernel tests in the virtual machine (KERNEL=5.10, 6.1 or 6.12; ARCH=amd64 or arm64)
-	cmd/test/vmtest/kernel-tests.sh vm
+test-kernel: vm ## kernel tests: on the host where possible, otherwise in the virtual machine
+	$(KERNEL_TESTS) split
+
+test-vm: vm $(if $(filter amd64,$(ARCH)),cli) ## all kernel tests in the virtual machine (KERNEL=5.10, 6.1 or 6.12); with ARCH=arm64, a selection
+	$(KERNEL_TESTS) vm
 
 # Debian's 6.12 has no memory controller for cgroup v1.
-test-vm-v1: V1_KERNEL = $(if $(filter 6.12,$(KERNEL)),6.1,$(KERNEL))
 test-vm-v1: vm ## placement, limits and faults on cgroup v1 (KERNEL=5.10 or 6.1)
-	VMTEST_KERNEL=$(V1_KERNEL) VMTEST_CGROUP=1 \
-	  go test -tags kernelv1 -p $(VMS) -count 1 -timeout 20m -exec $(CURDIR)/bin/vmtest -run '^TestV1' $(V1_PACKAGES)
+	KERNEL=$(KERNEL:6.12=6.1) $(KERNEL_TESTS) v1
 
 monitoring-test: ## recording rules and alerts, with promtool
 	@$(SETUP) control
-	PROMTOOL=$(CACHE)/control/usr/bin/promtool go test -tags promtool -count 1 -run '^TestPromtool' ./deploy/monitoring
+	PROMTOOL=$(CACHE)/control/usr/bin/promtool go test -tags $(TAGS),promtool -count 1 -run '^TestPromtool' ./deploy/monitoring
 
 report-test: ## reports and the web UI in a real browser
 	@$(SETUP) browser
-	go test -tags browser -count 1 -run '^TestInABrowser$$' ./controller/internal/web ./controller/page ./controller/report
+	go test -tags $(TAGS),browser -count 1 -run '^TestInABrowser$$' ./controller/internal/web ./controller/page ./controller/report
 
-engines-test: ## real MySQL and MongoDB servers on this machine; needs micromamba
+engines-test: vm ## real MySQL and MongoDB servers on this machine; needs micromamba
 	@$(SETUP) engines
-	go test -tags kernel,engines -count 1 -p 1 -timeout 20m -run 'MySQL|MongoDB' ./agent/active ./agent/load ./agent/pods ./agent/servercache ./controller/canary
-	MOORING_TEST_MODES=tracepoint go test -tags kernel,engines -count 1 -timeout 20m -run '^TestStatementsOf(MySQL|MongoDB)$$' ./bpf
+	$(KERNEL_TESTS) engines
 
 install-test: ## kubectl mooring install and uninstall against real API servers: the current one and 1.24
 	@$(SETUP) kube
 	@$(SETUP) kubernetes 1.24
 	$(BUILD) ./cmd/mooring-controller
-	go test -tags kube -count 1 -timeout 20m -run '^Test(RealAPIServer|OlderAPIServersWithTheCLI)' ./cmd/mooringctl/... ./deploy
+	go test -tags $(TAGS),kube -count 1 -timeout 20m -run '^Test(RealAPIServer|OlderAPIServersWithTheCLI)' ./cmd/mooringctl/... ./deploy
 
 scheduler-test: ## the scheduler extender with a real kube-scheduler
 	@$(SETUP) kube
 	$(BUILD) ./cmd/mooring-controller
-	go test -tags kube -count 1 -timeout 20m -run '^TestARealScheduler' ./cmd/test/scale
+	go test -tags $(TAGS),kube -count 1 -timeout 20m -run '^TestARealScheduler' ./cmd/test/scale
 
 runtime-test: ## pins on containerd 1.7 with NRI while containers start and stop
 	@$(SETUP) containerd
 	$(BUILD) ./cmd/test/e2e/pause
 	PATH="$(CACHE)/containerd/usr/bin:$(CACHE)/control/usr/sbin:$(CURDIR)/bin:$$PATH" \
-	  go test -tags containerd -count 1 -timeout 20m -run '^TestPinningOnContainerd17$$' ./cmd/test/e2e/testbed
+	  go test -tags $(TAGS),containerd -count 1 -timeout 20m -run '^TestPinningOnContainerd17$$' ./cmd/test/e2e/testbed
 
 e2e: vm build ## Mooring on a real one-node Kubernetes cluster (PROFILE=current, middle or legacy; E2EFLAGS="-acts NAME,NAME")
 	@$(SETUP) profile $(PROFILE)
@@ -154,17 +169,20 @@ push: ## upload the images of dist/ to REGISTRY=HOST/PATH; builds them first if 
 
 ##@ Before a release
 
-# The release that the upgrade test starts from and bench-cost compares with. Both need a clone with that commit.
-RELEASED = 4051edf6
+# The upgrade test starts from each release, and bench-cost compares with the last. Both need a clone with those commits.
+RELEASES = 4051edf6 391cc97f
+RELEASED = $(lastword $(RELEASES))
 
-test-release: ## every slow suite; takes several hours
+test-release: TESTCACHE = off
+test-release: GOFLAGS += -count=1
+test-release: ## every slow suite, without cached results; takes several hours
 	$(MAKE) test-race matrix install-matrix servers-test drivers-test diagnosis-test monitoring test-crash systemd-test test-crash-v1 soak accuracy fuzz
 	$(MAKE) demo
 	$(MAKE) demo ARCH=arm64 KERNEL=6.12
 	$(MAKE) demo ARCH=arm64 KERNEL=6.1
 	$(MAKE) test-vm ARCH=arm64 KERNEL=6.12
-	go test -tags vmhost -count 1 -timeout 30m ./cmd/test/vmtest
-	go test -tags release -count 1 -timeout 30m -run '^TestGoInstall' ./cmd/...
+	go test -tags $(TAGS),vmhost -count 1 -timeout 30m ./cmd/test/vmtest
+	go test -tags $(TAGS),release -count 1 -timeout 30m -run '^TestGoInstall' ./cmd/...
 	$(MAKE) e2e PROFILE=current
 	$(MAKE) e2e PROFILE=middle
 	$(MAKE) e2e PROFILE=legacy
@@ -172,8 +190,11 @@ test-release: ## every slow suite; takes several hours
 	$(MAKE) e2e E2EFLAGS="-acts less-memory,cri,quiet-hours,clock,stays-down"
 	$(MAKE) e2e E2EFLAGS="-acts own-cpus -cpus 6"
 	$(MAKE) e2e E2EFLAGS="-outage 10m -timeout 90m"
-	$(MAKE) e2e E2EFLAGS="-from $(RELEASED)"
+	$(MAKE) upgrade-test
 	$(MAKE) bench-scale SCALEFLAGS="--kills 100"
+
+upgrade-test: ## upgrade from each release and back during faults and a resize (RELEASES=391cc97f)
+	@for release in $(RELEASES); do $(MAKE) e2e E2EFLAGS="-from $$release" || exit 1; done
 
 KUBERNETES = 1.17 1.20 1.24 1.25 1.29 1.30
 
@@ -181,7 +202,7 @@ install-matrix: ## the CLI, Helm, Kustomize and the controller against older API
 	@$(SETUP) kube
 	@for v in $(KUBERNETES); do $(SETUP) kubernetes $$v || exit 1; done
 	$(BUILD) ./cmd/mooring-controller
-	MOORING_TEST_KUBERNETES='$(KUBERNETES)' go test -tags kube -count 1 -timeout 40m -run '^TestOlderAPIServers' ./cmd/mooringctl/install
+	MOORING_TEST_KUBERNETES='$(KUBERNETES)' go test -tags $(TAGS),kube -count 1 -timeout 40m -run '^TestOlderAPIServers' ./cmd/mooringctl/install
 
 test-race: ## the unit tests of the agent and the controller with the race detector; needs a C compiler
 	CGO_ENABLED=1 go test -race -timeout 60m ./agent/... ./controller/...
@@ -194,16 +215,18 @@ test-crash: vm demo-programs ## every fault while the agent is killed, frozen or
 	bin/vmtest -memory 4G -disk 4G -boots 16 -timeout 120m -kernel $(KERNEL) -- bin/demo crash $(CRASHFLAGS)
 
 test-crash-v1: vm demo-programs ## the file, disk and freeze rounds of the crash suite on cgroup v1 and Linux 5.10
+	@$(SETUP) kernel 5.10
 	bin/vmtest -memory 4G -disk 4G -boots 16 -timeout 120m -kernel 5.10 -cgroup 1 -- \
 	  bin/demo crash -only io-error,disk-full,disk-throttle,disk-fill,disk-corruption,io-hang,freeze $(CRASHFLAGS)
 	$(if $(CRASHFLAGS),,bin/vmtest -memory 4G -disk 4G -boots 4 -timeout 40m -kernel $(KERNEL) -- bin/demo crash --host-network)
 
+# The test pins a pod with 1.24 CPUs, so each NUMA node needs two.
 systemd-test: vm ## resizes, pins and faults across systemd reloads, with runc and crun on cgroup v2 and v1
 	@$(SETUP) node bookworm
-	go test -tags systemd -count 1 -timeout 30m -exec "$(CURDIR)/bin/vmtest -systemd bookworm" ./agent/service
+	go test -tags $(TAGS),systemd -count 1 -timeout 30m -exec "$(CURDIR)/bin/vmtest -systemd bookworm" ./agent/service
 	for version in 2 1; do \
-	  go test -tags systemd -count 1 -timeout 60m -run '^TestPodsUnderSystemd$$' \
-	    -exec "$(CURDIR)/bin/vmtest -systemd bookworm -timeout 60m -cgroup $$version" ./agent || exit; \
+	  go test -tags $(TAGS),systemd -count 1 -timeout 60m -run '^TestPodsUnderSystemd$$' \
+	    -exec "$(CURDIR)/bin/vmtest -systemd bookworm -cpus 4 -timeout 60m -cgroup $$version" ./agent || exit; \
 	done
 
 soak: vm demo-programs ## random resizes, agent kills and faults (SOAKFLAGS="--resizes 100")
@@ -211,18 +234,18 @@ soak: vm demo-programs ## random resizes, agent kills and faults (SOAKFLAGS="--r
 
 servers-test: vm ## the statement probe on servers of three Debian releases and two written in Go; full-size bad input
 	@$(SETUP) servers
-	MOORING_TEST_MODES=tracepoint go test -tags kernel,servers -count 1 -timeout 20m -run '^TestStatementsOf(Releases|AServerInGo|FerretDB)$$' ./bpf
-	MOORING_TEST_MODES=tracepoint go test -tags kernel -count 1 -p 1 -timeout 20m -run '^Test(HostileClients|AFloodOfDistinctTexts)$$' ./bpf ./agent
+	MOORING_TEST_MODES=tracepoint go test -tags $(TAGS),kernel,servers -count 1 -timeout 20m -run '^TestStatementsOf(Releases|AServerInGo|FerretDB)$$' ./bpf
+	MOORING_TEST_MODES=tracepoint go test -tags $(TAGS),kernel -count 1 -p 1 -timeout 20m -run '^Test(HostileClients|AFloodOfDistinctTexts)$$' ./bpf ./agent
 
 drivers-test: build ## digests of statements as Python, Node.js and Java drivers send them to five engines; needs micromamba
 	@$(SETUP) drivers
-	go test -tags drivers -count 1 -timeout 20m -run '^TestDrivers$$' ./cmd/test/drivertest
+	go test -tags $(TAGS),drivers -count 1 -timeout 20m -run '^TestDrivers$$' ./cmd/test/drivertest
 
 diagnosis-test: vm build ## wait classes and findings of explain under faults, on five engines; needs micromamba
 	@$(SETUP) engines
-	go test -tags drivers -count 1 -timeout 20m -v -run '^TestDiagnosis$$' ./cmd/test/drivertest
+	go test -tags $(TAGS),drivers -count 1 -timeout 20m -v -run '^TestDiagnosis$$' ./cmd/test/drivertest
 	VMTEST_KERNEL=$(KERNEL) VMTEST_TIMEOUT=20m \
-	  go test -tags drivers -count 1 -timeout 20m -v -exec $(CURDIR)/bin/vmtest -run '^TestDiagnosisInVM$$' ./cmd/test/drivertest
+	  go test -tags $(TAGS),drivers -count 1 -timeout 20m -v -exec $(CURDIR)/bin/vmtest -run '^TestDiagnosisInVM$$' ./cmd/test/drivertest
 
 monitoring: vm build ## every dashboard panel against a real Prometheus and an agent under load
 	@$(SETUP) control
@@ -232,7 +255,7 @@ monitoring: vm build ## every dashboard panel against a real Prometheus and an a
 fuzz: ## fuzz every parser for a minute; needs root, because one runs in the kernel
 	@for p in $$(grep -rl '^func Fuzz' --include='*_test.go' . | xargs -rn1 dirname | sort -u); do \
 	  for f in $$(grep -rhoE '^func Fuzz[A-Za-z]+' $$p/*_test.go | cut -c6-); do \
-	    go test -tags kernel -run '^$$' -fuzz "^$$f$$" -fuzztime 1m $$p || exit 1; done; done
+	    go test -tags $(TAGS),kernel -run '^$$' -fuzz "^$$f$$" -fuzztime 1m $$p || exit 1; done; done
 
 ##@ Benchmarks
 
@@ -248,7 +271,7 @@ bench-cost: vm build $(BASELINE) ## BPF time per statement against the last rele
 
 bin/mooring-agent-$(RELEASED):
 	src=$$(mktemp -d) && trap 'rm -rf "$$src"' EXIT && git archive -o "$$src/src.tar" $(RELEASED) && tar -xf "$$src/src.tar" -C "$$src" && \
-	  go build -C "$$src" -tags '$(TAGS)' -o $(CURDIR)/$@ ./cmd/mooring-agent
+	  go build -C "$$src" -o $(CURDIR)/$@ ./cmd/mooring-agent
 
 bench-scale: build ## the controller with 100 and 1,000 simulated nodes
 	@$(SETUP) kube
@@ -284,10 +307,10 @@ fmt: ## format Go code
 
 lint: ## gofmt, go vet and staticcheck, including tests and code behind build tags
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { gofmt -l $$(git ls-files '*.go'); echo "run make fmt"; exit 1; }
-	$(LESS_GC) go vet -tags $(firstword $(LINT_TAGS)) ./...
-	$(LESS_GC) go vet -tags $(lastword $(LINT_TAGS)) $(V1_PACKAGES)
-	$(LESS_GC) go tool staticcheck -tags $(firstword $(LINT_TAGS)) ./...
-	$(LESS_GC) go tool staticcheck -tags $(lastword $(LINT_TAGS)) $(V1_PACKAGES)
+	$(LESS_GC) go vet -tags $(TAGS),$(firstword $(LINT_TAGS)) ./...
+	$(LESS_GC) go vet -tags $(TAGS),$(lastword $(LINT_TAGS)) $(V1_PACKAGES)
+	$(LESS_GC) go tool staticcheck -tags $(TAGS),$(firstword $(LINT_TAGS)) ./...
+	$(LESS_GC) go tool staticcheck -tags $(TAGS),$(lastword $(LINT_TAGS)) $(V1_PACKAGES)
 
 verify: generate lint ## regenerate and check that nothing differs from what is committed
 	@go mod tidy -diff

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
@@ -218,6 +219,7 @@ func TestAgentOnARealKernel(t *testing.T) {
 		}
 		require.Equal(t, "fentry", n.status().GetProbe().GetMode())
 	})
+	t.Run("the fentry probe counts statements", n.countsStatements)
 	t.Run("bad requests change nothing on the node", n.badRequests)
 	t.Run("a resize up and down is read back", n.resizes)
 	t.Run("a pin confines memory and can be given back", n.pins)
@@ -269,6 +271,22 @@ func TestAgentOnARealKernel(t *testing.T) {
 		require.Contains(t, n.status().GetJournal(), "damaged")
 	})
 	t.Run("a server is killed, and no other", n.kills)
+}
+
+func (n *node) countsStatements(t *testing.T) {
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		require.NoError(c, ping(n.orders))
+		pings := map[string]uint64{}
+		for _, in := range n.status().GetInstances() {
+			for _, op := range in.GetOperations() {
+				if op.GetName() == "ping" {
+					pings[in.GetId()] += op.GetCount()
+				}
+			}
+		}
+		require.Positive(c, pings[id(n.orders)])
+		require.Zero(c, pings[id(n.ledger)])
+	}, 2*time.Minute, 500*time.Millisecond)
 }
 
 func (n *node) badRequests(t *testing.T) {

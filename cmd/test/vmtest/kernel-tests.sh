@@ -1,20 +1,27 @@
 #!/bin/bash
-# Runs the tests with the build tag "kernel". See CONTRIBUTING.md.
+# Runs the tests that need a real kernel. See CONTRIBUTING.md.
 #
-#   kernel-tests.sh split   all but the slowest tests, each on the host if possible, else in the VM
-#   kernel-tests.sh vm      every test and every probe mode in the VM
+#   kernel-tests.sh quick    the tests that run on the host, and the smoke test in the VM
+#   kernel-tests.sh split    quick, and all other tests except the slowest in the VM
+#   kernel-tests.sh vm       every test and every probe mode in the VM; on arm64, a selection
+#   kernel-tests.sh v1       the tests for cgroup v1 in the VM
+#   kernel-tests.sh engines  the tests with MySQL and MongoDB on the host
 #
-# ARCH and KERNEL describe the guest, and VMS is the number of virtual machines that run in parallel.
+# ARCH and KERNEL describe the guest, and VMS is the number of test binaries that run in parallel.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 export VMTEST_ARCH=${ARCH:-amd64} VMTEST_KERNEL=${KERNEL:-6.1} VMTEST_TIMEOUT=60m
-readonly vmtest=$PWD/bin/vmtest on_host=$PWD/cmd/test/vmtest/on-host.sh
+readonly mode=${1:-}
+. cmd/test/vmtest/jobs.sh
 
 # These packages need real database servers, but no particular kernel.
-readonly host_packages=(./agent/active ./agent/servercache ./controller/canary)
+readonly host_packages=(./controller/canary ./agent/active ./agent/servercache)
 
-# These tests of other packages also need no particular kernel.
+# These tests of agent/load also need no particular kernel.
 readonly host_tests=(TestSessionsInMariaDB TestSessionsInPostgres TestSessionsInRedis)
+
+# One boot in which the real agent pins, resizes, injects faults and counts statements with fentry.
+readonly smoke_test=TestAgentOnARealKernel
 
 # In "split", the statement tests run on the host with the tracepoint probe. The VM repeats these with the fentry
 # probe: each protocol, TLS, and the tests that expect different results from the two probes.
@@ -32,80 +39,104 @@ readonly slow_tests=(
 	TestAPinOutlivesItsAgent TestPagesThatCannotMoveLeaveAnInstanceOnBothNodes
 )
 
-pattern() { (IFS='|' && printf '^(%s)$' "$*"); }
+# These tests of package bpf depend on the architecture: registers, system call numbers, uprobes and the JIT compiler.
+readonly arm64_tests=(
+	TestCallsOfServers TestStatementsOfRedis TestTextInsideTLSOfRedis TestTheClockOfRedisIsWrong
+	TestIOFaults TestFsyncBySystemCalls TestNamespaceFaultEffects
+)
 
-kernel_files() { grep -rlE '^//go:build kernel( \|\| kernelv1)?$' --include='*_test.go' "$@" | sort; }
+readonly kernel_tag='^//go:build kernel( \|\| kernelv1)?$'
 
-# tests_in reads file names and prints the names of their tests. The other tests of the same
-# packages need only Go, and "make unit" runs them.
-tests_in() { xargs grep -hoE '^func (Test|Fuzz)[A-Za-z0-9_]+' | cut -c6-; }
+packages_with() { grep -rlE "$1" --include='*_test.go' . | xargs -n1 dirname | sort -u; }
+
+# tests_in reads file names and prints the names of their tests.
+tests_in() { xargs grep -hoE '^func (Test|Fuzz)[A-Za-z0-9_]+' | cut -c6- | except TestMain | sort; }
+
+# kernel_tests omits the tests of a package that need only Go, because "make unit" runs them.
+kernel_tests() { grep -lE "$kernel_tag" "$1"/*_test.go | tests_in; }
+
+statement_tests() { grep -lE "$kernel_tag" bpf/*_test.go | grep -vE 'fault|qdisc|disciplines|io_' | tests_in; }
 
 # except copies the lines that are not among its arguments.
-except() { grep -vxF -f <(printf '%s\n' "$@"); }
+except() { grep -vxF -f <(printf '%s\n' "$@") || true; }
 
 host_is_usable() {
 	[[ -e /sys/kernel/btf/vmlinux ]] && grep -q ' - cgroup2 ' /proc/self/mountinfo && "$on_host" /bin/true 2>/dev/null
 }
 
-# The longest packages start first, so that none runs alone at the end.
-mapfile -t packages < <({
-	printf '%s\n' ./bpf ./agent ./cmd/mooring-agent
-	kernel_files . | xargs -n1 dirname
-} | awk '!seen[$0]++')
+# The packages and tests that remaining_in_vm leaves out.
+excluded=()
 
-if [[ $VMTEST_ARCH == arm64 && $VMTEST_KERNEL != 6.12 ]]; then
-	echo "On arm64, the kernel tests need the BPF hooks of Linux 6.12. For 6.1, run: make demo ARCH=arm64 KERNEL=6.1" >&2
-	exit 2
-fi
-
-elsewhere=()
-case ${1:-} in
-vm) ;;
-split)
-	elsewhere=("${slow_tests[@]}")
+quick() {
+	local package
 	if host_is_usable; then
-		echo "== kernel tests on the host: statement probes by tracepoints and system calls, database logins"
-		export MOORING_TEST_MODES=tracepoint
-		mapfile -t portable < <(kernel_files bpf/*_test.go "${host_packages[@]}" | grep -vE 'fault|disciplines|io_' | tests_in)
-		go test -tags kernel -count 1 -p 1 -timeout 20m -exec "$on_host" \
-			-run "$(pattern "${portable[@]}" "${host_tests[@]}")" ./bpf ./agent/load "${host_packages[@]}"
-		elsewhere+=("${host_tests[@]}")
+		MOORING_TEST_MODES=tracepoint start host ./bpf $(statement_tests)
+		for package in "${host_packages[@]}"; do
+			start host "$package" $(kernel_tests "$package")
+		done
+		start host ./agent/load "${host_tests[@]}"
+		excluded+=("${host_packages[@]}" "${host_tests[@]}")
 		# Without this tracepoint, the host has tested only the probe's fallback to system calls.
 		if grep -q sock_recv_length /sys/kernel/btf/vmlinux; then
-			mapfile -t host_only < <(printf '%s\n' "${portable[@]}" | except "${fentry_tests[@]}")
-			elsewhere+=("${host_only[@]}")
+			excluded+=($(statement_tests | except "${fentry_tests[@]}"))
 		fi
 		export MOORING_TEST_MODES=fentry
-		mapfile -t packages < <(printf '%s\n' "${packages[@]}" | except "${host_packages[@]}")
 	else
-		echo "== this host lacks BTF, cgroup v2 or namespaces, so all kernel tests run in the virtual machine"
+		echo 'This host lacks BTF, cgroup v2 or namespaces. "make test-kernel" runs its share of the tests in the virtual machine.'
 	fi
+	start vm-smoke ./cmd/mooring-agent "$smoke_test"
+	excluded+=("$smoke_test")
+}
+
+remaining_in_vm() {
+	# The longest packages start first, so that none runs alone at the end.
+	local package longest=(./bpf ./agent ./cmd/mooring-agent)
+	for package in "${longest[@]}" $(packages_with "$kernel_tag" | except "${longest[@]}" "${excluded[@]}"); do
+		start vm "$package" $(kernel_tests "$package" | except "${excluded[@]}")
+	done
+	VMTEST_CMDLINE=lsm=lockdown,landlock,yama,apparmor start vm-no-bpf-lsm ./bpf TestIOFaults
+}
+
+case $mode/$VMTEST_ARCH in
+quick/amd64) quick ;;
+split/amd64)
+	quick
+	excluded+=("${slow_tests[@]}")
+	remaining_in_vm
+	;;
+vm/amd64)
+	# One of the slow tests starts the CLI.
+	inputs=$PWD/bin/mooringctl remaining_in_vm
+	VMTEST_BOOTS=4 tags=kernel,boots start vm-reboots ./cmd/mooring-agent TestTheNodeGoesDown
+	VMTEST_CPUS=4 tags=kernel,cores start vm-four-cpus ./agent TestCoresOfOnesOwn
+	VMTEST_CMDLINE=numa=off tags=kernel,cores start vm-no-numa ./agent TestCoresOfOnesOwnOnOneNode
+	;;
+vm/arm64)
+	if [[ $VMTEST_KERNEL != 6.12 ]]; then
+		echo "On arm64, the kernel tests need the BPF hooks of Linux 6.12. For 6.1, run: make demo ARCH=arm64 KERNEL=6.1" >&2
+		exit 2
+	fi
+	inputs=$PWD/bin/arm64/vmtest
+	start vm ./bpf "${arm64_tests[@]}"
+	for package in ./agent/pages ./agent/cgroup ./numa; do
+		start vm "$package" $(kernel_tests "$package")
+	done
+	;;
+v1/amd64)
+	for package in $(packages_with '^//go:build kernelv1'); do
+		VMTEST_CGROUP=1 tags=kernelv1 start vm-cgroup-v1 "$package" $(ls "$package"/*_test.go | tests_in | grep ^TestV1)
+	done
+	;;
+engines/amd64)
+	tags=kernel,engines
+	inputs=$(printf '%s\n' "${CACHE:?run make engines-test}"/servers/{mysql,mongodb}-*)
+	for package in $(packages_with '^//go:build .*engines'); do
+		MOORING_TEST_MODES=tracepoint start engines "$package" $(grep -l '^//go:build .*engines' "$package"/*_test.go | tests_in)
+	done
 	;;
 *)
-	echo "usage: kernel-tests.sh split | vm" >&2
+	echo "usage: kernel-tests.sh quick | split | vm | v1 | engines" >&2
 	exit 2
 	;;
 esac
-
-echo "== kernel tests in the virtual machine, Linux $VMTEST_KERNEL on $VMTEST_ARCH"
-mapfile -t tests < <(kernel_files . | tests_in)
-# An emulated CPU can stall for longer than a fault's lease. Up to three failed tests are therefore
-# rerun once, and the summary names them. No other step of "make test" or CI reruns anything.
-go run -exec "env GOARCH=$VMTEST_ARCH" gotest.tools/gotestsum@v1.13.0 \
-	--format pkgname --rerun-fails=1 --rerun-fails-max-failures=3 \
-	--rerun-fails-run-root-test --jsonfile bin/kernel-tests.json --packages "${packages[*]}" -- \
-	-tags kernel -p "${VMS:-2}" -count 1 -timeout 60m -run "$(pattern "${tests[@]}")" \
-	-skip "$(pattern "${elsewhere[@]}")" -exec "$vmtest"
-
-# variant runs the tests that need a machine of another shape.
-variant() {
-	local title=$1 setting=$2 tags=$3 pattern=$4 package=$5
-	echo "== $title"
-	env "$setting" GOARCH="$VMTEST_ARCH" go test -tags "$tags" -count 1 -timeout 20m -exec "$vmtest" -run "^$pattern\$" "$package"
-}
-variant "no BPF LSM" VMTEST_CMDLINE=lsm=lockdown,landlock,yama,apparmor kernel TestIOFaults ./bpf
-if [[ $1 == vm ]]; then
-	variant "a node that restarts and powers off" VMTEST_BOOTS=4 kernel,boots TestTheNodeGoesDown ./cmd/mooring-agent
-	variant "two cores on each NUMA node" VMTEST_CPUS=4 kernel,cores TestCoresOfOnesOwn ./agent
-	variant "one NUMA node" VMTEST_CMDLINE=numa=off kernel,cores TestCoresOfOnesOwnOnOneNode ./agent
-fi
+finish

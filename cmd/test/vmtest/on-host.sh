@@ -8,6 +8,10 @@ set -euo pipefail
 
 if [[ ${1:-} != --inside ]]; then
 	cache="${MOORING_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/mooring}"
+	if [[ ${1:-} == -inputs ]]; then # for command testcache
+		printf '%s\n' "$cache/rootfs" /proc/version /proc/cmdline /sys/kernel/btf/vmlinux
+		exit
+	fi
 	# The lock keeps setup.sh from replacing the tree.
 	exec flock --shared --no-fork "$cache/use.lock" unshare --mount --net --ipc "$0" --inside "$cache" "$@"
 fi

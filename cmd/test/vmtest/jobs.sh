@@ -1,0 +1,81 @@
+# Part of kernel-tests.sh: runs test binaries in parallel, through the result cache.
+
+readonly vmtest=$PWD/bin/vmtest on_host=$PWD/cmd/test/vmtest/on-host.sh logs=bin/test-logs/mode-$mode
+readonly max_reruns=3
+rm -rf "$logs"
+mkdir -p "$logs"
+touch "$logs"/{passed,reruns}
+
+# Callers of start can override the build tags, and name further inputs of the tests, one path a line.
+tags=kernel inputs=
+started=0
+
+# start PLACE PACKAGE TEST... runs tests in the background when a slot is free. PLACE is "host" for the
+# guest's tree on the host's kernel, "engines" for the host itself, or a name that starts with "vm".
+start() {
+	while (($(jobs -pr | wc -l) >= ${VMS:-2})); do
+		wait -n || true
+	done
+	((++started))
+	(
+		trap - INT # background jobs would ignore Ctrl-C
+		job "$@"
+	) &
+}
+
+# finish waits for all jobs, and fails unless each one has reported a pass.
+finish() {
+	wait
+	local passed
+	passed=$(wc -l <"$logs/passed")
+	echo "$passed of $started test binaries passed, $(grep -c cached "$logs/passed") of them cached. Logs: $logs"
+	((passed == started))
+}
+
+job() {
+	local place=$1 package=$2 log=$logs/$1${2//[.\/]/-}.log since=$SECONDS result
+	shift 2
+	if ! go_test "$@" && ! rerun $(not_passed "$@"); then
+		printf 'FAIL\t%s\t%s\t%s\n' "$place" "$package" "$(not_passed "$@" | xargs)"
+		return 1
+	fi
+	result=$((SECONDS - since))s
+	! grep -qx 'testcache: cached' "$log" || result='(cached)'
+	printf 'ok  \t%s\t%s\t%s\n' "$place" "$package" "$result" | tee -a "$logs/passed"
+}
+
+# go_test fails unless every named test passes, so a name that matches no test is an error.
+go_test() {
+	local runner= machine
+	case $place in
+	host) runner=$on_host ;;
+	vm*) runner=$vmtest ;;
+	esac
+	machine=$("${runner:-$on_host}" -inputs) || exit
+	if TESTCACHE_INPUTS=$machine$'\n'$inputs GOARCH=$VMTEST_ARCH go test -v -tags "$tags,${TAGS:-}" -count 1 -timeout 60m \
+		-exec "'$PWD/bin/testcache' ${runner:+"'$runner'"}" -run "^($(IFS='|' && echo "$*"))\$" "$package" &>"$log"; then
+		[[ $# -eq 0 || -n $(not_passed "$@") ]] || return 0
+	fi
+	grep -vE '^(=== | *--- PASS)' "$log"
+	return 1
+}
+
+not_passed() {
+	local name
+	for name; do
+		if grep -qF -- "--- FAIL: $name (" "$log" || ! grep -qF -- "--- PASS: $name (" "$log"; then
+			echo "$name"
+		fi
+	done
+}
+
+# An emulated CPU can stall for longer than a fault's lease, so a few failed tests are rerun once.
+# A panic or a kernel warning is final, and a rerun is never cached.
+rerun() {
+	[[ $# -gt 0 && ($place == vm || $place == vm-smoke) ]] || return
+	! grep -qE "^panic: |kernel reported trouble" "$log" || return
+	printf '%s\n' "$@" >>"$logs/reruns"
+	(($(wc -l <"$logs/reruns") <= max_reruns)) || return
+	echo "RERUN $package: $*"
+	log=$log.rerun TESTCACHE=off go_test "$@"
+}
