@@ -101,12 +101,16 @@ func (c *connectionLoad) work() error {
 	}
 }
 
+func socketAddress(to netip.AddrPort) (family int, address unix.Sockaddr) {
+	if ip := to.Addr().Unmap(); ip.Is4() {
+		return unix.AF_INET, &unix.SockaddrInet4{Port: int(to.Port()), Addr: ip.As4()}
+	}
+	return unix.AF_INET6, &unix.SockaddrInet6{Port: int(to.Port()), Addr: to.Addr().As16()}
+}
+
 // connect starts a non-blocking connection attempt.
 func (c *connectionLoad) connect(epoll int) error {
-	family, address := unix.AF_INET, unix.Sockaddr(&unix.SockaddrInet4{Port: int(c.to.Port()), Addr: c.to.Addr().Unmap().As4()})
-	if !c.to.Addr().Unmap().Is4() {
-		family, address = unix.AF_INET6, &unix.SockaddrInet6{Port: int(c.to.Port()), Addr: c.to.Addr().As16()}
-	}
+	family, address := socketAddress(c.to)
 	fd, err := unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return fmt.Errorf("make a socket: %w", err)
