@@ -81,7 +81,7 @@ func resizingToPB(r *resize.Operation) *agentpb.Resizing {
 		return nil
 	}
 	return &agentpb.Resizing{
-		Uid: sanitizeUTF8(r.UID), From: sizeToPB(r.Former()), To: sizeToPB(r.Asked.Size), State: string(r.State), Percent: int32(r.Percent),
+		Uid: sanitizeUTF8(r.UID), From: sizeToPB(r.Original()), To: sizeToPB(r.Asked.Size), State: string(r.State), Percent: int32(r.Percent),
 		Step: sanitizeUTF8(r.Step), Done: sanitizeAllUTF8(r.Done), Began: timeToPB(r.Began), Ended: timeToPB(r.Ended),
 	}
 }

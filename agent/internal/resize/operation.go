@@ -67,8 +67,8 @@ type Operation struct {
 	reclaimedShare float64
 }
 
-// Former returns the limits that a rollback restores. A limit of 0 means unlimited.
-func (r *Operation) Former() cgroup.Size {
+// Original returns the limits that a rollback restores. A limit of 0 means unlimited.
+func (r *Operation) Original() cgroup.Size {
 	s := r.Was
 	if r.NoCPU {
 		s.CPUMillicores = new(int64(0))
@@ -131,7 +131,7 @@ func (r *Operation) expectsSize(has, limits cgroup.Size) bool {
 	known(has, r.Has)
 	known(has, r.Next)
 	if r.State == v1alpha1.TargetRollingBack || hasSize(r.Has, r.Was) {
-		known(limits, r.Former())
+		known(limits, r.Original())
 	}
 	return cpu && memory
 }

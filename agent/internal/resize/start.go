@@ -63,7 +63,7 @@ func (sp *stepper) Start(ctx context.Context, uid, ref string, want Spec, o Opti
 	if err := sp.operations.save(r); err != nil {
 		return nil, nil, reject.Refused(fmt.Errorf("resize %q (nothing was changed): %w", in.ID, err))
 	}
-	sp.log.Info("resize started", "component", "agent", "uid", uid, "instance", in.ID, "old", format.Size(r.Former()), "new", format.Size(want.Size))
+	sp.log.Info("resize started", "component", "agent", "uid", uid, "instance", in.ID, "old", format.Size(r.Original()), "new", format.Size(want.Size))
 	return &writer.Outcome{Instance: in.ID, Resources: out.Resources}, r, nil
 }
 

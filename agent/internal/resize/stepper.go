@@ -96,7 +96,7 @@ func (sp *stepper) advanceOnce(ctx context.Context, snap *state.Snapshot, r *Ope
 		sp.startRollback(r, fmt.Sprintf("the resize did not finish within %v (%s)", within, r.Step))
 		return true
 	case err == nil && in.Err != "" && !forward && now.Sub(latest(r.Since, r.trackedSince)) > rollbackTimeout:
-		sp.finish(r, v1alpha1.TargetFailed, fmt.Sprintf("%s; the rollback to %s failed: %s", r.Why, format.Size(r.Former()), in.Err))
+		sp.finish(r, v1alpha1.TargetFailed, fmt.Sprintf("%s; the rollback to %s failed: %s", r.Why, format.Size(r.Original()), in.Err))
 		return false
 	case err != nil || in.Err != "":
 		r.Step = "waiting for the instance to reappear"
@@ -277,7 +277,7 @@ func (sp *stepper) soakStep(r *Operation, now time.Time) (more bool) {
 func (sp *stepper) startRollback(r *Operation, why string) {
 	sp.fitter.drop(r.CgroupID) // stop the background reclaim, which is no longer needed
 	r.State, r.Since, r.Why, r.retryAt = v1alpha1.TargetRollingBack, sp.operations.now(), why, time.Time{}
-	r.Step = "rolling back to " + format.Size(r.Former()) + ": " + why
+	r.Step = "rolling back to " + format.Size(r.Original()) + ": " + why
 	sp.log.Warn("rolling back resize", "component", "agent", "uid", r.UID, "instance", r.Instance, "reason", why)
 	sp.operations.trySave(r)
 }
@@ -289,7 +289,7 @@ func (sp *stepper) rollBack(ctx context.Context, r *Operation, has cgroup.Size, 
 	}
 	o := r.Options
 	o.AboveRed, o.GivesBack, o.saved = true, true, true
-	was := r.Former()
+	was := r.Original()
 	done, err := sp.applySize(ctx, r, has, cgroup.Size{CPUMillicores: was.CPUMillicores}, 0, o)
 	if err == nil && was.MemoryBytes != nil {
 		done, err = sp.applySize(ctx, r, has, cgroup.Size{MemoryBytes: was.MemoryBytes}, r.CacheWas, o)
@@ -308,7 +308,7 @@ func (sp *stepper) rollBack(ctx context.Context, r *Operation, has cgroup.Size, 
 // endAfterRestart ends the resize of an instance that has restarted or disappeared. It resets the saved
 // size, so that the enforcer applies the original size to the new container.
 func (sp *stepper) endAfterRestart(r *Operation, why string) (more bool) {
-	if err := sp.sizes.correct(r, r.Former()); err != nil {
+	if err := sp.sizes.correct(r, r.Original()); err != nil {
 		r.Step = "waiting: " + format.OneLine(err)
 		return false
 	}

@@ -175,7 +175,7 @@ func (st *operationStore) checkIdle(in *state.Instance, o Options) error {
 		return nil
 	}
 	return reject.Refused(fmt.Errorf("resize %q: a resize from %s to %s is already in progress (%d%% done): wait for it, or roll it back with `mooringctl resize %s --abort`",
-		in.ID, format.Size(r.Former()), format.Size(r.Asked.Size), r.Percent, in.ID))
+		in.ID, format.Size(r.Original()), format.Size(r.Asked.Size), r.Percent, in.ID))
 }
 
 // hasExpectedSize reports whether the instance still has a size that its resize expects. The last check can

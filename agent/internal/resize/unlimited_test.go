@@ -125,7 +125,7 @@ func TestALimitAsLargeAsTheMachineIsSetAndTakenBack(t *testing.T) {
 	_, _, err = c.a.stepper.Abort("orders")
 	require.NoError(t, err)
 	require.Equal(t, v1alpha1.TargetRolledBack, c.carry().State)
-	require.Zero(t, *c.last().Former().CPUMillicores)
+	require.Zero(t, *c.last().Original().CPUMillicores)
 	cpu, _ = c.limits(t)
 	require.Equal(t, "max 100000\n", cpu)
 }
