@@ -120,7 +120,7 @@ install-test: ## kubectl mooring install and uninstall against real API servers:
 	@$(SETUP) kube
 	@$(SETUP) kubernetes 1.24
 	$(BUILD) ./cmd/mooring-controller
-	go test -tags $(TAGS),kube -count 1 -timeout 20m -run '^Test(RealAPIServer|OlderAPIServersWithTheCLI)' ./cmd/mooringctl/... ./deploy
+	go test -tags $(TAGS),kube -count 1 -timeout 20m -run '^Test(RealAPIServer|OlderAPIServersWithTheCLI)' ./cmd/mooringctl/install
 
 scheduler-test: ## the scheduler extender with a real kube-scheduler
 	@$(SETUP) kube
@@ -149,6 +149,11 @@ failover-test: vm build ## drills on CloudNativePG, Galera and Redis Sentinel wi
 	@$(SETUP) operators
 	$(BUILD) ./cmd/test/e2e ./cmd/test/e2e/pause
 	bin/e2e -profile failover -cpus 1 -memory 3G -timeout 3h $(E2EFLAGS)
+
+# What later steps of CI need. It changes no file in the clone, so it can run during the tests.
+prefetch:
+	@for part in browser build engines containerd 'profile legacy' 'profile current'; do $(SETUP) $$part || exit; done
+	$(MAKE) lint
 
 ##@ Package
 

@@ -156,6 +156,7 @@ var arrows = map[string][]string{
 	plugin + "system":                {"cmd/mooringctl/adopt", plugin + "plugin"},
 	"deploy":                         {},
 	"deploy/monitoring":              {},
+	"cmd/test/testcache":             {"bpf/kerneltest/dbserver"},
 	"cmd/test/vmtest":                {},
 	"cmd/test/demo":                  {"agent/agentpb", "bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "bpf/kerneltest/fatal", "bpf/kerneltest/hits", "bpf/kerneltest/timing", "bpf/kerneltest/wire", "chaos", "cmd/test/internal/figure"},
 	"cmd/test/bench":                 {"agent/agentpb", "agent/sqltext", "bpf", "bpf/kerneltest/dbserver", "bpf/kerneltest/wire", "cmd/test/internal/figure", "cmd/test/internal/lab"},
@@ -223,7 +224,7 @@ var owners = map[string][]string{
 
 // starters may start other programs. Everything else that needs one is wrong. Of what
 // is shipped there is one, for the commands that a node's operator allows.
-var starters = []string{"agent/command", "cmd/test/vmtest", "cmd/test/demo", "cmd/test/bench", "cmd/internal/dist", "bpf/kerneltest", "bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "cmd/test/e2e", "cmd/test/e2e/failover", "cmd/test/e2e/node", "cmd/test/e2e/testbed", "cmd/test/internal/lab", "cmd/test/monitorcheck", "cmd/test/scale", "controller/browsing"}
+var starters = []string{"agent/command", "cmd/test/vmtest", "cmd/test/testcache", "cmd/test/demo", "cmd/test/bench", "cmd/internal/dist", "bpf/kerneltest", "bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "cmd/test/e2e", "cmd/test/e2e/failover", "cmd/test/e2e/node", "cmd/test/e2e/testbed", "cmd/test/internal/lab", "cmd/test/monitorcheck", "cmd/test/scale", "controller/browsing"}
 
 type pkg struct {
 	ImportPath string
@@ -368,6 +369,34 @@ func TestTopLevelIsFixed(t *testing.T) {
 			require.True(t, slices.Contains(want, e.Name()), "%q does not belong at the top", e.Name())
 		}
 	}
+}
+
+func TestCmdShowsWhatShips(t *testing.T) {
+	var commands []string
+	for _, p := range packages(t) {
+		if filepath.Dir(p.short()) == "cmd" {
+			commands = append(commands, filepath.Base(p.short()))
+		}
+	}
+	require.ElementsMatch(t, []string{"mooring-agent", "mooring-controller", "mooringctl"}, commands, "test rigs belong in cmd/test")
+}
+
+// TestKernelTestsDeclareTheirInputs guards the result cache, which hashes only a package's testdata by default.
+func TestKernelTestsDeclareTheirInputs(t *testing.T) {
+	var outside []string
+	for _, p := range packages(t) {
+		files, err := filepath.Glob(filepath.Join(p.Dir, "*kernel_test.go"))
+		require.NoError(t, err)
+		for _, file := range files {
+			text, err := os.ReadFile(file)
+			require.NoError(t, err)
+			for _, path := range regexp.MustCompile(`"\.\./[^"]*"`).FindAllString(string(text), -1) {
+				outside = append(outside, p.short()+" "+path)
+			}
+		}
+	}
+	require.Equal(t, []string{`cmd/mooring-agent "../../bin/mooringctl"`}, outside,
+		"move the file to testdata, or add it to the inputs in cmd/test/vmtest/kernel-tests.sh and here")
 }
 
 // TestLintCoversEveryFile fails for a file whose build tags hide it from "make lint".

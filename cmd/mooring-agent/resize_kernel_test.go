@@ -7,7 +7,6 @@ import (
 	"net"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"syscall"
 	"testing"
 	"time"
@@ -22,9 +21,6 @@ func TestCPUIsTakenAwayInStepsAndGivenBack(t *testing.T) {
 	n.start()
 	limit := func() string { return n.controls()[filepath.Join(n.orders.Cgroup, "cpu.max")] }
 	ctl := "../../bin/mooringctl"
-	if runtime.GOARCH != "amd64" {
-		ctl = filepath.Join("../../bin", runtime.GOARCH, "mooringctl")
-	}
 	resize := func(cpu string) (string, error) {
 		t.Helper()
 		out, err := exec.Command(ctl, "--socket", filepath.Join(n.dir, "s"), "resize", id(n.orders), "--cpu", cpu).CombinedOutput()

@@ -55,7 +55,7 @@ tests_in() { xargs grep -hoE '^func (Test|Fuzz)[A-Za-z0-9_]+' | cut -c6- | excep
 # kernel_tests omits the tests of a package that need only Go, because "make unit" runs them.
 kernel_tests() { grep -lE "$kernel_tag" "$1"/*_test.go | tests_in; }
 
-statement_tests() { grep -lE "$kernel_tag" bpf/*_test.go | grep -vE 'fault|qdisc|disciplines|io_' | tests_in; }
+statement_tests() { grep -lE "$kernel_tag" bpf/*_test.go | grep -vE 'fault|io_' | tests_in; }
 
 # except copies the lines that are not among its arguments.
 except() { grep -vxF -f <(printf '%s\n' "$@") || true; }
