@@ -33,7 +33,7 @@ LINT_TAGS = kernel,boots,cores,engines,servers,browser,promtool,kube,systemd,vmh
 V1_PACKAGES = $(sort $(dir $(shell grep -rl '^//go:build kernelv1' --include='*_test.go' .)))
 
 ifneq ($(ARCH),amd64)
-ifneq ($(ARCH) $(filter-out demo test-vm vm cli demo-programs,$(MAKECMDGOALS)),arm64 )
+ifneq ($(ARCH) $(filter-out demo test-vm vm cli programs-demo,$(MAKECMDGOALS)),arm64 )
 $(error ARCH must be amd64, or arm64 for "make demo" and "make test-vm")
 endif
 endif
@@ -53,7 +53,7 @@ build: ## build mooring-agent, mooring-controller and mooringctl into bin/
 
 demo: need-root ## show the agent on PostgreSQL and MariaDB in a virtual machine (ARCH=amd64 or arm64)
 	@echo "Preparing the virtual machine and the programs (about 4 minutes the first time, then seconds)"
-	@$(MAKE) --no-print-directory -j2 vm demo-programs
+	@$(MAKE) --no-print-directory -j2 vm programs-demo
 	@echo "Starting the virtual machine (the demo takes about 3 minutes)"
 	@test -t 1 || json=-json; bin/vmtest -arch $(ARCH) -memory 4G -disk 4G -timeout 45m -kernel $(KERNEL) -- $(GUEST_BIN)/demo $$json
 
@@ -73,8 +73,8 @@ cli: LDFLAGS = -s -w
 cli:
 	@$(BUILD) ./cmd/mooringctl
 
-demo-programs:
-	@$(GUEST_BUILD) ./cmd/mooring-agent ./cmd/mooringctl ./cmd/test/demo
+programs-%:
+	@$(GUEST_BUILD) ./cmd/mooring-agent ./cmd/mooringctl ./cmd/test/$*
 
 run: build ## run the agent on this machine and show the statement latency of its databases
 	@cmd/run.sh
@@ -216,14 +216,14 @@ matrix: ## all kernel tests on Linux 5.10, 6.1 and 6.12
 	@for k in 5.10 6.1 6.12; do $(MAKE) test-vm KERNEL=$$k || exit 1; done
 	$(MAKE) test-vm-v1 KERNEL=5.10
 
-test-crash: vm demo-programs ## every fault while the agent is killed, frozen or replaced (KERNEL=5.10, 6.1 or 6.12)
-	bin/vmtest -memory 4G -disk 4G -boots 16 -timeout 120m -kernel $(KERNEL) -- bin/demo crash $(CRASHFLAGS)
+test-crash: vm programs-crash ## every fault while the agent is killed, frozen or replaced (KERNEL=5.10, 6.1 or 6.12)
+	bin/vmtest -memory 4G -disk 4G -boots 16 -timeout 120m -kernel $(KERNEL) -- bin/crash $(CRASHFLAGS)
 
-test-crash-v1: vm demo-programs ## the file, disk and freeze rounds of the crash suite on cgroup v1 and Linux 5.10
+test-crash-v1: vm programs-crash ## the file, disk and freeze rounds of the crash suite on cgroup v1 and Linux 5.10
 	@$(SETUP) kernel 5.10
 	bin/vmtest -memory 4G -disk 4G -boots 16 -timeout 120m -kernel 5.10 -cgroup 1 -- \
-	  bin/demo crash -only io-error,disk-full,disk-throttle,disk-fill,disk-corruption,io-hang,freeze $(CRASHFLAGS)
-	$(if $(CRASHFLAGS),,bin/vmtest -memory 4G -disk 4G -boots 4 -timeout 40m -kernel $(KERNEL) -- bin/demo crash --host-network)
+	  bin/crash -only io-error,disk-full,disk-throttle,disk-fill,disk-corruption,io-hang,freeze $(CRASHFLAGS)
+	$(if $(CRASHFLAGS),,bin/vmtest -memory 4G -disk 4G -boots 4 -timeout 40m -kernel $(KERNEL) -- bin/crash --host-network)
 
 # The test pins a pod with 1.24 CPUs, so each NUMA node needs two.
 systemd-test: vm ## resizes, pins and faults across systemd reloads, with runc and crun on cgroup v2 and v1
@@ -234,8 +234,8 @@ systemd-test: vm ## resizes, pins and faults across systemd reloads, with runc a
 	    -exec "$(CURDIR)/bin/vmtest -systemd bookworm -cpus 4 -timeout 60m -cgroup $$version" ./agent || exit; \
 	done
 
-soak: vm demo-programs ## random resizes, agent kills and faults (SOAKFLAGS="--resizes 100")
-	bin/vmtest -cpus 4 -memory 4G -disk 4G -timeout 300m -kernel $(KERNEL) -- bin/demo soak $(SOAKFLAGS)
+soak: vm programs-soak ## random resizes, agent kills and faults (SOAKFLAGS="--resizes 100")
+	bin/vmtest -cpus 4 -memory 4G -disk 4G -timeout 300m -kernel $(KERNEL) -- bin/soak $(SOAKFLAGS)
 
 servers-test: vm ## the statement probe on servers of three Debian releases and two written in Go; full-size bad input
 	@$(SETUP) servers
@@ -283,14 +283,14 @@ bench-scale: build ## the controller with 100 and 1,000 simulated nodes
 	$(BUILD) ./cmd/test/scale
 	bin/scale $(SCALEFLAGS)
 
-accuracy: vm demo-programs ## how precisely faults match their parameters
-	bin/vmtest -memory 4G -disk 4G -timeout 15m -kernel $(KERNEL) -- bin/demo accuracy
+accuracy: vm programs-accuracy ## how precisely faults match their parameters
+	bin/vmtest -memory 4G -disk 4G -timeout 15m -kernel $(KERNEL) -- bin/accuracy
 
-shrink: vm demo-programs ## halving the memory of a database with a full cache, with and without the agent
-	bin/vmtest -memory 4G -disk 4G -timeout 20m -kernel $(KERNEL) -- bin/demo shrink
+shrink: vm programs-shrink ## halving the memory of a database with a full cache, with and without the agent
+	bin/vmtest -memory 4G -disk 4G -timeout 20m -kernel $(KERNEL) -- bin/shrink
 
-move: vm demo-programs ## migrating 1 GiB of a busy database to another NUMA node
-	bin/vmtest -memory 6G -disk 4G -timeout 20m -kernel $(KERNEL) -- bin/demo move -host "$$(bin/demo quiet)"
+move: vm programs-move ## migrating 1 GiB of a busy database to another NUMA node
+	bin/vmtest -memory 6G -disk 4G -timeout 20m -kernel $(KERNEL) -- bin/move -host "$$(bin/move quiet)"
 
 ##@ Sources
 

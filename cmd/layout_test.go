@@ -158,7 +158,13 @@ var arrows = map[string][]string{
 	"deploy/monitoring":              {},
 	"cmd/test/testcache":             {"bpf/kerneltest/dbserver"},
 	"cmd/test/vmtest":                {},
-	"cmd/test/demo":                  {"agent/agentpb", "bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "bpf/kerneltest/fatal", "bpf/kerneltest/hits", "bpf/kerneltest/timing", "bpf/kerneltest/wire", "chaos", "cmd/test/internal/figure"},
+	"cmd/test/demo":                  {"bpf/kerneltest/timing", "chaos", "cmd/test/internal/bed", "cmd/test/internal/figure"},
+	"cmd/test/crash":                 {"bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "bpf/kerneltest/hits", "bpf/kerneltest/wire", "chaos", "cmd/test/internal/bed", "cmd/test/internal/figure"},
+	"cmd/test/soak":                  {"bpf/kerneltest/fatal", "cmd/test/internal/bed"},
+	"cmd/test/accuracy":              {"bpf/kerneltest/dbserver", "cmd/test/internal/bed"},
+	"cmd/test/shrink":                {"cmd/test/internal/bed"},
+	"cmd/test/move":                  {"cmd/test/internal/bed"},
+	"cmd/test/internal/bed":          {"bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "cmd/test/internal/figure"},
 	"cmd/test/bench":                 {"agent/agentpb", "agent/sqltext", "bpf", "bpf/kerneltest/dbserver", "bpf/kerneltest/wire", "cmd/test/internal/figure", "cmd/test/internal/lab"},
 	"cmd/test/drivertest":            {},
 	"cmd/test/internal/figure":       {},
@@ -195,7 +201,7 @@ var owners = map[string][]string{
 	"github.com/prometheus/client_golang":    {"exporter", "controller", "controller/internal/experiment", "controller/internal/extender", "controller/internal/nodepool", "controller/internal/reporting", "controller/internal/topology", "controller/internal/webhook"},
 	"k8s.io/client-go":                       {"agent/pods", "cmd/mooringctl/install", plugin + "plugin", "cmd/test/e2e", "cmd/test/e2e/testbed", "cmd/test/scale", "cmd/mooring-controller", "controller", "controller/internal/kube", "controller/internal/policy", "controller/internal/web", "controller/internal/webhook", "controller/canary", "cmd/test/e2e/failover"},
 	"sigs.k8s.io/controller-runtime":         {"cmd/mooring-controller", "cmd/mooringctl/install", plugin + "cmd/adopt", plugin + "cmd/chaos", plugin + "cmd/get", plugin + "cmd/install", plugin + "cmd/resize", plugin + "cmd/status", plugin + "cmd/wait", plugin + "cmd/workflow", plugin + "plugin", plugin + "plugintest", plugin + "progress", plugin + "resources", plugin + "root", plugin + "scenario", plugin + "system", "cmd/test/e2e", "cmd/test/e2e/testbed", "cmd/test/scale", "controller", "controller/internal/admission", "controller/internal/disruption", "controller/internal/experiment", "controller/internal/fixture", "controller/internal/inventory", "controller/internal/killswitch", "controller/internal/kube", "controller/internal/leader", "controller/internal/nodepool", "controller/internal/policy", "controller/internal/reporting", "controller/internal/resize", "controller/internal/schedule", "controller/internal/topology", "controller/internal/web", "controller/internal/webhook", "controller/internal/workflow", "controller/canary", "cmd/test/e2e/failover"},
-	"google.golang.org/grpc":                 {"agent", "agent/agentpb", "agent/cri", "agent/podresources", "cmd/mooringctl", "cmd/test/bench", "cmd/test/demo", "cmd/test/scale", "controller/fleet", "controller/internal/experiment", "controller/internal/inventory", "controller/internal/resize", "agent/internal/nodetest"},
+	"google.golang.org/grpc":                 {"agent", "agent/agentpb", "agent/cri", "agent/podresources", "cmd/mooringctl", "cmd/test/bench", "cmd/test/crash", "cmd/test/soak", "cmd/test/internal/bed", "cmd/test/scale", "controller/fleet", "controller/internal/experiment", "controller/internal/inventory", "controller/internal/resize", "agent/internal/nodetest"},
 	"github.com/coreos/go-systemd/v22":       {"agent/service"},
 	"github.com/containerd/nri":              {"agent/cri", "agent/internal/nodetest"},
 	"k8s.io/cri-api":                         {"agent/cri", "agent/internal/nodetest"},
@@ -203,7 +209,7 @@ var owners = map[string][]string{
 	"k8s.io/kubelet":                         {"agent/podresources"},
 	"github.com/godbus/dbus/v5":              {"agent/service"},
 	"github.com/jackc/pgx/v5":                {"agent/active", "controller/canary", "cmd/test/e2e/witness"},
-	"github.com/go-sql-driver/mysql":         {"agent/active", "cmd/test/demo", "controller/canary", "cmd/test/e2e/witness"},
+	"github.com/go-sql-driver/mysql":         {"agent/active", "cmd/test/shrink", "controller/canary", "cmd/test/e2e/witness"},
 	"go.mongodb.org/mongo-driver/v2":         {"agent/active", "controller/canary"},
 	"github.com/gomodule/redigo":             {"controller/canary", "cmd/test/e2e/witness"},
 	"github.com/xdg-go/scram":                {"agent/active"},
@@ -224,7 +230,7 @@ var owners = map[string][]string{
 
 // starters may start other programs. Everything else that needs one is wrong. Of what
 // is shipped there is one, for the commands that a node's operator allows.
-var starters = []string{"agent/command", "cmd/test/vmtest", "cmd/test/testcache", "cmd/test/demo", "cmd/test/bench", "cmd/internal/dist", "bpf/kerneltest", "bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "cmd/test/e2e", "cmd/test/e2e/failover", "cmd/test/e2e/node", "cmd/test/e2e/testbed", "cmd/test/internal/lab", "cmd/test/monitorcheck", "cmd/test/scale", "controller/browsing"}
+var starters = []string{"agent/command", "cmd/test/vmtest", "cmd/test/testcache", "cmd/test/demo", "cmd/test/crash", "cmd/test/accuracy", "cmd/test/shrink", "cmd/test/move", "cmd/test/internal/bed", "cmd/test/bench", "cmd/internal/dist", "bpf/kerneltest", "bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "cmd/test/e2e", "cmd/test/e2e/failover", "cmd/test/e2e/node", "cmd/test/e2e/testbed", "cmd/test/internal/lab", "cmd/test/monitorcheck", "cmd/test/scale", "controller/browsing"}
 
 type pkg struct {
 	ImportPath string

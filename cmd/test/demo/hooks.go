@@ -5,11 +5,11 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/mooring-dev/mooring/chaos"
+	"github.com/mooring-dev/mooring/cmd/test/internal/bed"
 )
 
 // lacksFunctionHooks reports whether the kernel was built without ftrace's direct calls, which BPF
@@ -30,38 +30,45 @@ func (d *demo) diskStep() tourStep {
 
 func (d *demo) rejectFileFaults(ctx context.Context) (string, error) {
 	const reason = "cannot attach BPF programs to kernel functions"
-	before, err := d.agent.status(ctx)
+	before, err := d.Agent.Status(ctx)
 	if err != nil {
 		return "", err
 	}
-	faults := append(slices.Concat(rounds()...), crashed{kind: "start-denied"})
 	rejected := 0
 	for _, kind := range chaos.Kinds() {
 		if kind.Tier() != chaos.Hooks {
 			continue
 		}
-		i := slices.IndexFunc(faults, func(f crashed) bool { return f.kind == kind.Name })
-		if i < 0 {
-			return "", fmt.Errorf("the demo has no parameters for %s", kind.Name)
-		}
-		args := []string{"fault", "start", kind.Name, d.orders.name, "--duration", "10s"}
-		for _, p := range faults[i].set {
+		args := []string{"fault", "start", kind.Name, d.Orders.Name, "--duration", "10s"}
+		for _, p := range fileFaultParams[kind.Name] {
 			args = append(args, "--set", p)
 		}
-		_, err := d.agent.ctl(ctx, args...)
-		d.say("%v", err)
+		_, err := d.Agent.Ctl(ctx, args...)
+		d.Logf("%v", err)
 		explained := err != nil && strings.Contains(err.Error(), reason)
-		d.figures.Equal(kind.Name+" rejected with the reason", boolean(explained), "", 1)
+		d.Figures.Equal(kind.Name+" rejected with the reason", bed.Bit(explained), "", 1)
 		rejected++
 	}
-	if err := d.agent.refresh(ctx); err != nil {
+	if err := d.Agent.Refresh(ctx); err != nil {
 		return "", err
 	}
-	after, err := d.agent.status(ctx)
+	after, err := d.Agent.Status(ctx)
 	if err != nil {
 		return "", err
 	}
-	d.figures.Equal("rejected faults that started", float64(len(after.GetFaults())-len(before.GetFaults())), "", 0)
-	_, err = d.orders.Query(ctx, spill)
+	d.Figures.Equal("rejected faults that started", float64(len(after.GetFaults())-len(before.GetFaults())), "", 0)
+	_, err = d.Orders.Query(ctx, bed.SpillSQL)
 	return fmt.Sprintf("%d kinds rejected: the kernel %s", rejected, reason), err
+}
+
+// fileFaultParams make each request valid, so that only the kernel can be the reason for its rejection.
+var fileFaultParams = map[string][]string{
+	"io-error":              {"operations=write", bed.SpillPath},
+	"disk-full":             {bed.SpillPath},
+	"file-missing":          {bed.SpillPath},
+	"file-denied":           {bed.SpillPath},
+	"file-locked":           {bed.SpillPath},
+	"descriptor-exhaustion": {"percent=0.1", "accept=damage"},
+	"disk-read-only":        {"accept=damage"},
+	"disk-corruption":       {"percent=10", "accept=damage"},
 }

@@ -116,15 +116,15 @@ func (t *tour) summarize(elapsed time.Duration) bool {
 func (d *demo) finishTour(err error) int {
 	if d.tour.json {
 		fmt.Println()
-		err = errors.Join(err, d.figures.PrintJSON(os.Stdout))
+		err = errors.Join(err, d.Figures.PrintJSON(os.Stdout))
 	}
 	if err != nil {
-		if d.agent != nil {
-			fmt.Println(d.agent.log())
+		if d.Agent.Cmd != nil {
+			fmt.Println(d.Agent.Log())
 		}
 		fmt.Println("demo:", err)
 	}
-	if !d.tour.summarize(time.Since(d.start)) || err != nil {
+	if !d.tour.summarize(time.Since(d.Start)) || err != nil {
 		return 1
 	}
 	return 0

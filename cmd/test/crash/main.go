@@ -1,0 +1,41 @@
+// Command crash injects every kind of fault into a database with clients, and meanwhile reboots the
+// machine, or kills, freezes, replaces or disconnects the agent, or fills its disk. Each fault must
+// have an effect and end in time. Afterwards, the node must be restored, clients served, the other
+// database unaffected and all data intact. "make test-crash" and "make test-crash-v1" run it.
+package main
+
+import (
+	"context"
+	"flag"
+	"time"
+
+	"github.com/mooring-dev/mooring/bpf/kerneltest/cgroups"
+	"github.com/mooring-dev/mooring/cmd/test/internal/bed"
+)
+
+type suite struct {
+	*bed.Bed
+	cgroupV1 bool
+	// restarts is the progress that survives reboots.
+	restarts *reboots
+	// only and accident select fault kinds and failure scenarios.
+	only, accident string
+	// callers are the clients of orders.
+	callers *callers
+	// beginning is how long the last round of faults took to start.
+	beginning time.Duration
+}
+
+func main() {
+	s := &suite{cgroupV1: cgroups.V1()}
+	flag.StringVar(&s.only, "only", "", "run only the rounds with these fault kinds, separated by commas")
+	flag.StringVar(&s.accident, "accident", "", "run only these columns of the matrix, separated by commas")
+	hostNetwork := flag.Bool("host-network", false, "run the database on the host network, and inject only network faults")
+	bed.Main(func(ctx context.Context, b *bed.Bed) int {
+		s.Bed, b.HostNetwork = b, *hostNetwork
+		if err := s.setUp(ctx); err != nil {
+			return b.Report(err)
+		}
+		return b.Report(s.crash(ctx))
+	})
+}
