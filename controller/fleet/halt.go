@@ -44,7 +44,8 @@ func withIdleTimeout(ctx context.Context, timeout time.Duration) (idle context.C
 	return idle, func() { timer.Reset(timeout) }, func() { timer.Stop(); cancel(nil) }
 }
 
-// haltAll waits for each agent's first response until answering is canceled, and calls answered for each response.
+// haltAll halts the faults on all agents. The context "answering" limits the wait for each agent's first
+// response, and the callback "answered" runs when that response arrives.
 func haltAll(ctx, answering context.Context, o Options, addresses []string, answered func()) []Halted {
 	shared := newFiles(o.TLSDir, o.ServerName, o.Log)
 	all := make([]Halted, len(addresses))

@@ -96,7 +96,8 @@ func leadsStandby(all []Member, m Member) bool {
 	})
 }
 
-// allPrimary reports whether all servers of a cluster, at least three, are primaries. Two may be a failover.
+// allPrimary reports whether a cluster has at least three servers and all are primaries. Two primaries
+// do not count, because a failover can cause that.
 func allPrimary(all []Member, cluster string) bool {
 	n := 0
 	for _, m := range all {

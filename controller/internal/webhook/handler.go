@@ -396,7 +396,8 @@ func (h *Handler) authorizeFault(ctx context.Context, q *admissionv1.AdmissionRe
 	return nil, nil
 }
 
-// colocatedNamespaces lists the other namespaces with databases on any node of a policy, or with "" of a namespace.
+// colocatedNamespaces lists the other namespaces whose databases share a node with the policy's pods. An
+// empty policy name selects all policies of the namespace.
 func (h *Handler) colocatedNamespaces(ctx context.Context, namespace, policy string) ([]string, error) {
 	own, err := h.inventory.Policies(ctx, namespace)
 	if err != nil {
