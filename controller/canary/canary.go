@@ -27,7 +27,8 @@ const maxExperiments = 8
 type timing struct {
 	// baseline and steady are how long writes must succeed before and after the fault.
 	baseline, steady time.Duration
-	// setup limits each step before the fault, and finish each step after recovery.
+	// setup is the timeout of each step before the fault. finish is the timeout of each step after
+	// recovery.
 	setup, finish time.Duration
 }
 
@@ -41,7 +42,8 @@ type canary struct {
 	slots       chan struct{}
 }
 
-// Run measures the experiments of all namespaces until ctx ends. pod is the name that it reports in their status.
+// Run measures the experiments of all namespaces until ctx ends. pod is the name of the canary's own
+// pod, which Run writes to each experiment's status.
 func Run(ctx context.Context, config *rest.Config, pod string, log *slog.Logger) error {
 	scheme := runtime.NewScheme()
 	builder := runtime.NewSchemeBuilder(corev1.AddToScheme, v1alpha1.AddToScheme)
@@ -79,7 +81,7 @@ func (c *canary) run(ctx context.Context) {
 		default:
 		}
 	}
-	// Unstructured, so that one experiment that cannot be decoded does not hide the others.
+	// The list is unstructured, so that one experiment that cannot be decoded does not hide the others.
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(v1alpha1.GroupVersion().WithKind("ChaosExperimentList"))
 	store, informer := cache.NewInformerWithOptions(cache.InformerOptions{
@@ -114,7 +116,8 @@ func (c *canary) run(ctx context.Context) {
 	}
 }
 
-// decodeExperiment keeps only the identity of an experiment that does not concern the canary.
+// decodeExperiment converts an unstructured experiment for the cache. If the canary has no work to do
+// for the experiment, only the identifying metadata is kept.
 func decodeExperiment(o any) (any, error) {
 	u, ok := o.(*unstructured.Unstructured)
 	if !ok {
@@ -141,7 +144,8 @@ func (c *canary) latest(name types.NamespacedName, uid types.UID) *v1alpha1.Chao
 	return nil
 }
 
-// wantsCanary requires the CanaryReady condition, because an experiment that waits in the queue is Pending too.
+// wantsCanary reports whether an experiment is waiting for the canary to start. It checks for the
+// CanaryReady condition, because queued experiments also have the phase Pending.
 func wantsCanary(e *v1alpha1.ChaosExperiment) bool {
 	return e.Spec.Canary != nil && e.Status.Canary == nil && e.Status.Phase == v1alpha1.ExperimentPending &&
 		meta.FindStatusCondition(e.Status.Conditions, v1alpha1.CanaryReady) != nil &&

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// minStall is the shortest time without an acknowledgment that is downtime even though no write failed.
+// minStall is the shortest gap between acknowledged writes that counts as downtime when no write failed.
 const minStall = 2 * time.Second
 
 // An outage lasts from one acknowledged write to the next.
@@ -17,8 +17,8 @@ type outage struct {
 	ongoing bool
 }
 
-// outages returns all periods of downtime in order, and the pauses of the canary that could hide or fake one. The
-// writer must have stopped.
+// outages returns all periods of downtime in order. blind lists the pauses of the canary process that
+// could hide an outage or look like one. The writer must have stopped.
 func (l *ledger) outages() (all []outage, blind []span) {
 	var acks []attempt
 	var failures []time.Duration
@@ -52,7 +52,8 @@ func (l *ledger) outages() (all []outage, blind []span) {
 				blind = append(blind, pause)
 			}
 		}
-		// A failure after the write that ends the gap was sent does not count: that write was only slow.
+		// Count only the failures from before acks[i] was sent. That write succeeded, so from then on
+		// the database was only slow.
 		if failedIn(gap.start, acks[i].sent) || gap.length()-gap.paused >= minStall {
 			all = append(all, gap)
 		}

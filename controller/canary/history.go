@@ -32,18 +32,19 @@ type event struct {
 	kind eventKind
 	at   time.Duration
 	pod  string
-	// detail is the server's identity for becameWritable, and the evidence for a change of a pod.
+	// detail is the server's identity for becameWritable. For a pod event, it describes what changed.
 	detail string
 }
 
-// instanceState is the latest that is known about one instance.
+// instanceState is the last known state of one instance.
 type instanceState struct {
 	probed            bool
 	answered          time.Duration
 	err               error
 	writable, current bool
-	// accepting lasts from the acknowledgment of the first write in an unbroken series to the sending of the last.
-	// After a single write, it ends before it starts.
+	// accepting is the period in which the instance certainly accepted writes. It starts when the first
+	// of a series of successful writes was acknowledged, and ends when the last was sent. After a single
+	// write, its end is therefore before its start.
 	accepting span
 }
 
@@ -102,7 +103,8 @@ func (h *history) failed(pod string, now time.Duration, err error, down bool) {
 	}
 }
 
-// answered records a probe that lasted for took. watermark is that of the ledger when the probe started.
+// answered records a successful probe that ran during took. watermark is the result of ledger.watermark
+// at the start of the probe.
 func (h *history) answered(pod, server string, took span, r probeResult, watermark int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -138,7 +140,8 @@ func (h *history) answered(pod, server string, took span, r probeResult, waterma
 		if took.end-other.answered >= maxSilence {
 			h.unobserved[name] = took.end
 		}
-		// One instance accepted a write between two writes that the other accepted. A handover never looks like this.
+		// If the periods overlap, one instance accepted a write between two writes that the other
+		// accepted. That cannot happen in a clean failover.
 		if a, b := s.accepting, other.accepting; a.start < b.end && b.start < a.end {
 			from, to := max(a.start, b.start), min(a.end, b.end)
 			h.addSplit(span{min(from, to), max(from, to)}, pod, name)

@@ -124,8 +124,8 @@ func (l *ledger) progress() progress {
 	return progress{len(l.attempts), l.steady, l.lastErr}
 }
 
-// watermark returns the number that an instance with current data has at least: the oldest recent write that was
-// acknowledged after the last failure. It is zero if there is none.
+// watermark returns the number of a write that an instance must have to count as up to date. This is the
+// oldest write within maxLag that was acknowledged after the last failure, or zero if there is none.
 func (l *ledger) watermark() (number int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

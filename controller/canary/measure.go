@@ -36,7 +36,7 @@ type measurement struct {
 	fault injection
 }
 
-// An injection is when a fault was active, and on which pods.
+// An injection records when a fault was active, and on which pods.
 type injection struct {
 	span
 	targets []string
@@ -106,7 +106,7 @@ func (r *run) checkAccess(ctx context.Context) error {
 				return err
 			}
 		}
-		// A canary that crashed during its baseline has left data.
+		// Remove any data left by a canary that crashed while it measured the baseline.
 		if err := s.remove(ctx); err != nil {
 			return err
 		}
@@ -121,7 +121,8 @@ func (r *run) checkAccess(ctx context.Context) error {
 	})
 }
 
-// poll calls step with the latest state of the experiment until it is done or fails.
+// poll repeatedly calls step with the latest state of the experiment, until step returns true or an
+// error.
 func (m *measurement) poll(ctx context.Context, step func(*v1alpha1.ChaosExperiment) (done bool, err error)) error {
 	for {
 		e := m.latest(client.ObjectKeyFromObject(m.experiment), m.experiment.UID)
@@ -181,7 +182,7 @@ func (m *measurement) awaitBaseline(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// The live experiment is already Writing if the answer to an earlier attempt was lost.
+	// If the response to an earlier status update was lost, the stored phase is already Writing.
 	return m.report(ctx, &v1alpha1.CanaryStatus{Phase: v1alpha1.CanaryWriting}, func(e *v1alpha1.ChaosExperiment) bool {
 		return wantsCanary(e) || isWriting(e) && e.Status.Canary.Pod == m.pod
 	})
@@ -199,7 +200,8 @@ func deniedEverywhere(o overview) error {
 
 // awaitFault returns when the experiment has ended, and sets m.fault.
 func (m *measurement) awaitFault(ctx context.Context) error {
-	// The times in the status come from other clocks, so they are kept within what the canary saw itself.
+	// The timestamps in the status come from other machines' clocks, so clamp them to the period that
+	// the canary observed.
 	earliest, started := m.ledger.progress().steady.start, false
 	local := func(t time.Time) time.Duration { return min(max(t.Sub(m.ledger.start), earliest), m.ledger.now()) }
 	suspended := func(e *v1alpha1.ChaosExperiment) bool {
@@ -233,7 +235,7 @@ func (m *measurement) awaitFault(ctx context.Context) error {
 	})
 }
 
-// awaitRecovery returns what is still wrong after the timeout, or "".
+// awaitRecovery waits for the database to recover. On timeout, obstacle describes the remaining problem.
 func (m *measurement) awaitRecovery(ctx context.Context, timeout time.Duration) (obstacle string, err error) {
 	from := m.ledger.now()
 	err = m.poll(ctx, func(*v1alpha1.ChaosExperiment) (bool, error) {
@@ -257,8 +259,9 @@ func (m *measurement) awaitRecovery(ctx context.Context, timeout time.Duration) 
 	return obstacle, err
 }
 
-// readBack returns which numbers the current primary has, or nil. It first commits one more number through the
-// Service. A stale replica or a deposed primary does not have that number.
+// readBack reports, by write number, which writes the current primary has. It first commits one more
+// write through the Service as a marker. A server without the marker is a stale replica or a former
+// primary.
 func (m *measurement) readBack(ctx context.Context) ([]bool, error) {
 	fence := int64(m.ledger.progress().attempts)
 	var result []bool

@@ -62,7 +62,8 @@ func openMongoDB(ctx context.Context, l *login, dial dialFunc) (session, error) 
 	}
 	s := &mongoDB{experiment: l.experiment, dialer: &mongoDialer{make(chan net.Conn, 1), dial}}
 	s.dialer.first <- conn
-	// The writer finds the primary and retries, so that all engines are measured in the same way.
+	// Disable the driver's discovery and retries. The canary's writer does both, so that all engines are
+	// measured in the same way.
 	o := options.Client().SetHosts([]string{"server"}).SetDirect(true).SetDialer(s.dialer).SetTLSConfig(l.tls).
 		SetRetryWrites(false).SetRetryReads(false).SetMaxPoolSize(1).SetAppName("mooring-canary").
 		SetServerMonitoringMode(options.ServerMonitoringModePoll).SetServerSelectionTimeout(5 * time.Second)
@@ -100,7 +101,7 @@ func (s *mongoDB) write(ctx context.Context, number int64) error {
 	return mongoError(err)
 }
 
-// above selects the experiment's documents with higher numbers.
+// above returns a filter for the experiment's documents whose write number is greater than number.
 func (s *mongoDB) above(number int64) bson.M {
 	return bson.M{"_id": bson.M{"$gt": mongoKey{s.experiment, number}, "$lt": mongoKey{s.experiment, 1 << 62}}}
 }

@@ -55,7 +55,7 @@ func (s *mySQL) exec(ctx context.Context, statement string, args ...any) error {
 	return mysqlError(err)
 }
 
-// query calls each with the names and the values of the columns of each row.
+// query runs a statement. For every row, it passes the column names and values to the callback.
 func (s *mySQL) query(ctx context.Context, statement string, each func(names []string, row []sql.RawBytes)) error {
 	rows, err := s.conn.QueryContext(ctx, statement)
 	if err != nil {
@@ -95,7 +95,8 @@ func (s *mySQL) write(ctx context.Context, number int64) error {
 var bypassesReadOnly = regexp.MustCompile(
 	`^GRANT .*\b(ALL PRIVILEGES|SUPER|CONNECTION_ADMIN|READ_ONLY ADMIN)\b.* ON \*\.\* TO `)
 
-// checkLogin rejects a login that could write to a replica when the Service leads to one during a failover.
+// checkLogin rejects a login whose privileges bypass read_only. During a failover, the Service can route
+// to a replica, and such a login would write to it.
 func (s *mySQL) checkLogin(ctx context.Context) error {
 	settings, err := s.settings(ctx)
 	if err != nil || settings.multiPrimary() {
@@ -165,7 +166,8 @@ func mysqlError(err error) error {
 	return err
 }
 
-// mysqlSettings are variables by their lowercase names, with MySQL's "source" in place of "master".
+// mysqlSettings maps lowercase server variable names to values. In the names, "master" is replaced by
+// "source".
 type mysqlSettings map[string]string
 
 func (s *mySQL) settings(ctx context.Context) (mysqlSettings, error) {

@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// probe avoids errant transactions: a commit on a server that is not the cluster's source would keep it from
-// replicating again. It therefore rolls its write back, unless only a commit can show that other servers agree.
+// probe checks whether the server accepts writes. It normally rolls its write back, because a commit on
+// a former primary is an errant transaction that keeps the server from replicating again. It commits
+// only with group or semisynchronous replication, where a write also depends on other servers.
 func (s *mySQL) probe(ctx context.Context, key int64) (r probeResult, err error) {
 	settings, err := s.settings(ctx)
 	if err != nil {

@@ -26,7 +26,8 @@ type observer struct {
 	route   *route
 	ledger  *ledger
 	history *history
-	// refusalIsDown is false if the fault itself can refuse the canary's connections to a running server.
+	// refusalIsDown is true if a refused connection proves that the server is down. It is false if the
+	// fault itself can refuse connections.
 	refusalIsDown bool
 }
 
@@ -73,7 +74,8 @@ func (o *observer) run(ctx context.Context) {
 	}
 }
 
-// followSentinel records when a Sentinel notices the loss of the primary. Without that, the timeline only lacks a step.
+// followSentinel records when a Sentinel reports the primary as down. Errors are ignored, because they
+// cost only one step of the timeline.
 func (o *observer) followSentinel(ctx context.Context) {
 	for ctx.Err() == nil {
 		err := o.route.watchSentinel(ctx, func() {
@@ -86,7 +88,8 @@ func (o *observer) followSentinel(ctx context.Context) {
 	}
 }
 
-// recordChange ignores the deletion of a pod, which can be the fault rather than the cluster's reaction to it.
+// recordChange records a change of a pod's role or readiness. It ignores pod deletion, which can be the
+// fault itself rather than the cluster's reaction.
 func (o *observer) recordChange(before, after inventory.Member) {
 	e := event{kind: markedDown, at: o.ledger.now(), pod: after.Pod.Name}
 	switch {
@@ -113,7 +116,7 @@ func hasReadyCondition(pod *corev1.Pod) bool {
 	return false
 }
 
-// probe follows one instance until ctx ends.
+// probe probes one instance repeatedly until ctx ends.
 func (o *observer) probe(ctx context.Context, pod, address string) {
 	for {
 		nextLogin := o.ledger.now() + loginInterval
@@ -142,7 +145,8 @@ func (o *observer) probeSession(ctx context.Context, pod, address string) error 
 	defer s.close()
 	for ctx.Err() == nil {
 		watermark, sent := o.ledger.watermark(), o.ledger.now()
-		// A probe that is in progress finishes, so that it cannot commit after the data has been removed.
+		// Let a running probe finish on shutdown. Otherwise it could commit after the canary has removed
+		// its data.
 		probe, cancel := lingering(ctx, time.Second)
 		timeout := time.AfterFunc(probeTimeout, cancel)
 		result, err := s.probe(probe, probeKey(pod))

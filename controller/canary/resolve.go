@@ -29,7 +29,8 @@ type clusterID struct{ byPolicy, byOperator string }
 
 func clusterOf(m inventory.Member) clusterID { return clusterID{m.Cluster, m.OperatorCluster} }
 
-// resolve checks an experiment's canary settings and returns the route, which follows the pods until ctx ends.
+// resolve validates an experiment's canary settings and returns the route to the database. The route
+// watches the database's pods until ctx ends.
 func (c *canary) resolve(ctx context.Context, e *v1alpha1.ChaosExperiment) (*route, error) {
 	spec := e.Spec.Canary
 	policy, secret, service := &v1alpha1.DatabasePolicy{}, &corev1.Secret{}, &corev1.Service{}
@@ -109,7 +110,8 @@ func (c *canary) selectedPods(ctx context.Context, service *corev1.Service) ([]c
 	return slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool { return kube.PodTerminated(&pod) }), nil
 }
 
-// authorize decides whether the Secret may be sent to the Service, which selects a number of pods.
+// authorize returns an error if the Secret must not be sent to the Service. pods is the number of pods
+// that the Service selects.
 func (r *route) authorize(secret *corev1.Secret, service *corev1.Service, policy *v1alpha1.DatabasePolicy, pods int) error {
 	list, restricted := secret.Annotations[servicesAnnotation]
 	r.listed = slices.Contains(strings.Fields(strings.ReplaceAll(list, ",", " ")), service.Name)

@@ -14,11 +14,12 @@ import (
 // maxUnknownWrites is the API's limit for the list of unknown writes.
 const maxUnknownWrites = 32
 
-// summarize fills in the results. present is indexed by number, and nil if the writes could not be read back. The
-// writer and the observer must have stopped.
+// summarize writes the results to status. present reports, by write number, which writes the primary
+// has. It is nil if the writes could not be read back. The writer and the observer must have stopped.
 func summarize(status *v1alpha1.CanaryStatus, l *ledger, h *history, fault injection, present []bool) {
 	outages, blind := l.outages()
-	// What happened up to an outage before the fault, such as another experiment's failover, is not a result.
+	// An outage that ended before the fault has another cause, such as another experiment's failover.
+	// Ignore everything up to the end of that outage.
 	var from time.Duration
 	for len(outages) > 0 && outages[0].end <= fault.start {
 		from, outages = outages[0].end, outages[1:]
@@ -94,12 +95,14 @@ func (l *ledger) countWrites(status *v1alpha1.CanaryStatus, from time.Duration, 
 	}
 }
 
-// latency assigns a commit to the fault if it was in flight at any time during it.
+// latency summarizes the commit latency before, during and after the fault. A commit that overlaps the
+// fault at all counts as during.
 func (l *ledger) latency(from time.Duration, fault span) *v1alpha1.WriteLatency {
 	var before, during, after []time.Duration
 	for _, a := range l.attempts {
 		took := span{a.sent, a.done}
-		// Pauses are in order, so only the first that ends after the write was sent matters.
+		// Find the first pause that ends after the write was sent. The pauses are sorted, so checking
+		// that one is enough.
 		i, _ := slices.BinarySearchFunc(l.pauses, a.sent+1, func(p span, t time.Duration) int { return cmp.Compare(p.end, t) })
 		switch {
 		case a.outcome != acknowledged, a.done < from, i < len(l.pauses) && l.pauses[i].overlap(took) > 0:
@@ -125,7 +128,8 @@ func percentiles(all []time.Duration) *v1alpha1.LatencySummary {
 	return &v1alpha1.LatencySummary{Commits: int64(len(all)), P50: rank(50), P99: rank(99), Max: rank(100)}
 }
 
-// splitBrain returns nil if the direct checks never worked.
+// splitBrain returns the periods in which several instances accepted writes. It returns nil if no
+// instance ever accepted a direct write.
 func (h *history) splitBrain(l *ledger, fault span) *v1alpha1.SplitBrain {
 	if !slices.ContainsFunc(h.events, func(e event) bool { return e.kind == becameWritable }) {
 		return nil

@@ -19,7 +19,8 @@ import (
 // dialTimeout lets TCP retransmit its first packet twice.
 const dialTimeout = 4 * time.Second
 
-// A route leads to the primary of one database cluster through a Service, and to each instance directly.
+// A route holds what is needed to connect to one database cluster: to its primary through a Service, and
+// to each instance directly.
 type route struct {
 	engine engine
 	login  *login
@@ -65,7 +66,8 @@ func (r *route) connect(ctx context.Context, notify func(loginEvent)) (session, 
 	return r.engine.open(ctx, r.login, dialer(address, notify))
 }
 
-// resolve picks one address of HOST:PORT. If it is for a login, the address must be that of an instance.
+// resolve resolves HOST:PORT to one IP address and port. If forLogin is true, the IP address must belong
+// to a database instance, unless the Secret's annotation lists the Service.
 func (r *route) resolve(ctx context.Context, address string, forLogin bool) (string, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -91,7 +93,7 @@ func (r *route) resolve(ctx context.Context, address string, forLogin bool) (str
 	return net.JoinHostPort(ips[rand.IntN(len(ips))], port), nil
 }
 
-// directAddress returns "" for a pod that runs no server.
+// directAddress returns the address of the server in a pod, or "" if the pod runs no server.
 func (r *route) directAddress(pod *corev1.Pod) string {
 	port := r.announcedPort.Load()
 	if port == 0 {

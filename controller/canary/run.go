@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// maxDuration leaves room within maxWrites for the waits before and after the fault.
+	// maxDuration is the longest fault that the canary measures. It leaves enough of maxWrites for the
+	// periods before and after the fault.
 	maxDuration = 6 * time.Hour
 	// removalTimeout is how long the canary keeps trying to remove its data from a database that is down.
 	removalTimeout = 10 * time.Minute
@@ -34,7 +35,8 @@ type run struct {
 	wrote bool
 }
 
-// handle takes an experiment to a final canary status and removes its data.
+// handle measures one experiment, reports the final canary status, and removes the canary's data from
+// the database.
 func (c *canary) handle(ctx context.Context, e *v1alpha1.ChaosExperiment) {
 	r := &run{canary: c, experiment: e, log: c.log.With("experiment", client.ObjectKeyFromObject(e).String())}
 	closing, cancel := lingering(ctx, shutdownGrace)
@@ -48,7 +50,7 @@ func (c *canary) handle(ctx context.Context, e *v1alpha1.ChaosExperiment) {
 		defer func() { <-c.slots }()
 	default:
 		err := fmt.Errorf("the canary is already measuring %d experiments: run this one later", maxExperiments)
-		_ = r.report(ctx, failed(err), wantsCanary) // nothing is left to do in either case
+		_ = r.report(ctx, failed(err), wantsCanary) // no cleanup is needed, even if the report fails
 		return
 	}
 
@@ -65,7 +67,7 @@ func (c *canary) handle(ctx context.Context, e *v1alpha1.ChaosExperiment) {
 	}
 	// A failure is reported first, because the controller must not start the fault while the data is being removed.
 	if err != nil && !errors.Is(err, errWithdrawn) && !errors.Is(err, errSuperseded) {
-		_ = r.report(closing, status, unfinished) // the data is removed in either case
+		_ = r.report(closing, status, unfinished) // the data is removed even if the report fails
 	}
 	if err == nil {
 		if err := r.removeData(closing, c.timing.finish); err != nil {
@@ -76,7 +78,8 @@ func (c *canary) handle(ctx context.Context, e *v1alpha1.ChaosExperiment) {
 	r.removeDataOrLog(closing)
 }
 
-// abandon closes an experiment that another canary process was measuring. Its ledger is gone.
+// abandon fails a measurement that a previous canary process started, and removes its data. The record
+// of the writes was lost with that process.
 func (r *run) abandon(ctx context.Context) {
 	status := failed(errors.New("the canary restarted during the experiment, so the results are unknown: " +
 		"run the experiment again"))
@@ -85,7 +88,7 @@ func (r *run) abandon(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, removalTimeout)
 	defer cancel()
-	// The Service selects no pod in the middle of a failover.
+	// Retry, because the Service selects no pod during a failover.
 	for {
 		watching, stop := context.WithCancel(ctx)
 		route, err := r.resolve(watching, r.experiment)

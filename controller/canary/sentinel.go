@@ -11,8 +11,8 @@ import (
 	"github.com/gomodule/redigo/redis"
 )
 
-// openSentinel connects to a Sentinel behind the Service. It sends a password only if the Sentinel requires one and is
-// trusted. first is the session's first command, which shows whether it does.
+// openSentinel connects to a Sentinel behind the Service and runs the command first. If the Sentinel
+// requires a password and the Service is trusted, openSentinel logs in and repeats the command.
 func (r *route) openSentinel(ctx context.Context, first func(*redisSession) error) (*redisSession, error) {
 	address := r.service
 	var err error

@@ -18,10 +18,10 @@ const table = "mooring_canary"
 type session interface {
 	// server identifies the server process, also behind a Service or a proxy.
 	server() string
-	// write commits a number above zero.
+	// write commits a record with the given number, which must be positive.
 	write(ctx context.Context, number int64) error
-	// probe finds out whether the server accepts writes. It writes nothing to a replica, and only under key, which is
-	// below zero and therefore never read back.
+	// probe checks whether the server accepts writes. It never writes to a replica. Its test write uses
+	// key, which is negative, so read does not return it.
 	probe(ctx context.Context, key int64) (probeResult, error)
 	// read calls found for each committed number.
 	read(ctx context.Context, found func(number int64)) error
@@ -30,7 +30,8 @@ type session interface {
 	close()
 }
 
-// A loginChecker is a session whose login can have unsuitable privileges that no write would reveal.
+// A loginChecker is a session that can check its login for unsafe privileges, which a test write would
+// not reveal.
 type loginChecker interface {
 	checkLogin(ctx context.Context) error
 }
@@ -44,7 +45,7 @@ type redirector interface {
 type probeResult struct {
 	writable     bool
 	multiPrimary bool
-	// latest is the highest number that the server has.
+	// latest is the highest write number that the server has stored.
 	latest int64
 }
 
@@ -97,7 +98,7 @@ type classified struct {
 
 func (c classified) Unwrap() error { return c.error }
 
-// Is makes every class a case of errRejected.
+// Is matches the error's own class. Every classified error also matches errRejected.
 func (c classified) Is(target error) bool { return target == c.class || target == errRejected }
 
 func deniedf(format string, args ...any) error {

@@ -14,15 +14,17 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// errSuperseded means that the experiment is gone, or no longer in the state for which a status was meant.
+// errSuperseded means that a status update no longer applies, because the experiment was deleted or has
+// changed.
 var errSuperseded = errors.New("the experiment has changed")
 
 func failed(err error) *v1alpha1.CanaryStatus {
 	return &v1alpha1.CanaryStatus{Phase: v1alpha1.CanaryFailed, Message: err.Error()}
 }
 
-// unfinished is false once any canary has reported a final phase. A replacement pod removes the data after it has
-// done so, and the results of the replaced pod would then be wrong.
+// unfinished reports whether the canary status is not final yet. A final status must not be overwritten:
+// a replacement canary pod reports one and then removes the data, which invalidates the old pod's
+// results.
 func unfinished(e *v1alpha1.ChaosExperiment) bool { return e.Status.Canary == nil || isWriting(e) }
 
 // report sets status.canary, provided that the live experiment satisfies a condition. It retries until ctx ends.

@@ -8,7 +8,8 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// timeline returns the steps for which there is evidence. outages are those that ended after the fault started.
+// timeline returns the failover steps that the canary observed. The caller passes only the outages that
+// ended after the fault started.
 func timeline(l *ledger, h *history, fault injection, outages []outage) (steps []v1alpha1.FailoverEvent) {
 	add := func(step v1alpha1.FailoverStep, at time.Duration, pod, evidence string) {
 		steps = append(steps, v1alpha1.FailoverEvent{Step: step, Time: l.time(at), Pod: pod, Evidence: evidence})
@@ -62,7 +63,8 @@ func timeline(l *ledger, h *history, fault injection, outages []outage) (steps [
 		return old != "" && (e.kind == markedDown && e.pod == old || e.kind == markedPrimary && e.pod != old ||
 			e.kind == reportedDown)
 	})
-	// A label that changes after the failover does not say when the loss was noticed.
+	// Ignore an event after the failover, because it does not show when the primary's failure was
+	// detected.
 	if detected && (promoted && detection.at <= promotion.at || !promoted && (firstWrite == 0 || detection.at < firstWrite)) {
 		add(v1alpha1.StepDetection, detection.at, cmp.Or(detection.pod, old), detection.detail)
 	}

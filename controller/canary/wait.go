@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// sleep reports whether ctx is still active after d.
+// sleep waits for d. It returns false if ctx ends first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():

@@ -15,7 +15,7 @@ type listThenWatch struct{}
 
 func (listThenWatch) IsWatchListSemanticsUnSupported() bool { return true }
 
-// listWatch lists and watches the kind of an empty list.
+// listWatch returns a ListerWatcher for one kind of object. empty is an empty list of that kind.
 func listWatch(c client.WithWatch, empty client.ObjectList, scope client.ListOptions) cache.ListerWatcher {
 	with := func(o metav1.ListOptions) *client.ListOptions {
 		options := scope

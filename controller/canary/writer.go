@@ -13,16 +13,18 @@ const (
 	// maxWritesPerServer and maxWritesInFlight bound the connections that wait for a commit.
 	maxWritesPerServer = 4
 	maxWritesInFlight  = 3 * maxWritesPerServer
-	// maxLogins bounds the logins that a server is working on, and maxSilent those that no server has answered.
+	// maxLogins limits the pending logins that a server has responded to. maxSilent limits the pending
+	// logins without any response.
 	maxLogins = 3
 	maxSilent = 20
 
 	writeTimeout = 30 * time.Second
 	loginTimeout = 20 * time.Second
-	// suspectAfter is the silence after which the writer tries another connection in addition to those it has.
+	// suspectAfter is how long the writer waits for a response before it opens an additional connection.
 	suspectAfter = time.Second
-	// loginInterval is the pause after a server has accepted a connection. Each login costs it a process or a
-	// handshake, and ten a second can keep a busy new primary from recovering.
+	// loginInterval is the delay before the next login after a server has accepted a connection. Each
+	// login costs the server a process or a handshake, and ten per second can keep a busy new primary
+	// from recovering.
 	loginInterval = time.Second
 	// drainTimeout is how long the last writes can take when the writer stops.
 	drainTimeout = 5 * time.Second
@@ -60,7 +62,7 @@ type writer struct {
 // A connection is an attempt to open a session.
 type connection struct {
 	cancel context.CancelFunc
-	// heard is the ledger's time of the server's last data, or zero.
+	// heard is when the server last sent data, as returned by ledger.now, or zero.
 	heard atomic.Int64
 }
 
@@ -115,8 +117,8 @@ func (w *writer) next(ctx context.Context) {
 	}
 }
 
-// pruneConnecting cancels surplus connections, and reports whether another one would only slow down a login that is
-// making progress.
+// pruneConnecting cancels excess connection attempts. It reports whether a login is making progress, in
+// which case a new attempt would only slow the server down.
 func (w *writer) pruneConnecting(now time.Duration) (loggingIn bool) {
 	var kept, silent []*connection
 	answered := 0
@@ -135,7 +137,7 @@ func (w *writer) pruneConnecting(now time.Duration) (loggingIn bool) {
 		kept = append(kept, c)
 	}
 	if len(silent) >= maxSilent {
-		// The oldest one stays, in case the server is only very slow.
+		// Keep the oldest attempt, in case the server is only very slow.
 		silent[1].cancel()
 		kept = slices.DeleteFunc(kept, func(c *connection) bool { return c == silent[1] })
 	}
@@ -162,7 +164,7 @@ func (w *writer) open(ctx context.Context, started time.Duration) {
 			case serverAccepted:
 				w.mu.Lock()
 				defer w.mu.Unlock()
-				// The PostgreSQL driver also dials after the login, to cancel a statement.
+				// Ignore dials after the login. The PostgreSQL driver uses them to cancel a statement.
 				if slices.Contains(w.connecting, c) {
 					w.notBefore = w.ledger.now() + loginInterval
 				}
@@ -194,7 +196,8 @@ func (w *writer) open(ctx context.Context, started time.Duration) {
 	})
 }
 
-// send writes in the background, unless the server already has enough writes to answer. The caller holds the lock.
+// send starts a write in the background. If the server already has maxWritesPerServer pending writes,
+// send closes the session and returns false. The caller holds the lock.
 func (w *writer) send(ctx context.Context, s session) bool {
 	server := s.server()
 	if w.inFlight[server] >= maxWritesPerServer {

@@ -15,7 +15,8 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// cacheSize bounds each cache. A review is needed only until Reconcile has recorded it.
+// cacheSize limits each of the Enforcer's caches. An admitted spec must stay cached only until Reconcile
+// has copied it to the status.
 const cacheSize = 8192
 
 // Enforcer decides which spec of an object is in effect. It is safe for concurrent use.
@@ -23,7 +24,8 @@ type Enforcer struct {
 	kube *kube.Client
 	// reviewed contains the specs and owners that this process has admitted.
 	reviewed *lru.Cache
-	// problems contains the validation result of each spec, because most events change only the status.
+	// problems caches the validation result of each spec, because most watch events change only the
+	// status.
 	problems *lru.Cache
 }
 
@@ -32,7 +34,8 @@ func New(c *kube.Client) *Enforcer {
 	return &Enforcer{kube: c, reviewed: lru.New(cacheSize), problems: lru.New(cacheSize)}
 }
 
-// Compile prepares all rules and policies. Otherwise the first reviews would do so, within the webhook's timeout.
+// Compile compiles all CEL rules and admission policies in advance, so that the first webhook requests
+// do not spend their timeout on compilation.
 func Compile() error {
 	for kind := range kinds {
 		if _, err := crd.Load(kind); err != nil {
@@ -65,7 +68,8 @@ func (e *Enforcer) admitted(r *resource) (*resource, error) {
 			return reserved(o) && !slices.Contains(record.Owners, ownerKey(o)) && !e.remembers(r.UID, ownerKey(o))
 		})
 	}
-	// The first generation is trusted because creation fails closed.
+	// The first generation is trusted, because an object cannot be created without the webhook's
+	// approval.
 	if r.Generation == 1 || record != nil && record.Generation == r.Generation ||
 		e.remembers(r.UID, r.Generation, r.Spec) {
 		return &result, nil
@@ -77,7 +81,8 @@ func (e *Enforcer) admitted(r *resource) (*resource, error) {
 		return &result, nil
 	}
 	result.Spec = r.withStops(recorded)
-	// With several updates, one can have withdrawn the abort or suspension of another.
+	// Several updates were not reviewed. A later one may have cleared an earlier abort or suspension, so
+	// stop the object.
 	if r.Generation != record.Generation+1 {
 		result.Spec[stops[0]] = true
 	}

@@ -16,7 +16,9 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// Reconcile makes the stored object agree with the view, and then calls the reconciler of its kind.
+// Reconcile writes the admission result to the stored object: it records an admitted spec, reverts an
+// unreviewed change, or reports an invalid spec. It then calls next, the reconciler of the object's
+// kind.
 func (e *Enforcer) Reconcile(
 	ctx context.Context, kind string, name types.NamespacedName,
 	next func(context.Context, types.NamespacedName) (time.Duration, error),
@@ -31,7 +33,7 @@ func (e *Enforcer) Reconcile(
 	}
 	problem := o.GetAnnotations()[kube.InvalidAnnotation]
 	if pending := o.GetAnnotations()[pendingAnnotation]; pending != "" {
-		// After a write, its event triggers the next reconciliation.
+		// A successful write causes a watch event, which triggers the next reconciliation.
 		if err = e.write(ctx, kind, o, pending, problem); err == nil || problem != "" {
 			return 0, err
 		}
@@ -41,9 +43,10 @@ func (e *Enforcer) Reconcile(
 		e.kube.Events.Eventf(o, nil, corev1.EventTypeWarning, reasonInvalid, "Admit", "%s",
 			kube.Clip("an invalid configuration halts all experiments until you correct it: "+problem))
 	case problem != "" && kinds[kind].rejected == "":
-		return 0, nil // the reconciler would replace the condition
+		return 0, nil // next would overwrite the condition that reports the invalid spec
 	}
-	// The view is safe to act on, so a failed write must not delay an abort.
+	// Call next even if the write failed, so that an abort is not delayed. This is safe because
+	// Transport hides unreviewed changes from the reconcilers.
 	after, nextErr := next(ctx, name)
 	return after, errors.Join(err, nextErr)
 }
@@ -75,7 +78,7 @@ func (e *Enforcer) patchStatus(ctx context.Context, o client.Object, status map[
 	version := o.GetResourceVersion()
 	patch := encode(map[string]any{"metadata": map[string]any{"resourceVersion": version}, "status": status})
 	err := e.kube.Status().Patch(ctx, o, client.RawPatch(types.MergePatchType, []byte(patch)))
-	if err == nil && o.GetResourceVersion() == version { // no event would follow
+	if err == nil && o.GetResourceVersion() == version { // nothing changed, so no watch event will follow
 		err = errors.New("the API server dropped the field; update the CRDs with kubectl mooring install")
 	}
 	if client.IgnoreNotFound(err) != nil {
@@ -86,7 +89,7 @@ func (e *Enforcer) patchStatus(ctx context.Context, o client.Object, status map[
 
 func (e *Enforcer) restore(ctx context.Context, o client.Object, to *restoration) error {
 	if to.SpecChanged {
-		// The webhook can be unreachable for this patch too.
+		// Mark the restored spec as admitted here, because the webhook may still be unreachable.
 		e.remember(o.GetUID(), o.GetGeneration()+1, to.Spec)
 	}
 	patch := encode([]map[string]any{

@@ -15,10 +15,12 @@ const kindConfig = "MooringConfig"
 
 // kindInfo describes how a kind is stopped and where its errors are reported.
 type kindInfo struct {
-	// stops are the Boolean spec fields that can be set without a review. The first one is set if the history of the
-	// spec is unknown. Kinds without any have no status.admitted.
+	// stops lists the Boolean spec fields that stop an object. Users can set them without the webhook's
+	// review. The controller sets the first field if it cannot tell how the spec was changed. Kinds
+	// without such fields have no status.admitted.
 	stops []string
-	// condition reports an invalid spec, and rejected is the final phase for it, if the kind has phases.
+	// condition is the type of the condition that reports an invalid spec. rejected is the final phase
+	// of an invalid object, or "" if the kind has no phases.
 	condition, rejected string
 }
 
@@ -58,7 +60,7 @@ func (r *resource) content() map[string]any {
 	return content
 }
 
-// withStops returns a copy of base in which the stop fields that are true in r are also true.
+// withStops returns a copy of base, with abort and suspend set to true wherever r sets them.
 func (r *resource) withStops(base spec) spec {
 	result := spec{}
 	maps.Copy(result, base)

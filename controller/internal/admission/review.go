@@ -18,7 +18,8 @@ func (e *Enforcer) Review(ctx context.Context, q *admissionv1.AdmissionRequest) 
 	if err == nil {
 		return &admissionv1.AdmissionResponse{Allowed: true}
 	}
-	// A wrapped status is the API server's answer to an access review, not a denial.
+	// Do not unwrap the error. A wrapped StatusError comes from a failed access review and is not a
+	// denial.
 	denied, ok := err.(*apierrors.StatusError)
 	if !ok {
 		denied = apierrors.NewInternalError(fmt.Errorf("%w; try again", err))
@@ -41,13 +42,15 @@ func (e *Enforcer) review(ctx context.Context, q *admissionv1.AdmissionRequest) 
 		if err != nil {
 			return fmt.Errorf("read the stored object: %w", err)
 		}
-		// Comparing with the stored object would let a harmless update approve an earlier one that had no review.
+		// Compare with the last admitted spec, not the stored one. Otherwise a harmless update would
+		// approve an earlier, unreviewed change.
 		if old, err = e.admitted(stored); err != nil {
 			return err
 		}
 		validate = !sameSpec(r.Spec, old.Spec)
 		if validate && r.onlyStops(stored.Spec) {
-			// Any object can be stopped and can lose its finalizers, but that approves nothing.
+			// Always allow an abort, a suspension or the removal of finalizers. Such an update does not
+			// approve earlier, unreviewed changes.
 			validate, trusted = false, sameSpec(stored.Spec, old.Spec)
 			old.Spec = stored.Spec
 		}

@@ -56,7 +56,8 @@ func (v *viewReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// rewrite applies the view to an object, a list or a watch event.
+// rewrite applies Enforcer.view to each object in a document, which is a single object, a list or a
+// watch event.
 func (e *Enforcer) rewrite(document []byte) ([]byte, error) {
 	var envelope struct {
 		APIVersion string            `json:"apiVersion,omitempty"`

@@ -11,12 +11,13 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// pendingAnnotation carries a pendingWrite from the view to Reconcile. It exists only in the controller's memory.
+// pendingAnnotation passes a pendingWrite from Enforcer.view to Reconcile. It exists only in the
+// controller's memory.
 const pendingAnnotation = "mooring.dev/pending-admission"
 
 const reasonInvalid = "Invalid"
 
-// pendingWrite is the next write that makes the stored object agree with the view. One field is set.
+// pendingWrite is the next update that Reconcile must make to the stored object. Only one field is set.
 type pendingWrite struct {
 	Restore *restoration           `json:"restore,omitempty"`
 	Record  *v1alpha1.AdmittedSpec `json:"record,omitempty"`
@@ -29,7 +30,8 @@ type restoration struct {
 	Owners      []metav1.OwnerReference `json:"owners"`
 }
 
-// view returns a stored object as the reconcilers must see it. It returns other documents unchanged.
+// view rewrites a stored object for the reconcilers: it removes unreviewed changes and replaces an
+// invalid spec. Documents of unknown kinds are returned unchanged.
 func (e *Enforcer) view(kind string, data []byte) ([]byte, error) {
 	if _, known := kinds[kind]; !known {
 		return data, nil
@@ -67,8 +69,8 @@ func (e *Enforcer) view(kind string, data []byte) ([]byte, error) {
 	return json.Marshal(r)
 }
 
-// inertSpec replaces an invalid spec. An empty spec selects nothing, except that an empty configuration would lift the
-// kill switch and all limits.
+// inertSpec returns a harmless replacement for an invalid spec. For most kinds, that is an empty spec.
+// An empty MooringConfig would remove all limits, so its replacement turns the kill switch on.
 func inertSpec(r *resource) spec {
 	if r.Kind == kindConfig && r.Name == v1alpha1.ConfigName {
 		return spec{"chaos": spec{"halt": true}, "resize": r.Spec["resize"]}

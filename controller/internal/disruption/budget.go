@@ -17,9 +17,12 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// checkBudget rejects a claim that would leave a database cluster with too many lost members. A member is lost if it is a
-// target, unready, unresponsive, affected by another fault, recently killed, or deleted and not replaced. The default
-// rules also apply to the operator's clusters, which differ if the policy's clusterLabel is missing or wrong.
+// checkBudget rejects a claim that would leave a database cluster with too many lost members. A member
+// is lost if it is a target, unready, unresponsive, affected by another fault, recently killed, or
+// deleted and not replaced.
+//
+// Unless the policy sets maxAffected, the check is repeated with the pods grouped by their operator's
+// labels, in case the policy's clusterLabel is missing or incorrect.
 func (ch *Checker) checkBudget(p *Claim, others []v1alpha1.ChaosExperiment) *kube.Rejection {
 	faulted := ch.active.faulted(p, others)
 	groupings := []func(inventory.Member) string{func(m inventory.Member) string { return m.Cluster }}
@@ -70,7 +73,8 @@ func (p *Claim) checkCluster(name string, cluster []inventory.Member, faulted ma
 	return first
 }
 
-// checkRule applies one rule. The labels of a missing pod are gone, so it counts as a lost domain of its own.
+// checkRule checks a database cluster against one rule. A deleted pod's labels are unknown, so it counts
+// as a separate lost failure domain.
 func (p *Claim) checkRule(rule quorumRule, name string, cluster []inventory.Member, faulted map[types.UID]bool, missing []string) *kube.Rejection {
 	chosen := map[types.UID]bool{}
 	for _, m := range p.Selected {
@@ -191,7 +195,7 @@ func eachZone(pod *corev1.Pod) string {
 
 func lessThanHalf(n int) int { return (n - 1) / 2 }
 
-// oneAtATime still requires a majority to remain.
+// oneAtATime allows one of n failure domains to be affected, provided that a majority remains.
 func oneAtATime(n int) int { return min(1, lessThanHalf(n)) }
 
 // quorumRules returns the rules for a database cluster of n instances. All of them must hold.

@@ -21,7 +21,8 @@ import (
 const (
 	// reasonClusterBusy means that another experiment runs in or waits for the database cluster.
 	reasonClusterBusy = "ClusterBusy"
-	// reasonInLine means that a node fault is queued behind another experiment. It delays no other policy meanwhile.
+	// reasonInLine means that a node fault is queued behind another experiment. In this state, the node
+	// fault does not delay experiments of other policies.
 	reasonInLine = "InLine"
 	// reasonOneNode means that a node fault waits for another one.
 	reasonOneNode = "OneNode"
@@ -136,7 +137,8 @@ func (ch *Checker) checkNode(ctx context.Context, reader client.Reader, e *v1alp
 	return all, nil, nil
 }
 
-// checkUnoccupied rejects a claim on a database cluster that another experiment occupies or is first in line for.
+// checkUnoccupied rejects a claim if another experiment is running in one of its database clusters or is
+// ahead in the queue.
 func (ch *Checker) checkUnoccupied(ctx context.Context, e *v1alpha1.ChaosExperiment, p *Claim, others []v1alpha1.ChaosExperiment) (*kube.Rejection, error) {
 	joins := false
 	for i := range others {
@@ -193,7 +195,8 @@ func (ch *Checker) checkQueue(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 	return nil, nil
 }
 
-// ahead lists the waiting experiments of all namespaces that precede e, in queue order, so that messages are stable.
+// ahead lists the waiting experiments of all namespaces that precede e. The result is in queue order,
+// which keeps status messages stable.
 func (ch *Checker) ahead(ctx context.Context, e *v1alpha1.ChaosExperiment) ([]v1alpha1.ChaosExperiment, error) {
 	var all v1alpha1.ChaosExperimentList
 	if err := ch.kube.List(ctx, &all, kube.NoCopy); err != nil {
@@ -212,14 +215,15 @@ func (ch *Checker) ahead(ctx context.Context, e *v1alpha1.ChaosExperiment) ([]v1
 	return first, nil
 }
 
-// waitsForNode reports whether a node fault waits only for other experiments, or has not been checked yet. One that waits
-// for anything else, such as an unready pod, must not delay other policies.
+// waitsForNode reports whether e is a node fault that waits only for other experiments or has not been
+// checked yet. A node fault that waits for anything else, such as an unready pod, must not delay
+// experiments of other policies.
 func waitsForNode(e *v1alpha1.ChaosExperiment) bool {
 	c := meta.FindStatusCondition(e.Status.Conditions, v1alpha1.TargetsResolved)
 	return lifecycle.NodeFault(&e.Spec.Fault) && (c == nil || c.Reason == reasonOneNode || c.Reason == reasonClusterBusy)
 }
 
-// affectedCluster returns a database cluster of the claim in which an experiment is active.
+// affectedCluster returns one of the claim's database clusters in which experiment o is active.
 func (ch *Checker) affectedCluster(o *v1alpha1.ChaosExperiment, p *Claim) (cluster string, there bool) {
 	for i := range o.Status.Targets {
 		t := &o.Status.Targets[i]
@@ -237,7 +241,8 @@ func (p *Claim) samePolicy(o *v1alpha1.ChaosExperiment) bool {
 	return o.Namespace == p.Policy.Namespace && o.Spec.Target.Policy == p.Policy.Name
 }
 
-// shares returns a database cluster of the claim that another experiment affects through a target in cluster on node.
+// shares returns one of the claim's database clusters that a target of experiment o also affects.
+// cluster and node identify where that target runs.
 func (p *Claim) shares(o *v1alpha1.ChaosExperiment, cluster, node string) (string, bool) {
 	for _, m := range p.Selected {
 		onNode := func(x inventory.Member) bool { return x.Cluster == m.Cluster && x.Pod.Spec.NodeName == node }
@@ -248,13 +253,15 @@ func (p *Claim) shares(o *v1alpha1.ChaosExperiment, cluster, node string) (strin
 	return "", false
 }
 
-// together reports whether two experiments belong to one workflow. They overlap only if they belong to one step.
+// together reports whether two experiments belong to the same workflow. Such experiments run
+// concurrently only if they belong to the same step.
 func together(a, b *v1alpha1.ChaosExperiment) bool {
 	x, y := metav1.GetControllerOf(a), metav1.GetControllerOf(b)
 	return x != nil && y != nil && x.Kind == "ChaosWorkflow" && x.Kind == y.Kind && x.UID == y.UID
 }
 
-// admittedBefore orders two admitted experiments. They conflict only if a replaced leader still admitted one.
+// admittedBefore reports whether a was admitted before b. The order resolves a conflict between admitted
+// experiments, which occurs only if a former leader admitted one of them after it was replaced.
 func admittedBefore(a, b *v1alpha1.ChaosExperiment) bool {
 	return cmp.Or(lifecycle.AdmittedAt(a).Compare(lifecycle.AdmittedAt(b)), cmp.Compare(a.UID, b.UID)) < 0
 }
@@ -266,7 +273,8 @@ func queued(e *v1alpha1.ChaosExperiment) bool {
 		!lifecycle.Finished(e.Status.Phase) && !e.Spec.Suspend && !e.Spec.Abort && e.DeletionTimestamp == nil
 }
 
-// claims reports whether o belongs to another workflow's started step, while e belongs to a step not yet admitted.
+// claims reports whether o has precedence over e because of their workflow steps. That is the case if o
+// is pending in a step that another workflow has started, and e has not been created yet.
 func claims(o, e *v1alpha1.ChaosExperiment) bool {
 	by := metav1.GetControllerOf(o)
 	return e.UID == "" && by != nil && by.Kind == "ChaosWorkflow" && !together(o, e) && !lifecycle.Admitted(o) &&

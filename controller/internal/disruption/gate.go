@@ -67,8 +67,9 @@ func (g *Gate) lock(ctx context.Context) (_ context.Context, unlock func()) {
 	return ctx, func() { g.mu.Unlock(); cancel() }
 }
 
-// AdmitExperiment resolves an experiment and checks it against the API server, because the cache may lack what
-// started a moment ago. If the experiment may start, record must write its targets to its status and update e.
+// AdmitExperiment resolves an experiment and checks whether it may start. It reads from the API server,
+// because the cache may not show work that has just started. If the experiment may start,
+// AdmitExperiment calls record, which must write the targets to the status and update e.
 func (g *Gate) AdmitExperiment(
 	ctx context.Context, e *v1alpha1.ChaosExperiment, resolve Resolver, record func(context.Context) error,
 ) (*kube.Rejection, error) {
@@ -94,8 +95,9 @@ func (g *Gate) AdmitExperiment(
 	return nil, nil
 }
 
-// AdmitStep checks whether the experiments of a workflow step, which do not exist yet, would have to wait. If not, it
-// reserves their place against other steps until the cache has them. A standalone experiment can still start first.
+// AdmitStep checks whether the experiments of a workflow step could start now, before they are created.
+// If so, it makes a reservation that blocks other steps until the experiments appear in the cache. A
+// standalone experiment can still start first.
 func (g *Gate) AdmitStep(ctx context.Context, all []*v1alpha1.ChaosExperiment, resolve Resolver) (*kube.Rejection, error) {
 	ctx, unlock := g.lock(ctx)
 	defer unlock()
@@ -119,8 +121,9 @@ func (g *Gate) AdmitStep(ctx context.Context, all []*v1alpha1.ChaosExperiment, r
 	return nil, nil
 }
 
-// AdmitResize checks the i-th target of a resize against the API server. It passes record what the target must wait
-// for, or "" if it may start, and record writes the outcome to the status.
+// AdmitResize checks whether the i-th target of a resize may start, reading from the API server. It then
+// calls record, which writes the outcome to the status. blocker describes what the target must wait for,
+// or is "".
 func (g *Gate) AdmitResize(
 	ctx context.Context, z *v1alpha1.InstanceResize, i int, record func(ctx context.Context, blocker string) error,
 ) error {
@@ -133,11 +136,12 @@ func (g *Gate) AdmitResize(
 	return record(ctx, blocker)
 }
 
-// moveReportedWithin is how long a move may take to appear in its agent's status, which stays valid for 15 seconds.
+// moveReportedWithin is how long a NUMA move may take to appear in the agent's status. A cached status
+// can be up to 15 seconds old.
 const moveReportedWithin = 20 * time.Second
 
-// AdmitMove calls start if a pool may move an instance to another NUMA node now. Both return why the move did not
-// start, or "" if it did.
+// AdmitMove calls start if a pool may move an instance to another NUMA node now. AdmitMove and start
+// both return "" if the move started, and otherwise the reason.
 func (g *Gate) AdmitMove(
 	ctx context.Context, pool string, in *agentpb.Instance, start func(context.Context) string,
 ) (blocker string, err error) {

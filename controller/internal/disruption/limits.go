@@ -54,7 +54,8 @@ func (ch *Checker) checkGroupSlots(ctx context.Context, together []*v1alpha1.Cha
 	return ch.checkSlots(&c, together[0], all.Items, len(together)-1), nil
 }
 
-// CheckGroupSize rejects a number of simultaneous experiments that MooringConfig never allows.
+// CheckGroupSize rejects a group of simultaneous experiments that is larger than maxActive or
+// maxPerHour, and so could never start.
 func (ch *Checker) CheckGroupSize(ctx context.Context, together int) (*kube.Rejection, error) {
 	c, err := kube.ChaosConfig(ctx, ch.kube)
 	switch {
@@ -68,8 +69,9 @@ func (ch *Checker) CheckGroupSize(ctx context.Context, together int) (*kube.Reje
 	return nil, nil
 }
 
-// CheckRules checks an experiment against the kill switch and the rules of MooringConfig, which it returns. It
-// reads from the API server, so that a change of the kill switch takes effect immediately.
+// CheckRules checks an experiment against the kill switch and the rules of MooringConfig, and returns
+// that configuration. It reads from the API server, so that a change of the kill switch takes effect
+// immediately.
 func (ch *Checker) CheckRules(ctx context.Context, e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy) (c v1alpha1.ChaosConfig, no *kube.Rejection, err error) {
 	if c, err = kube.ChaosConfig(ctx, ch.kube.Live); err != nil {
 		return c, nil, err
@@ -81,7 +83,8 @@ func (ch *Checker) CheckRules(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 	return c, no, err
 }
 
-// CheckAllowed rejects a fault that MooringConfig does not allow for a policy's instances, or not for so long.
+// CheckAllowed rejects a fault that MooringConfig does not allow for a policy's instances, or that
+// exceeds maxDuration.
 func CheckAllowed(c *v1alpha1.ChaosConfig, e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy) (*kube.Rejection, error) {
 	fault, err := faultName(&e.Spec.Fault)
 	if err != nil {
@@ -98,7 +101,8 @@ func CheckAllowed(c *v1alpha1.ChaosConfig, e *v1alpha1.ChaosExperiment, p *v1alp
 	return nil, nil
 }
 
-// checkSlots enforces maxActive and maxPerHour. It also counts those ahead in the queue and those that start with e.
+// checkSlots enforces maxActive and maxPerHour. Experiments ahead of e in the queue count toward both
+// limits. beside is the number of other experiments that must start together with e.
 func (ch *Checker) checkSlots(c *v1alpha1.ChaosConfig, e *v1alpha1.ChaosExperiment, all []v1alpha1.ChaosExperiment, beside int) *kube.Rejection {
 	active, ahead := 0, 0
 	all = ch.active.withReserved(e, all)

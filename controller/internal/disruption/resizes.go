@@ -130,8 +130,9 @@ func (ch *Checker) competingWork(ctx context.Context, reader client.Reader, z *v
 	return "", nil
 }
 
-// unhealthyMember describes a member that makes it unsafe to change another, or returns "". The member to be changed,
-// besides, only has to be free of faults.
+// unhealthyMember describes a member whose state makes it unsafe to change the database cluster, or
+// returns "". besides is the UID of the pod to be changed. That pod may be unhealthy, but must not be
+// affected by a fault.
 func (ch *Checker) unhealthyMember(p *v1alpha1.DatabasePolicy, cluster []inventory.Member, besides types.UID) string {
 	faulted := ch.active.faulted(&Claim{Policy: p, Members: cluster}, nil)
 	for _, m := range cluster {
@@ -183,7 +184,8 @@ func (ch *Checker) checkNotResizing(ctx context.Context, claim *Claim) (*kube.Re
 	return nil, nil
 }
 
-// MoveBlocker describes what in an instance's database cluster prevents a NUMA move, or returns "".
+// MoveBlocker explains why the state of an instance's database cluster prevents a NUMA move, or returns
+// "".
 func (ch *Checker) MoveBlocker(ctx context.Context, reader client.Reader, in *agentpb.Instance) (string, error) {
 	namespace, name, _ := strings.Cut(in.GetPolicy(), "/")
 	var p v1alpha1.DatabasePolicy

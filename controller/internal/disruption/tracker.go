@@ -69,7 +69,8 @@ func (tr *tracker) expireReservations() {
 	})
 }
 
-// withReserved adds the reserved experiments that the cache lacks, if e belongs to a step that is not admitted yet.
+// withReserved appends the reserved experiments that are missing from all. Reservations block only
+// workflow steps, so nothing is appended if e already exists.
 func (tr *tracker) withReserved(e *v1alpha1.ChaosExperiment, all []v1alpha1.ChaosExperiment) []v1alpha1.ChaosExperiment {
 	if e.UID != "" {
 		return all
@@ -94,8 +95,8 @@ func (tr *tracker) startedRecently() map[types.UID]bool {
 	return lately
 }
 
-// liveExperiments lists the other experiments of the namespace that may be active or have just killed a server, and the
-// node faults of other namespaces.
+// liveExperiments lists the other experiments in e's namespace that may be active or have just killed a
+// server. It also lists the node faults of other namespaces.
 func (tr *tracker) liveExperiments(ctx context.Context, reader client.Reader, e *v1alpha1.ChaosExperiment) ([]v1alpha1.ChaosExperiment, error) {
 	var list v1alpha1.ChaosExperimentList
 	if err := reader.List(ctx, &list, client.InNamespace(e.Namespace)); err != nil {
@@ -132,8 +133,9 @@ func (tr *tracker) nodeExperiments(ctx context.Context, namespace string) ([]v1a
 	}), nil
 }
 
-// stillActive reports whether an agent or a plausible admission time confirms that an experiment is or was lately active.
-// Its status alone is not trusted, because it can delay other namespaces.
+// stillActive reports whether an unfinished experiment is really active. Either an agent must report one
+// of its faults, or its duration plus the grace period lately must not have elapsed since admission. The
+// phase alone is not trusted, because a forged status could block experiments in other namespaces.
 func (tr *tracker) stillActive(e *v1alpha1.ChaosExperiment, lately time.Duration) bool {
 	if lifecycle.Finished(e.Status.Phase) || !lifecycle.Admitted(e) || lifecycle.Forged(e) != "" {
 		return false
@@ -149,13 +151,14 @@ func (tr *tracker) stillActive(e *v1alpha1.ChaosExperiment, lately time.Duration
 	return since >= -lifecycle.MaxClockSkew && since < e.Spec.Duration.Duration+faults.StartAllowance+lately
 }
 
-// justKilled reports whether a killed server may not be back yet. Its pod can be ready while it recovers.
+// justKilled reports whether a fault killed a server so recently that the server may still be
+// recovering. The pod can be ready during that time.
 func (tr *tracker) justKilled(reason string, ended time.Time) bool {
 	return reason == lifecycle.EndDone && tr.now().Sub(ended).Abs() < report.BackWithin
 }
 
-// faulted returns the members that a fault affects or has just killed, according to other experiments or their agents.
-// The agents also know faults that were started directly on a node.
+// faulted returns the UIDs of the pods that a fault affects or has just killed. It checks the other
+// experiments and the agents' status, which also lists faults that were started directly on a node.
 func (tr *tracker) faulted(p *Claim, others []v1alpha1.ChaosExperiment) map[types.UID]bool {
 	hit := map[types.UID]bool{}
 	for i := range others {

@@ -44,7 +44,7 @@ func (pl *Planner) CheckCanary(ctx context.Context, e *v1alpha1.ChaosExperiment)
 	case len(pods.Items) == 0:
 		return kube.RejectTransient("CanaryNotInstalled",
 			"the canary component is not installed: run `kubectl mooring install --canary`"), nil
-	// A real run has time to wait for a pod that is starting.
+	// Only a dry run requires a ready canary pod. A real run can wait for the pod to start.
 	case e.Spec.DryRun && !slices.ContainsFunc(pods.Items, func(p corev1.Pod) bool { return kube.PodReady(&p) }):
 		return kube.RejectTransient("CanaryNotReady", "no canary pod is ready: check Deployment %q in namespace %q",
 			canaryName, pods.Items[0].Namespace), nil
@@ -68,8 +68,8 @@ func (pl *Planner) checkCanaryService(ctx context.Context, namespace string, c *
 	return nil, nil
 }
 
-// checkNoMeasurement keeps a fault out of a database cluster in which the canary of a finished experiment is still
-// measuring. That canary would attribute the new downtime to its own fault.
+// checkNoMeasurement rejects an experiment while the canary is still measuring a finished experiment in
+// the same database cluster. The canary would attribute the new downtime to the earlier fault.
 func (r *Reconciler) checkNoMeasurement(ctx context.Context, e *v1alpha1.ChaosExperiment, p *resolution) (*kube.Rejection, error) {
 	var list v1alpha1.ChaosExperimentList
 	if err := r.kube.List(ctx, &list, client.InNamespace(e.Namespace), kube.NoCopy); err != nil {
@@ -94,13 +94,13 @@ func canaryWriting(e *v1alpha1.ChaosExperiment) bool {
 	return e.Status.Canary != nil && e.Status.Canary.Phase == v1alpha1.CanaryWriting
 }
 
-// awaitCanary keeps an experiment that passed all checks pending until the canary writes, or rejects it if that takes
-// too long. The CanaryReady condition records when the wait started.
+// awaitCanary keeps a validated experiment pending until the canary reports the phase Writing. It
+// rejects the experiment on timeout. The CanaryReady condition records when the wait started.
 func (r *Reconciler) awaitCanary(ctx context.Context, e *v1alpha1.ChaosExperiment) (time.Duration, error) {
 	after := e.DeepCopy()
 	after.Status.ObservedGeneration, after.Status.Phase = e.Generation, v1alpha1.ExperimentPending
 	r.requesters.Attribute(ctx, after)
-	// False keeps the experiment's place in the queue.
+	// The experiment keeps its place in the queue while TargetsResolved is False.
 	r.setCondition(after, v1alpha1.TargetsResolved, metav1.ConditionFalse, "WaitingForCanary",
 		"the targets are selected once the canary is ready")
 	r.setCondition(after, v1alpha1.CanaryReady, metav1.ConditionFalse, "Starting",

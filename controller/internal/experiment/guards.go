@@ -30,7 +30,8 @@ const (
 	guardLate = 15 * time.Second
 )
 
-// setGuards resolves the guards against the baseline. It rejects a guard that cannot measure or is already violated.
+// setGuards computes the guards' limits from the baseline measurements. It rejects a guard that has no
+// measurements or is already violated.
 func (pl *Planner) setGuards(ctx context.Context, e *v1alpha1.ChaosExperiment, p *resolution) *kube.Rejection {
 	if len(e.Spec.Guards) == 0 {
 		return nil
@@ -165,7 +166,8 @@ type guardMonitor struct {
 type guardState struct {
 	// checked is when the guards were last evaluated.
 	checked time.Time
-	// measured is the time of the last measurement, by pod. A new leader starts with the time of its takeover.
+	// measured is the time of the last measurement, by pod. A new leader initializes it to the time at
+	// which it took over.
 	measured map[string]time.Time
 }
 

@@ -29,7 +29,8 @@ import (
 // maxPeers is the number of peer addresses that a fault supports.
 const maxPeers = 64
 
-// peersOf returns the current addresses that a member's fault is limited to, or nil if the controller selects none.
+// peersOf returns the peer addresses that a network fault on m is limited to. It returns nil if the
+// fault has no peers for the controller to resolve.
 func (pl *Planner) peersOf(ctx context.Context, e *v1alpha1.ChaosExperiment, m inventory.Member, own []inventory.Member) ([]string, *kube.Rejection, error) {
 	t, who := faults.Traffic(&e.Spec.Fault), faults.Peers(&e.Spec.Fault)
 	if who == "" {
@@ -92,7 +93,8 @@ func (pl *Planner) podAddresses(ctx context.Context, namespace string, s labels.
 	return all, nil
 }
 
-// serviceAddresses returns the cluster IPs of a Service and the addresses of its pods, except on the host network.
+// serviceAddresses returns the cluster IPs of a Service and the addresses of its pods. It skips pods on
+// the host network.
 func (pl *Planner) serviceAddresses(ctx context.Context, namespace, name string) ([]string, *kube.Rejection, error) {
 	var s corev1.Service
 	err := pl.kube.Live.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, &s)
@@ -113,8 +115,8 @@ func (pl *Planner) serviceAddresses(ctx context.Context, namespace, name string)
 // maxOtherPods is the MaxItems of ChaosTargetStatus.OtherPods.
 const maxOtherPods = 256
 
-// podsLosingWrites names the pods that share the target's node, if the fault restarts it without a sync.
-// It includes completed pods, whose output might not have been flushed yet.
+// podsLosingWrites lists the other pods on the target's node if the fault restarts the node without
+// flushing its disks. It includes completed pods, whose output might not have been flushed yet.
 func podsLosingWrites(ctx context.Context, reader client.Reader, f *v1alpha1.Fault, target *corev1.Pod) ([]string, error) {
 	if f.NodeRestart == nil || f.NodeRestart.Sync == nil || *f.NodeRestart.Sync {
 		return nil, nil
@@ -136,9 +138,9 @@ func podsLosingWrites(ctx context.Context, reader client.Reader, f *v1alpha1.Fau
 	return names, nil
 }
 
-// budgetWarnings names the PodDisruptionBudgets that a plan violates if its targets become unavailable. A fault
-// is not an eviction, so Kubernetes does not enforce them. The reader must not be the cache, which would wait
-// forever for a list that it has no permission to read.
+// budgetWarnings returns a warning for each PodDisruptionBudget that is violated if the targets become
+// unavailable. A fault is not an eviction, so Kubernetes does not enforce these budgets. The reader must
+// not be the cache, which would block forever if the controller has no permission to list them.
 func budgetWarnings(ctx context.Context, reader client.Reader, p *resolution) []string {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()

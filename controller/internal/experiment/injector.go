@@ -152,8 +152,8 @@ func (inj *injector) act(ctx context.Context, t *run) {
 	if !t.ending() {
 		return
 	}
-	// An active fault expires at its deadline without a request. A fault that may or may not have
-	// started needs one.
+	// An active fault expires at its deadline, so it needs no stop request. A pending fault always needs
+	// a stop request, because it may have started without the controller's knowledge.
 	expiresAlone := !t.stopRequested() && !t.startFailed() && !lifecycle.GuardViolated(t.e)
 	t.eachLive(func(_ int, x *v1alpha1.ChaosTargetStatus) {
 		if !expiresAlone || x.State == v1alpha1.ChaosPending {
@@ -176,7 +176,8 @@ func (inj *injector) start(ctx context.Context, t *run, x *v1alpha1.ChaosTargetS
 	return nil
 }
 
-// known reports whether an agent has a fault. Renewing one that it does not have would start it.
+// known reports whether the agent of the i-th target is believed to have the fault. Renewing a fault
+// that the agent does not have would start it.
 func (inj *injector) known(t *run, i int) bool {
 	uid := t.targets()[i].FaultUID
 	inj.mu.Lock()
@@ -200,7 +201,8 @@ func (inj *injector) recordRenewal(t *run, x *v1alpha1.ChaosTargetStatus) {
 	inj.renewed[x.FaultUID] = t.now
 }
 
-// renew repeats a fault's request within the session that reported it, so a restarted agent does not start it again.
+// renew extends a fault's lease by repeating its request. The request is tied to the agent session that
+// reported the fault, so a restarted agent does not start the fault again.
 func (inj *injector) renew(ctx context.Context, t *run, x *v1alpha1.ChaosTargetStatus, session uint64) {
 	err := error(&fleet.Error{Node: x.Node, Reason: fleet.Unreachable})
 	if session != 0 {
@@ -244,7 +246,8 @@ func (inj *injector) withdraw(ctx context.Context, x *v1alpha1.ChaosTargetStatus
 	}
 }
 
-// resumeAll assigns a new fault UID to each target that is to resume, and reports whether there is one.
+// resumeAll assigns a new fault UID to each target whose fault must resume after a restart. It reports
+// whether any target got a new UID.
 func (inj *injector) resumeAll(ctx context.Context, t *run) bool {
 	if t.starting() || t.deadline().Sub(t.now) <= faults.StartAllowance+minResume {
 		return false
@@ -254,7 +257,8 @@ func (inj *injector) resumeAll(ctx context.Context, t *run) bool {
 	looked := false
 	for i := range t.targets() {
 		x := &t.targets()[i]
-		// Do not resume over residue. Another fault would hide it from the user.
+		// Do not resume after an incomplete rollback, because the new fault would hide that result from
+		// the user.
 		if x.State != v1alpha1.ChaosEnded || !lifecycle.Resumable(t.e, x.Reason) || len(x.Residue) > 0 || !samePod(ctx, inj.kube, t, x) {
 			continue
 		}

@@ -29,13 +29,15 @@ func NewOrphanCollector(c *kube.Client, agents Agents, log *slog.Logger) *Orphan
 	return &OrphanCollector{kube: c, agents: agents, log: log}
 }
 
-// ourFault matches the fault UIDs of experiments: the experiment's UID, a prefix of the pod's, and the attempt.
+// ourFault matches the fault UIDs that the controller generates. They consist of the experiment's UID, a
+// prefix of the pod's UID, and an optional attempt number.
 var ourFault = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^([0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12})-[0-9a-f]{1,8}(-r[0-9]+)?$`)
 })
 
-// Collect stops the orphaned faults in an agent's status. A request that completes after it timed out can leave one
-// behind. Collect confirms each with the API server first, although stopping a fault is always safe.
+// Collect stops the orphaned faults in an agent's status. A fault can become orphaned if its start
+// request completes after timing out. Stopping a fault is always safe, but Collect first confirms with
+// the API server that no experiment lists it.
 func (oc *OrphanCollector) Collect(ctx context.Context, node string, s fleet.Status) error {
 	if len(s.Reply.GetFaults()) == 0 {
 		return nil

@@ -175,7 +175,8 @@ func ValidateFault(uid types.UID, f *v1alpha1.Fault, duration time.Duration) *ku
 	return nil
 }
 
-// target checks that a selected member is one instance whose node supports the fault.
+// target returns the initial status of a selected member. It rejects a member that is not ready, does
+// not map to one instance, or runs on a node that does not support the fault.
 func (pl *Planner) target(e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy, m inventory.Member, kind string) (*v1alpha1.ChaosTargetStatus, *kube.Rejection) {
 	if m.Cluster == "" {
 		return nil, kube.Reject("NoCluster", "pod %q has no label %q, so its database cluster is unknown and the impact cannot be checked", m.Pod.Name, p.Spec.ClusterLabel)
@@ -237,7 +238,8 @@ func capability(s *agentpb.StatusReply, name string) *agentpb.Capability {
 	return &agentpb.Capability{Name: name, Detail: "the agent did not probe this capability"}
 }
 
-// dryRun has the agents plan the fault, and records the changes that they would make.
+// dryRun sends a dry-run request to each target's agent, and records the changes that the fault would
+// make.
 func (pl *Planner) dryRun(ctx context.Context, e *v1alpha1.ChaosExperiment, p *resolution) *kube.Rejection {
 	p.warnings = budgetWarnings(ctx, pl.kube.Live, p)
 	if e.Spec.Fault.PodKill != nil {
@@ -269,8 +271,8 @@ func (pl *Planner) dryRun(ctx context.Context, e *v1alpha1.ChaosExperiment, p *r
 	return nil
 }
 
-// ValidateDeferred checks an experiment that a schedule or a workflow will start later. It rejects only what the
-// policy, MooringConfig or the nodes' capabilities rule out at any time.
+// ValidateDeferred checks an experiment that a schedule or a workflow will start later. It checks only
+// the policy, MooringConfig and the nodes' capabilities, and ignores temporary conditions.
 func (pl *Planner) ValidateDeferred(ctx context.Context, e *v1alpha1.ChaosExperiment) (*kube.Rejection, error) {
 	p, own, no, err := pl.inventory.AcceptedPolicy(ctx, e.Namespace, e.Spec.Target.Policy)
 	if no != nil || err != nil {
@@ -292,7 +294,8 @@ func (pl *Planner) ValidateDeferred(ctx context.Context, e *v1alpha1.ChaosExperi
 	return pl.checkAnyCapable(e, p, own), nil
 }
 
-// checkAnyCapable rejects a fault that no possible target's node supports. An unreachable agent might support it.
+// checkAnyCapable rejects a fault if none of the possible targets runs on a node that supports it. A
+// node whose agent is unreachable is assumed to support the fault.
 func (pl *Planner) checkAnyCapable(e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy, own []inventory.Member) (no *kube.Rejection) {
 	if e.Spec.Fault.PodKill != nil {
 		return nil // podKill needs no agent
@@ -313,8 +316,9 @@ func (pl *Planner) checkAnyCapable(e *v1alpha1.ChaosExperiment, p *v1alpha1.Data
 	return no
 }
 
-// recheckPending validates faults that an earlier reconciliation admitted but did not start. A permanent rejection fails
-// an experiment that is still starting. Otherwise the faults wait.
+// recheckPending validates faults that an earlier reconciliation admitted but did not start. If the
+// rejection is permanent and the experiment is still starting, the experiment fails. After any other
+// rejection, the faults stay pending.
 func (pl *Planner) recheckPending(ctx context.Context, t *run) {
 	pending := func(x v1alpha1.ChaosTargetStatus) bool { return x.State == v1alpha1.ChaosPending }
 	if t.checked || t.ending() || !slices.ContainsFunc(t.targets(), pending) {

@@ -32,7 +32,8 @@ type podKiller struct {
 	kube *kube.Client
 }
 
-// checkOwned rejects a pod that would not be recreated, and a static pod, of which only the mirror can be deleted.
+// checkOwned rejects a pod that would not be recreated. It also rejects a static pod, because the API
+// server can delete only its mirror pod.
 func checkOwned(k *v1alpha1.PodKill, pod *corev1.Pod) *kube.Rejection {
 	owner := metav1.GetControllerOf(pod)
 	if owner == nil {
@@ -110,7 +111,8 @@ func (pk *podKiller) killPod(ctx context.Context, t *run, x *v1alpha1.ChaosTarge
 	return nil
 }
 
-// candidates returns the ready members that were created since the admission and have not replaced another target.
+// candidates returns the possible replacement pods. They are ready, were created after the experiment
+// was admitted, and have not replaced another target.
 func (pk *podKiller) candidates(ctx context.Context, t *run) ([]inventory.Member, error) {
 	var p v1alpha1.DatabasePolicy
 	if err := pk.kube.Get(ctx, types.NamespacedName{Namespace: t.e.Namespace, Name: t.e.Spec.Target.Policy}, &p); err != nil {

@@ -29,11 +29,11 @@ import (
 )
 
 const (
-	// faultFinalizer keeps an experiment while one of its faults may be active.
+	// faultFinalizer blocks the deletion of an experiment while one of its faults may be active.
 	faultFinalizer = "mooring.dev/fault"
 	// renewEvery is the interval at which the leases of faults are renewed.
 	renewEvery = 5 * time.Second
-	// startWindow is how long after its admission a new leader may still start an experiment.
+	// startWindow is how long after an experiment's admission a new leader may still start its faults.
 	startWindow = 10 * time.Second
 	// maxRequeue is the longest requeue interval of a waiting experiment.
 	maxRequeue = 10 * time.Second
@@ -124,7 +124,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	return r.start(ctx, &e)
 }
 
-// start validates an experiment as a whole, has it admitted and starts its faults.
+// start validates an experiment, requests its admission and starts its faults.
 func (r *Reconciler) start(ctx context.Context, e *v1alpha1.ChaosExperiment) (time.Duration, error) {
 	if e.DeletionTimestamp != nil {
 		return 0, r.removeFinalizer(ctx, e)
@@ -238,7 +238,7 @@ func (r *Reconciler) dryRunDone(ctx context.Context, e *v1alpha1.ChaosExperiment
 	return r.update(ctx, e, after)
 }
 
-// unchanged resolves an experiment again and rejects it if its targets have changed since the dry run.
+// unchanged returns a Resolver that rejects an experiment whose targets have changed since the dry run.
 func (r *Reconciler) unchanged(p *resolution) disruption.Resolver {
 	return func(ctx context.Context, e *v1alpha1.ChaosExperiment) (*disruption.Claim, *kube.Rejection, error) {
 		now, no, err := r.planner.resolve(ctx, e)
@@ -329,7 +329,8 @@ func (r *Reconciler) follow(ctx context.Context, e *v1alpha1.ChaosExperiment, ad
 	return t.next(), nil
 }
 
-// followPods is follow for podKill. There is nothing to renew or roll back; it waits for the replacement pods.
+// followPods advances an admitted podKill experiment: it deletes the pods and waits for their
+// replacements. There is nothing to renew or roll back.
 func (r *Reconciler) followPods(ctx context.Context, e *v1alpha1.ChaosExperiment, admittedNow bool) (time.Duration, error) {
 	t := r.newRun(e, admittedNow)
 	t.failLateStart()
@@ -387,7 +388,8 @@ func (r *Reconciler) announce(t *run, e *v1alpha1.ChaosExperiment) {
 	r.kube.Events.Eventf(e, nil, kind, string(e.Status.Phase), "Experiment", "%s", kube.Clip(note))
 }
 
-// halted reports whether the kill switch is on. It can stop a fault before it aborts the experiment.
+// halted reports whether the kill switch is on. The kill switch can stop a fault on the agent before
+// spec.abort is set on the experiment.
 func (r *Reconciler) halted() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()

@@ -26,7 +26,8 @@ type run struct {
 	// now is when this reconciliation started. Timestamps of results come from clock.
 	now   time.Time
 	clock func() time.Time
-	// By target: the last status of its agent, why there is none, and the error of starting its fault.
+	// These slices are indexed by target. seen has the agent's last status, silent has the error if that
+	// status is unavailable, and failed has the error from starting the fault.
 	seen           []fleet.Status
 	silent, failed []error
 	// awaited counts the targets that will resume once their agent and instance are back.
@@ -66,19 +67,21 @@ func (t *run) startFailed() bool {
 	return c != nil && c.Reason == reasonStartFailed
 }
 
-// starting reports whether the experiment has not yet been active as a whole.
+// starting reports whether the experiment is still starting its faults for the first time.
 func (t *run) starting() bool {
 	c := meta.FindStatusCondition(t.e.Status.Conditions, v1alpha1.FaultActive)
 	return c == nil || c.Reason == "Starting"
 }
 
-// late reports whether the start window closed more than d ago.
+// late reports whether more than startWindow plus d has passed since admission, or the deadline has
+// passed.
 func (t *run) late(d time.Duration) bool {
 	admittedAt := t.deadline().Add(-t.e.Spec.Duration.Duration - faults.StartAllowance)
 	return t.now.Sub(admittedAt) > startWindow+d || t.past(0)
 }
 
-// failLateStart fails a start that a previous leader left unfinished and whose checks are too old to trust.
+// failLateStart marks the start as failed if a fault is still pending after startWindow, for example
+// after a leader change. By then, the safety checks made at admission are out of date.
 func (t *run) failLateStart() {
 	if !t.starting() || t.stopRequested() || !t.late(0) {
 		return
@@ -104,7 +107,8 @@ func (t *run) expiry() time.Time {
 	return by
 }
 
-// expired reports whether all faults ended by themselves. A stopped fault may be due to an unrecorded guard violation.
+// expired reports whether all faults ended without being stopped. A stopped fault does not count,
+// because the cause may be a guard violation that is not in the status yet.
 func (t *run) expired() bool {
 	return !slices.ContainsFunc(t.targets(), func(x v1alpha1.ChaosTargetStatus) bool {
 		return !lifecycle.TargetEnded(&x) || x.Reason == lifecycle.EndStopped
@@ -223,7 +227,8 @@ func (t *run) others() string {
 	return strings.Join(kube.ClipList(parts, 8), ", ")
 }
 
-// updateEffect records whether the fault had hits. over means that there will be no more.
+// updateEffect sets the EffectObserved condition from the fault's hit counts. over is true if the fault
+// has ended on all targets.
 func (t *run) updateEffect(over bool) {
 	c := meta.FindStatusCondition(t.e.Status.Conditions, v1alpha1.EffectObserved)
 	if c != nil && c.Status == metav1.ConditionTrue {

@@ -14,8 +14,9 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// listServices reads the Services of a namespace. A network fault needs them because it runs inside the target's pod,
-// where a connection through a Service has the cluster IP as its peer, not the address of the selected pod.
+// listServices reads the Services of a namespace. A network fault needs their cluster IPs, because it
+// filters packets inside the target's pod. There, a connection through a Service has the cluster IP as
+// its remote address.
 func (pl *Planner) listServices(ctx context.Context, namespace string) ([]corev1.Service, error) {
 	var list corev1.ServiceList
 	if err := pl.kube.Live.List(ctx, &list, client.InNamespace(namespace)); err != nil {
@@ -24,9 +25,10 @@ func (pl *Planner) listServices(ctx context.Context, namespace string) ([]corev1
 	return list.Items, nil
 }
 
-// instanceAddresses returns the addresses of the other instances of a member's database cluster that have a role,
-// or any role if it is empty. It includes the Services that lead only to them or to the member, because some
-// replicas, such as those of CloudNativePG, connect to the primary through one.
+// instanceAddresses returns the addresses of the other instances in m's database cluster. If role is
+// set, only instances with that role count. The result includes the cluster IPs of Services that select
+// only these instances or m, because some replicas connect to the primary through a Service, as in
+// CloudNativePG.
 func (pl *Planner) instanceAddresses(
 	ctx context.Context, m inventory.Member, own []inventory.Member, role v1alpha1.Role,
 ) (addresses []string, err error) {

@@ -14,7 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// otherSites returns the peers outside its site that an experiment is limited to, or "".
+// otherSites returns the otherSites field of a network fault, or "" for other faults.
 func otherSites(e *v1alpha1.ChaosExperiment) v1alpha1.SitePeers {
 	if t := faults.Traffic(&e.Spec.Fault); t != nil {
 		return t.OtherSites
@@ -22,7 +22,8 @@ func otherSites(e *v1alpha1.ChaosExperiment) v1alpha1.SitePeers {
 	return ""
 }
 
-// checkSite rejects otherSites without a site. The schema cannot, because a fault may come from a template.
+// checkSite rejects an experiment that sets otherSites but has no target site. The CRD schema cannot
+// check this, because the fault may come from a template.
 func checkSite(e *v1alpha1.ChaosExperiment) *kube.Rejection {
 	if otherSites(e) != "" && e.Spec.Target.Site == nil {
 		return kube.Reject("InvalidFault", "otherSites requires a site: set spec.target.site (--zone or --site)")
@@ -30,7 +31,8 @@ func checkSite(e *v1alpha1.ChaosExperiment) *kube.Rejection {
 	return nil
 }
 
-// siteBoundary is what lies outside the site of an experiment. It is resolved once for all targets.
+// siteBoundary holds the data for finding peers outside an experiment's target site. It is resolved once
+// for all targets.
 type siteBoundary struct {
 	site  v1alpha1.Site
 	peers v1alpha1.SitePeers
@@ -77,8 +79,9 @@ func (pl *Planner) boundaryOf(ctx context.Context, e *v1alpha1.ChaosExperiment) 
 	return b, err
 }
 
-// outsideNetworks returns the addresses of the nodes outside the site and of their pods. A node's pod CIDR also covers
-// pods that start later. Some network plug-ins ignore it, so it is left out if it contains a pod of the site.
+// outsideNetworks returns the addresses of the nodes outside the site and of their pods. It prefers a
+// node's pod CIDR, which also covers pods that start later. Some network plug-ins do not follow pod
+// CIDRs, so a CIDR is skipped if it contains an address inside the site.
 func (b *siteBoundary) outsideNetworks(nodes []corev1.Node, pods []*corev1.Pod) (networks []string) {
 	var inside, outside []netip.Addr
 	add := func(node string, addresses ...string) {
@@ -143,8 +146,9 @@ func (b *siteBoundary) peersOf(m inventory.Member, own []inventory.Member) ([]st
 	return peers, nil
 }
 
-// leadsOutside reports whether a Service can take a target's connections to a pod outside the site. A Service that
-// selects only the target, such as that of a primary, does so after a failover.
+// leadsOutside reports whether a Service can route the target's connections to a pod outside the site.
+// It also returns true if the Service selects only the target. For example, a primary's Service will
+// select a pod in another site after a failover.
 func (b *siteBoundary) leadsOutside(s *corev1.Service, target *corev1.Pod, pods []*corev1.Pod) bool {
 	backends := selectedBy(s, pods)
 	return len(backends) == 1 && backends[0].UID == target.UID ||

@@ -51,7 +51,8 @@ func (x *Extender) Handler(ready func() bool) http.Handler {
 	return mux
 }
 
-// errNoNames rejects requests with whole Node objects, which in a large cluster are megabytes for each pod.
+// errNoNames rejects requests that contain whole Node objects instead of names. In a large cluster, each
+// such request would be several megabytes.
 var errNoNames = errors.New("the request has no pod or no node names: set nodeCacheCapable to true in the scheduler's configuration")
 
 // verb serves one type of request.
@@ -89,11 +90,12 @@ func (x *Extender) filter(ctx context.Context, q *extenderv1.ExtenderArgs) (*ext
 	}
 	x.scheduled.WithLabelValues(result).Inc()
 	open := slices.DeleteFunc(*q.NodeNames, func(node string) bool { return closed[node] != "" })
-	// The scheduler does not preempt pods on unresolvable nodes.
+	// Report the excluded nodes as unresolvable, so that the scheduler does not preempt pods on them.
 	return &extenderv1.ExtenderFilterResult{NodeNames: &open, FailedAndUnresolvableNodes: closed}, nil
 }
 
-// preempt removes the nodes that filter would reject after their pods were evicted.
+// preempt removes the preemption candidates that filter rejects, so that the scheduler does not evict
+// pods from a node that it cannot use.
 func (x *Extender) preempt(ctx context.Context, q *extenderv1.ExtenderPreemptionArgs) (*extenderv1.ExtenderPreemptionResult, error) {
 	if q.Pod == nil || q.NodeNameToMetaVictims == nil {
 		return nil, errNoNames

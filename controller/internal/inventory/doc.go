@@ -2,6 +2,7 @@
 // the agents report. It also finds the agents' pods and the NodePool of a node. It keeps no state: every answer
 // comes from the cache and the agents.
 //
-// A server can stop responding before its pod is unready, and be promoted before its label changes. Results of
-// active probes therefore make the controller more cautious, but never start anything.
+// A server can stop responding before its pod is unready, and can be promoted before its label changes.
+// The controller therefore also uses the results of active probes to delay or reject work. A probe
+// result never triggers an action.
 package inventory

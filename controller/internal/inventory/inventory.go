@@ -56,12 +56,12 @@ type Member struct {
 	// is why it does not respond.
 	ReportedRole v1alpha1.Role
 	Unresponsive string
-	// MultiPrimary is true for a Galera node, and Detached is why such a node is not serving.
+	// MultiPrimary is true for a Galera node. Detached is the reason if a Galera node is not serving.
 	MultiPrimary bool
 	Detached     string
 }
 
-// Unavailable reports whether the member's database cluster has already lost it.
+// Unavailable reports whether the member is unready, unresponsive or detached from its Galera cluster.
 func (m Member) Unavailable() bool {
 	return !kube.PodReady(m.Pod) || m.Unresponsive != "" || m.Detached != ""
 }
@@ -111,8 +111,8 @@ func Members(ctx context.Context, reader client.Reader, p *v1alpha1.DatabasePoli
 	return ListMembers(ctx, reader, p, func(pod *corev1.Pod) bool { return !kube.PodTerminated(pod) })
 }
 
-// WithFailed adds the failed pods that were not recreated. They are no longer instances, but count as lost to their
-// database cluster.
+// WithFailed returns own plus the policy's failed pods that were not recreated. The disruption budget
+// counts failed pods as lost members.
 func (inv *Inventory) WithFailed(ctx context.Context, p *v1alpha1.DatabasePolicy, own []Member) ([]Member, error) {
 	failed, err := ListMembers(ctx, inv.kube, p, func(pod *corev1.Pod) bool { return pod.Status.Phase == corev1.PodFailed })
 	return append(slices.Clone(own), failed...), err
@@ -139,8 +139,8 @@ func ListMembers(ctx context.Context, reader client.Reader, p *v1alpha1.Database
 	return all, nil
 }
 
-// PolicyAddresses returns the IP addresses of the named policy's pods. If they cannot be listed, replication
-// connections count as clients.
+// PolicyAddresses returns the IP addresses of the named policy's pods, which History uses to recognize
+// replication connections. On an error it returns nil, so these connections count as clients.
 func (inv *Inventory) PolicyAddresses(ctx context.Context, namespace, policy string) []string {
 	var p v1alpha1.DatabasePolicy
 	if err := inv.kube.Get(ctx, types.NamespacedName{Namespace: namespace, Name: policy}, &p); err != nil {
@@ -235,7 +235,7 @@ func (inv *Inventory) AcceptedPolicy(ctx context.Context, namespace, name string
 	return &p, own, nil, nil
 }
 
-// Instance is an agent's view of a member, with the status that it came from.
+// Instance is a database instance as its agent reports it, together with the agent's full status.
 type Instance struct {
 	*agentpb.Instance
 	Status fleet.Status
@@ -284,8 +284,9 @@ func unresolved(s *agentpb.StatusReply, pod *corev1.Pod) string {
 	return ": " + strings.Join(message, "; ")
 }
 
-// Replacement returns the index of the candidate that replaced a deleted target, or -1. That is the pod with the
-// same name or, if the owner generates names, a pod of the same database cluster.
+// Replacement returns the index in heirs of the pod that replaced a deleted target, or -1. It prefers a
+// pod with the same name. Otherwise it accepts a pod of the same database cluster that no StatefulSet
+// owns.
 func Replacement(x *v1alpha1.ChaosTargetStatus, heirs []Member) int {
 	if i := slices.IndexFunc(heirs, func(m Member) bool { return m.Pod.Name == x.Pod }); i >= 0 {
 		return i

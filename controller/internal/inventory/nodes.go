@@ -48,7 +48,8 @@ func (inv *Inventory) AgentPods(ctx context.Context) ([]corev1.Pod, error) {
 	return pods.Items, nil
 }
 
-// AgentNodes returns the sorted names of the nodes with an agent pod that keep accepts. A nil keep accepts all.
+// AgentNodes returns the sorted names of the nodes that run an agent pod. If keep is not nil, it filters
+// the agent pods.
 func (inv *Inventory) AgentNodes(ctx context.Context, keep func(*corev1.Pod) bool) ([]string, error) {
 	pods, err := inv.AgentPods(ctx)
 	var nodes []string
@@ -82,8 +83,8 @@ func AgentRejection(pod string, err error) *kube.Rejection {
 // such as `resize "db/pg-1/server": `.
 var agentOperation = regexp.MustCompile(`^((resize|fault|prepare \S+ on) "[^"]*": )+`)
 
-// AgentCause returns an agent's error without that prefix, for messages that already name the operation and the
-// pod.
+// AgentCause returns the text of an agent's error without the prefix that names the operation and the
+// pod. Use it in messages that already name both.
 func AgentCause(err error) string {
 	return agentOperation.ReplaceAllString(fleet.Text(err), "")
 }
@@ -98,7 +99,8 @@ func CheckClock(pod *corev1.Pod, ahead time.Duration) *kube.Rejection {
 	if ahead.Abs() <= lifecycle.MaxClockSkew {
 		return nil
 	}
-	// One delayed status also looks like clock skew, until the next status arrives.
+	// The rejection is transient, because a delayed status looks like clock skew until the next status
+	// arrives.
 	return kube.RejectTransient("ClockWrong", "the clock of node %q, where pod %q runs, is %v %s the controller's clock: %s",
 		pod.Spec.NodeName, pod.Name, ahead.Abs().Round(time.Second), way, advice)
 }
@@ -159,7 +161,8 @@ func PoolThresholds(p *v1alpha1.NodePool) *agentpb.Lines {
 	return out
 }
 
-// Placements in the agents' protocol: on any NUMA node, and on as few as possible.
+// Placement values in the agents' protocol. PlacementNone allows any NUMA node, and
+// PlacementMinimalNodes uses as few as possible.
 const (
 	PlacementNone         = "none"
 	PlacementMinimalNodes = "minimal-nodes"

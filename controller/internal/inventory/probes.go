@@ -14,8 +14,8 @@ import (
 // maxRoleAge is how long a reported role is trusted.
 const maxRoleAge = 30 * time.Second
 
-// AddProbeResults adds the results of the policy's active probe to its members. The role that a server reports is
-// used if the pod's label gives none.
+// AddProbeResults adds the results of the policy's active probe to its members. If a pod has no role
+// label, it gets the role that its server reports.
 func (inv *Inventory) AddProbeResults(p *v1alpha1.DatabasePolicy, all []Member) {
 	if p.Spec.Probe == nil {
 		return
@@ -33,7 +33,8 @@ func (inv *Inventory) AddProbeResults(p *v1alpha1.DatabasePolicy, all []Member) 
 	}
 }
 
-// probeResult returns a server's role, or why it does not respond. A failure does not expire, because probes back off.
+// probeResult returns a server's role, or the reason why the server does not respond. A role expires
+// after maxRoleAge. A failure does not expire, because the agent probes a failing server less often.
 func probeResult(a *agentpb.Active, now time.Time) (role v1alpha1.Role, silent string) {
 	if a == nil || a.Up == nil {
 		return "", ""
@@ -64,8 +65,8 @@ func galeraState(a *agentpb.Active) (node bool, detached string) {
 // LastReportedRole returns the role that a server reported last, for display. It is "" without a probe.
 func LastReportedRole(in *agentpb.Instance) string { return in.GetActive().GetRole() }
 
-// ReplicatesWithoutLag reports whether a server is replicating but measures its lag only in bytes. Such a server
-// reports seconds only after it has lost its primary.
+// ReplicatesWithoutLag reports whether a server is a connected Redis replica, which measures its lag
+// only in bytes. Redis reports lag in seconds only after it has lost its primary.
 func ReplicatesWithoutLag(in *agentpb.Instance) bool {
 	return state.Engine(in.GetEngine()).Wire() == state.WireRedis && in.GetActive() != nil && in.GetActive().LagBytes != nil
 }
@@ -88,8 +89,8 @@ func CheckRolesAgree(all, touched []Member) *kube.Rejection {
 	return nil
 }
 
-// leadsStandby reports whether m is the leader of a standby cluster. Operators label it as the primary, although
-// it replicates another cluster like all other members.
+// leadsStandby reports whether m is the leader of a standby cluster. Operators label the leader as the
+// primary, but its server reports the replica role, because it replicates from another cluster.
 func leadsStandby(all []Member, m Member) bool {
 	return m.OperatorRole && m.Role == v1alpha1.Primary && !slices.ContainsFunc(all, func(o Member) bool {
 		return o.replicaSet() == m.replicaSet() && o.ReportedRole != v1alpha1.Replica

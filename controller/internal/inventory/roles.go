@@ -32,8 +32,9 @@ func RoleOrder(role v1alpha1.Role) int {
 	return 1
 }
 
-// roleSource returns the label that gives a pod's role: the policy's, unless it has none or the operator never
-// updates it, and otherwise the operator's. Label is empty if there is none.
+// roleSource returns the label that holds a pod's role. It prefers the label that the policy names. It
+// uses the operator's role label if the policy names no label, or names one that the operator never
+// updates. Label is empty if neither is available.
 func roleSource(p *v1alpha1.DatabasePolicy, op *operators.Operator) v1alpha1.RoleSource {
 	s := v1alpha1.RoleSource{
 		Label:         op.RoleLabel,
@@ -49,7 +50,8 @@ func roleSource(p *v1alpha1.DatabasePolicy, op *operators.Operator) v1alpha1.Rol
 	return s
 }
 
-// labeledRole returns the role that a pod's label gives it. Case matters only if the policy lists two spellings.
+// labeledRole returns the role in a pod's label. The comparison ignores case, unless the value would
+// then match both roles.
 func labeledRole(s v1alpha1.RoleSource, pod *corev1.Pod) v1alpha1.Role {
 	if s.Label == "" {
 		return ""
@@ -140,7 +142,8 @@ func UnverifiedReplica(all, targets []Member) (Member, bool) {
 	return Member{}, false
 }
 
-// CheckRolesKnown rejects a role target if no instance has a role and no probe is going to report one.
+// CheckRolesKnown rejects a target that selects by role if no instance has a known role and the policy
+// has no probe to detect roles.
 func CheckRolesKnown(p *v1alpha1.DatabasePolicy, all []Member, role v1alpha1.Role) *kube.Rejection {
 	if role == "" || len(all) == 0 || p.Spec.Probe != nil || AnyHasRole(all) {
 		return nil
@@ -163,8 +166,9 @@ func CheckRoleVerified(p *v1alpha1.DatabasePolicy, all, targets []Member, role v
 	return nil
 }
 
-// CheckStillReplica delays a fault that is about to start or resume on a replica whose role has become unknown: it
-// may have been promoted. A fault that is already active can itself hide its target's role.
+// CheckStillReplica delays a fault that is about to start or resume on a replica whose role has become
+// unknown, because the replica may have been promoted. It skips active faults, which can themselves make
+// the role unknown.
 func CheckStillReplica(e *v1alpha1.ChaosExperiment, targets []v1alpha1.ChaosTargetStatus, chosen []Member) *kube.Rejection {
 	if e.Spec.Target.Role != v1alpha1.Replica {
 		return nil
@@ -186,8 +190,9 @@ func Promoted(z *v1alpha1.InstanceResize, pod string, role v1alpha1.Role) string
 	return fmt.Sprintf("%q has become the primary, but the resize targets only replicas: switch over, or abort the resize", pod)
 }
 
-// primaryUnprotected rejects a resize with approval Primary if the role label does not show which instance that
-// is. Without any role label, every instance waits for approval, so nothing is guessed.
+// primaryUnprotected rejects a resize with the approval mode Primary if role labels are in use but
+// identify no primary. Without role labels, the resize is safe, because every instance then waits for
+// approval.
 func primaryUnprotected(p *v1alpha1.DatabasePolicy, z *v1alpha1.InstanceResize, all, targets []Member) *kube.Rejection {
 	if z.Status.Approval != v1alpha1.ApprovalPrimary {
 		return nil
@@ -203,8 +208,9 @@ func primaryUnprotected(p *v1alpha1.DatabasePolicy, z *v1alpha1.InstanceResize, 
 	return nil
 }
 
-// CheckResizeRoles checks the roles of a resize's targets. A target that is already unavailable cannot disturb its
-// cluster and may need the new size to recover, so only its selection by role is checked.
+// CheckResizeRoles rejects a resize if its targets' roles are uncertain. For an unavailable target, only
+// CheckRoleVerified applies: resizing it cannot disrupt the cluster further, and it may need the new
+// size to recover.
 func CheckResizeRoles(p *v1alpha1.DatabasePolicy, z *v1alpha1.InstanceResize, all, targets []Member) *kube.Rejection {
 	serving := slices.DeleteFunc(slices.Clone(targets), Member.Unavailable)
 	if no := CheckRolesAgree(all, serving); no != nil {
@@ -241,7 +247,7 @@ func PrimaryCondition(p *v1alpha1.DatabasePolicy, all []Member) *metav1.Conditio
 	return new(kube.Condition(v1alpha1.PolicyPrimaryKnown, metav1.ConditionTrue, p.Generation, reason, message))
 }
 
-// hasPrimary is false for databases whose instances are all equal.
+// hasPrimary reports whether a pod's database is expected to have a single primary.
 func hasPrimary(p *v1alpha1.DatabasePolicy, pod *corev1.Pod) bool {
 	return operators.TopologyOf(state.Engine(p.Spec.Engine)) == "" && operators.Of(pod).Topology != operators.MultiPrimary
 }

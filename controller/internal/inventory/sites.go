@@ -13,7 +13,8 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// Targets is SelectTargets among the members that run in the experiment's site, if it names one.
+// Targets chooses an experiment's targets with SelectTargets. If the experiment names a site, only the
+// members in that site are considered.
 func (inv *Inventory) Targets(
 	ctx context.Context, e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy, own []Member,
 ) ([]Member, *kube.Rejection, error) {

@@ -99,7 +99,8 @@ func CheckNamedPods(names []string, fit []Member, p *v1alpha1.DatabasePolicy) *k
 	return nil
 }
 
-// ScaledCount resolves a number or a percentage of n, rounded down but no lower than least. The default is 1.
+// ScaledCount converts v, a number or a percentage of n, to a count. least is the minimum count, and
+// percentages are rounded down. A nil v means 1.
 func ScaledCount(v *intstr.IntOrString, n, least int) (int, error) {
 	if v == nil {
 		return 1, nil
@@ -118,8 +119,9 @@ func ScaledCount(v *intstr.IntOrString, n, least int) (int, error) {
 	return k, nil
 }
 
-// SelectionSeed returns the seed that determines an experiment's targets. A workflow must know the targets of its
-// experiments before they are created and have a UID.
+// SelectionSeed returns the seed for choosing an experiment's targets, which is normally its UID. A
+// workflow must know the targets before it creates an experiment, so there the seed is the workflow's
+// UID and the experiment's name.
 func SelectionSeed(e *v1alpha1.ChaosExperiment) types.UID {
 	if by := metav1.GetControllerOf(e); by != nil && by.Kind == "ChaosWorkflow" {
 		return by.UID + types.UID("/"+e.Name)

@@ -32,7 +32,8 @@ const (
 	confirmTimeout = time.Second / 2
 	// maxPasses limits how often one reconciliation checks all nodes.
 	maxPasses = 4
-	// agentsFirst is how long aborts wait for the agents to stop their faults.
+	// agentsFirst is how long Reconcile waits for the agents to stop their faults before it aborts the
+	// experiments.
 	agentsFirst = 2 * time.Second
 	// abortTimeout and maxConcurrentAborts bound the patches that abort experiments.
 	abortTimeout        = 2 * time.Second
@@ -65,8 +66,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	if ok, err := r.kube.Fetch(ctx, "config", name, &c); !ok {
 		return 0, err
 	}
-	// List the objects before reading the switch, so that nothing is aborted that was created after the
-	// switch was turned off.
+	// List the objects before confirming that the kill switch is on. Otherwise an object created after
+	// the switch was turned off could be aborted.
 	var experiments v1alpha1.ChaosExperimentList
 	var workflows v1alpha1.ChaosWorkflowList
 	var unlisted error
@@ -88,9 +89,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 		set(metav1.ConditionFalse, "Off", "experiments can start where policies allow them")
 		return 0, r.updateStatus(ctx, &c, after)
 	}
-	// Stop the faults on the agents first. Abort the experiments when that is done or takes too long,
-	// because each abort repeats the stop requests. An experiment whose fault ends before the abort
-	// finds the cause by reading the switch.
+	// Stop the faults on the agents first, because aborting the experiments would duplicate the stop
+	// requests. Abort the experiments afterward, or after agentsFirst at the latest. If a fault ends
+	// before the abort, the experiment's reconciler reads the kill switch to find the cause.
 	var waits, left, silent []string
 	var err error
 	first, told := context.WithTimeout(ctx, agentsFirst)
@@ -150,8 +151,9 @@ func (r *Reconciler) updateStatus(ctx context.Context, c, after *v1alpha1.Moorin
 	return nil
 }
 
-// haltNodes stops all faults on all nodes, and returns those still active and the unreachable nodes. All requests are
-// concurrent, so that neither a hung agent nor a delay fault holds up the others.
+// haltNodes stops all faults on all nodes. It returns the faults that are still active and the nodes
+// that are unreachable. The requests run concurrently, so that a hung agent or an injected delay does
+// not slow down the other requests.
 func (r *Reconciler) haltNodes(ctx context.Context) (left, silent []string, err error) {
 	nodes, err := r.inventory.AgentNodes(ctx, nil)
 	if err != nil {

@@ -153,8 +153,8 @@ func PodReady(pod *corev1.Pod) bool {
 	return false
 }
 
-// PodWasReady reports whether a pod is or has ever been ready. For a pod that never was, the kubelet's transition
-// time is no later than the pod's start time.
+// PodWasReady reports whether a pod is or has ever been ready. If a pod has never been ready, its Ready
+// condition has not changed since the pod's start time.
 func PodWasReady(pod *corev1.Pod) bool {
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodReady {

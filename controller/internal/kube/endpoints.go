@@ -13,7 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// RouteWebhook is RouteService for a Service that the API server calls.
+// RouteWebhook points a webhook's Service at the controller's pod, like RouteService. It also writes an
+// Endpoints object if the API server needs one.
 func (c *Client) RouteWebhook(ctx context.Context, pod types.NamespacedName, service string, port int32) (string, error) {
 	ip, err := c.RouteService(ctx, pod, service, port)
 	if err != nil || c.UseEndpoints || !c.WebhooksNeedEndpoints {
@@ -29,10 +30,10 @@ func (c *Client) RouteWebhook(ctx context.Context, pod types.NamespacedName, ser
 	return ip, nil
 }
 
-// routeEndpoints points a Service at a pod with an Endpoints object. The pod owns it, so that it does not outlive the
-// controller and send requests to an unused address.
+// routeEndpoints writes an Endpoints object that points a Service at a pod. The object is owned by the
+// pod and deleted with it, so that requests do not go to a stale address.
 func (c *Client) routeEndpoints(ctx context.Context, pod *corev1.Pod, service string, port int32) error {
-	// The Go type is deprecated.
+	// Use an unstructured object, because corev1.Endpoints is deprecated.
 	live := &unstructured.Unstructured{}
 	live.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Endpoints"))
 	live.SetNamespace(pod.Namespace)

@@ -14,7 +14,8 @@ type Rejection struct {
 	Reason, Message string
 	// Transient means that the cause may clear within seconds, for example while an agent connects.
 	Transient bool
-	// Busy means that other work is in the way. A request with a startingDeadline waits for it.
+	// Busy means that other work blocks the request. A request with a startingDeadline waits for that
+	// work to finish.
 	Busy bool
 }
 
@@ -53,7 +54,8 @@ func Truncate(s string, most int) string {
 // maxListBytes keeps an experiment with 128 targets, each with two lists, below etcd's limit of 1.5 MiB.
 const maxListBytes = 4 << 10
 
-// ClipList returns at most n lines that together fit in a status. The last line counts those left out.
+// ClipList shortens a list to at most n lines that fit in a status. If it omits lines, the last line is
+// "and N more".
 func ClipList(all []string, n int) []string {
 	var out []string
 	room := maxListBytes

@@ -32,7 +32,8 @@ type Term struct {
 	started, lastLed time.Time
 	// vacancy is how long there was no leader before this term.
 	vacancy time.Duration
-	// resumed has the earliest time at which each object can have been resumed during the vacancy.
+	// resumed lists the objects that users resumed while there was no leader. The exact time is unknown,
+	// so the value is the earliest possible time.
 	resumed map[types.UID]time.Time
 }
 
@@ -82,7 +83,8 @@ func (term *Term) Overdue(due time.Time) time.Duration {
 	return term.started.Sub(due)
 }
 
-// CheckDeadline rejects a request that was to start within some time and is too late now.
+// CheckDeadline rejects a request that has missed its start deadline by more than faults.LateStart. The
+// deadline is the request time, asked, plus the allowed wait, within.
 func (term *Term) CheckDeadline(asked time.Time, within time.Duration) *kube.Rejection {
 	age := term.now().Sub(asked)
 	if age <= within+faults.LateStart {
@@ -91,7 +93,8 @@ func (term *Term) CheckDeadline(asked time.Time, within time.Duration) *kube.Rej
 	return kube.Reject(ReasonTooLate, "it was requested %v ago, and no controller was running to start it: create it again if you still need it", age.Round(time.Minute))
 }
 
-// WaitingSince returns since when an experiment has been waiting to start. Time spent suspended does not count.
+// WaitingSince returns the time at which an experiment began waiting to start. Time spent suspended does
+// not count.
 func (term *Term) WaitingSince(e *v1alpha1.ChaosExperiment) time.Time {
 	switch c := meta.FindStatusCondition(e.Status.Conditions, v1alpha1.TargetsResolved); {
 	case c == nil:
@@ -109,7 +112,8 @@ func (term *Term) CheckExperiment(e *v1alpha1.ChaosExperiment) *kube.Rejection {
 	return cmp.Or(term.CheckDeadline(term.WaitingSince(e), within), term.CheckResumed(e.UID, within))
 }
 
-// CheckResumed rejects an object that was resumed during the vacancy, unless that can only have been recently.
+// CheckResumed rejects an object that a user resumed while there was no leader, if its start deadline
+// may have passed since then.
 func (term *Term) CheckResumed(uid types.UID, within time.Duration) *kube.Rejection {
 	term.mu.Lock()
 	defer term.mu.Unlock()
@@ -121,8 +125,8 @@ func (term *Term) CheckResumed(uid types.UID, within time.Duration) *kube.Reject
 	return kube.Reject(ReasonTooLate, "it was resumed during the last %v, while no controller was running: create it again if you still need it", span.Round(time.Minute))
 }
 
-// FindResumed records which experiments and workflows were resumed or approved during a long vacancy. The API does
-// not store when that happened.
+// FindResumed records which experiments and workflows users resumed or approved during a long period
+// without a leader. The objects do not store the time of such a change.
 func (term *Term) FindResumed(ctx context.Context, live client.Reader) error {
 	term.mu.Lock()
 	led, away := term.lastLed, term.vacancy

@@ -18,12 +18,12 @@ import (
 const (
 	// StartGrace is how long a new resource waits for a transient rejection to clear.
 	StartGrace = faults.StartWithin
-	// MaxClockSkew is how far a node's clock may differ from the controller's. Package fleet translates an agent's
-	// timestamps, but a clock that is corrected during a fault loses that much of the measurements, which come in steps
-	// of ten seconds.
+	// MaxClockSkew is how far a node's clock may differ from the controller's. Package fleet compensates
+	// for a constant offset. However, if the clock is corrected during a fault, measurements are lost
+	// for the length of the correction. The limit equals one measurement interval.
 	MaxClockSkew = 10 * time.Second
-	// PowerOnTimeout is how long after its deadline a fault that took a node down may go unreported. Memory tests make
-	// large machines slow to boot.
+	// PowerOnTimeout is how long after a fault's deadline the controller waits for a restarted or
+	// powered-off node to report. Memory tests make large machines slow to boot.
 	PowerOnTimeout = 30 * time.Minute
 )
 
@@ -69,7 +69,8 @@ func Finished(p v1alpha1.ExperimentPhase) bool {
 	return false
 }
 
-// Admitted reports whether the UIDs of an experiment's faults are in its status. From then on, they may be active.
+// Admitted reports whether an experiment has fault UIDs in its status. From then on, its faults may be
+// active.
 func Admitted(e *v1alpha1.ChaosExperiment) bool {
 	return slices.ContainsFunc(e.Status.Targets, func(t v1alpha1.ChaosTargetStatus) bool { return t.FaultUID != "" })
 }
@@ -98,9 +99,10 @@ func NodeFault(f *v1alpha1.Fault) bool { return f.NodeIsolate != nil || TakesNod
 // TakesNodeDown reports whether a fault takes down the node, including its agent.
 func TakesNodeDown(f *v1alpha1.Fault) bool { return f.NodeRestart != nil || f.NodePowerOff != nil }
 
-// Resumable reports whether a fault that ended for this reason is resumed for the remaining time. A fault
-// that takes the node down always ends with its agent and is not resumed. Neither is one without a record, because
-// the next fault would take its residue for the original state.
+// Resumable reports whether a fault that ended for the given reason is injected again for the remaining
+// time. A fault that takes the node down is not resumed, because it always stops the agent. A fault
+// whose record the agent lost is not resumed either: the new fault would mistake leftover changes for
+// the original state.
 func Resumable(e *v1alpha1.ChaosExperiment, reason string) bool {
 	switch reason {
 	case EndAgentStopped, EndRecovered:
@@ -111,7 +113,8 @@ func Resumable(e *v1alpha1.ChaosExperiment, reason string) bool {
 	return false
 }
 
-// MayResume reports whether a target's fault has ended but will be resumed, so that the target is not free.
+// MayResume reports whether a target's fault has ended but will be injected again. Such a target still
+// counts as affected.
 func MayResume(e *v1alpha1.ChaosExperiment, t *v1alpha1.ChaosTargetStatus, now time.Time) bool {
 	return Resumable(e, t.Reason) && !e.Spec.Abort && !GuardViolated(e) && e.DeletionTimestamp == nil && !Finished(e.Status.Phase) &&
 		t.State == v1alpha1.ChaosEnded && e.Status.Deadline != nil && now.Before(e.Status.Deadline.Time)
@@ -132,8 +135,9 @@ func FindFault(s *agentpb.StatusReply, uid string) *agentpb.Fault {
 	return nil
 }
 
-// Forged describes what in an admitted experiment's status no controller can have written, or returns "". Users may
-// have permission to write a status, and must not gain more by that than by creating an experiment.
+// Forged checks an admitted experiment's status for values that a controller never writes. It describes
+// the first such value, or returns "". This keeps users who may edit the status from doing more than
+// they could by creating an experiment.
 func Forged(e *v1alpha1.ChaosExperiment) string {
 	if n := len(e.Status.Targets); NodeFault(&e.Spec.Fault) && n != 1 {
 		return fmt.Sprintf("a node fault must have one target, but has %d", n)

@@ -22,7 +22,8 @@ type host struct {
 	instances []*agentpb.Instance
 }
 
-// hostOf returns nil unless the agent has measured both resources.
+// hostOf builds a host from an agent's status. It returns nil unless the status has both CPU and memory
+// capacity.
 func hostOf(node string, s *agentpb.StatusReply) *host {
 	h := &host{node: node, instances: slices.Clone(s.GetInstances())}
 	for _, p := range s.GetPool().GetPlaces() {
@@ -36,23 +37,27 @@ func hostOf(node string, s *agentpb.StatusReply) *host {
 	return h
 }
 
-// share returns the committed fraction of a resource after adding more.
+// share returns the fraction of a resource (0 for CPU, 1 for memory) that would be committed with the
+// additional amount more.
 func (h *host) share(resource int, more int64) float64 {
 	return float64(h.committed[resource]+more) / float64(h.places[resource].GetCapacity())
 }
 
-// below reports whether the node stays within a threshold for both resources after adding more.
+// below reports whether CPU and memory would stay within a threshold with the additional amounts in
+// more.
 func (h *host) below(line func(*agentpb.PoolPlace) float64, more [2]int64) bool {
 	return h.share(0, more[0]) <= line(h.places[0]) && h.share(1, more[1]) <= line(h.places[1])
 }
 
-// limits returns an instance's CPU and memory limits. ok is false if it lacks one or has no policy.
+// limits returns an instance's CPU and memory limits. ok is false if a limit is missing or the instance
+// has no policy.
 func limits(in *agentpb.Instance) (of [2]int64, ok bool) {
 	of = [2]int64{in.GetResources().GetCpuMillicores(), in.GetResources().GetMemoryLimitBytes()}
 	return of, of[0] > 0 && of[1] > 0 && in.GetPod() != "" && in.GetPolicy() != ""
 }
 
-// canAccept reports whether an instance fits below the blue thresholds of a node without a member of its cluster.
+// canAccept reports whether an instance could move to this node. The node must stay within its blue
+// thresholds, and must not run another member of the same database cluster.
 func (h *host) canAccept(in *agentpb.Instance, size [2]int64) bool {
 	return h.below((*agentpb.PoolPlace).GetBlue, size) && !slices.ContainsFunc(h.instances, func(o *agentpb.Instance) bool {
 		return in.GetCluster() != "" && o.GetCluster() == in.GetCluster() && o.GetNamespace() == in.GetNamespace()
@@ -64,12 +69,15 @@ type departure struct {
 	in   *agentpb.Instance
 	size [2]int64
 	to   *host
-	// enough is true if the move brings the node below yellow. gives is the largest excess share that it frees.
+	// enough is true if the move brings the source node below its yellow thresholds. gives is the
+	// fraction of an overcommitted resource that the move frees, or the larger fraction if both exceed
+	// the threshold.
 	enough bool
 	gives  float64
 }
 
-// compare prefers a replica, then the smallest instance that is enough, then the one that frees the most.
+// compare orders moves by preference. Replicas come first. Within a role, the best move is the smallest
+// one that brings the node below its yellow thresholds, or else the one that frees the most capacity.
 func (d *departure) compare(o *departure) int {
 	order := cmp.Compare(inventory.RoleOrder(v1alpha1.Role(d.in.GetRole())), inventory.RoleOrder(v1alpha1.Role(o.in.GetRole())))
 	switch {

@@ -28,9 +28,9 @@ func NewFilter(c *kube.Client, agents Agents, inv *inventory.Inventory) *Filter 
 	return &Filter{kube: c, agents: agents, inventory: inv}
 }
 
-// Exclude returns the nodes whose pools do not accept a pod, with the reasons, and a result for the extender's
-// metric. Only a new instance can be left without any node, because any other has data and clients. Missing
-// information excludes no node.
+// Exclude returns the nodes whose pools do not accept a pod, with the reasons. result is the label for
+// the extender's metric. If no node would remain for an existing instance, Exclude allows all nodes,
+// because the instance has data and clients. A node is never excluded because information is missing.
 func (f *Filter) Exclude(ctx context.Context, pod *corev1.Pod, nodes []string) (closed map[string]string, result string, err error) {
 	policy, err := f.policyFor(ctx, pod)
 	if policy == nil {
@@ -61,7 +61,8 @@ func (f *Filter) policyFor(ctx context.Context, pod *corev1.Pod) (*v1alpha1.Data
 	return inventory.PolicyOf(all, pod), err
 }
 
-// whyExcluded returns "" if a node accepts the pod. It omits the node's usage, so the scheduler can group reasons.
+// whyExcluded explains why a node does not accept the pod, or returns "". The text omits the node's
+// usage, so that the scheduler can group nodes with the same reason.
 func (f *Filter) whyExcluded(ctx context.Context, node string, pod *corev1.Pod, policy *v1alpha1.DatabasePolicy) (string, error) {
 	pool, err := f.inventory.PoolOf(ctx, node)
 	if pool == nil {
@@ -92,8 +93,8 @@ func (f *Filter) whyExcluded(ctx context.Context, node string, pod *corev1.Pod, 
 // PodsByDestination is the index of pods that are not ready, by their assigned or nominated node.
 const PodsByDestination = "goal"
 
-// Destination computes PodsByDestination. A node is nominated while pods are evicted from it and, since Kubernetes
-// 1.35, while volumes are provisioned there.
+// Destination is the index function for PodsByDestination. The scheduler nominates a node while it
+// evicts pods from that node and, since Kubernetes 1.35, while volumes are provisioned there.
 func Destination(o client.Object) []string {
 	pod, ok := o.(*corev1.Pod)
 	if !ok || len(pod.Spec.Containers) == 0 { // see strip in controller/cache.go
@@ -105,7 +106,8 @@ func Destination(o client.Object) []string {
 	return nil
 }
 
-// inbound sums the other instances that are assigned to a node but that its agent has not found yet.
+// inbound returns the total CPU and memory of the instances that are assigned to a node but not yet
+// reported by its agent. It excludes the pod that is being scheduled.
 func (f *Filter) inbound(ctx context.Context, h *host, but *corev1.Pod) (all [2]int64, err error) {
 	var pods corev1.PodList
 	if err := f.kube.List(ctx, &pods, client.MatchingFields{PodsByDestination: h.node}, kube.NoCopy); err != nil {
@@ -128,8 +130,9 @@ func (f *Filter) inbound(ctx context.Context, h *host, but *corev1.Pod) (all [2]
 	return all, nil
 }
 
-// sizeOf returns the millicores and bytes of a pod's instance: its limits, or else its requests. If the policy names no
-// container, the largest counts.
+// sizeOf returns the CPU (in millicores) and memory (in bytes) of a pod's database container. It uses
+// the limits, or the requests if there are no limits. If the policy names no container, it uses the
+// largest values in the pod.
 func sizeOf(pod *corev1.Pod, policy *v1alpha1.DatabasePolicy) (size [2]int64) {
 	for i := range pod.Spec.Containers {
 		c := &pod.Spec.Containers[i]
@@ -142,7 +145,8 @@ func sizeOf(pod *corev1.Pod, policy *v1alpha1.DatabasePolicy) (size [2]int64) {
 	return size
 }
 
-// isNew reports whether a pod has volume claims, all without data, and lacks the let-in annotation.
+// isNew reports whether a pod is a new instance without data: it has volume claims, and none is bound or
+// has a data source. A pod with LetInAnnotation never counts as new.
 func (f *Filter) isNew(ctx context.Context, pod *corev1.Pod) (bool, error) {
 	if pod.Annotations[v1alpha1.LetInAnnotation] == "true" {
 		return false, nil
@@ -156,7 +160,7 @@ func (f *Filter) isNew(ctx context.Context, pod *corev1.Pod) (bool, error) {
 		if err := f.kube.Live.Get(ctx, types.NamespacedName{Namespace: pod.Namespace, Name: v.PersistentVolumeClaim.ClaimName}, &claim); err != nil {
 			return false, fmt.Errorf("read claim %q of pod %q: %w", v.PersistentVolumeClaim.ClaimName, pod.Name, err)
 		}
-		if claim.Spec.VolumeName != "" || claim.Spec.DataSourceRef != nil { // the API server copies dataSource there
+		if claim.Spec.VolumeName != "" || claim.Spec.DataSourceRef != nil { // the API server copies dataSource to dataSourceRef
 			return false, nil
 		}
 		claims = true

@@ -26,12 +26,13 @@ import (
 const (
 	// startupDelay gives a new leader time to learn of moves in progress.
 	startupDelay = time.Minute
-	// startTimeout bounds the request to an agent, which holds the admission lock.
+	// startTimeout limits the request that starts a move, because the admission lock is held during the
+	// request.
 	startTimeout = 3 * time.Second
 	// moveTimeout is how long a move on an unreachable node blocks other moves.
 	moveTimeout = time.Hour
-	// maxFailures failed moves within failureWindow pause rebalancing, because the cause may affect
-	// every node.
+	// Rebalancing pauses after maxFailures failed moves within failureWindow, because the cause may
+	// affect every node.
 	maxFailures   = 3
 	failureWindow = 24 * time.Hour
 	// maxAttempts limits the agents that one reconciliation asks to start a move.
@@ -166,7 +167,8 @@ func moveText(m *v1alpha1.PoolMove) string {
 
 func utc(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 
-// startOne starts the first possible move, replicas and small instances first, or explains why each must wait.
+// startOne starts at most one proposed move, preferring replicas and small instances. If no move can
+// start, it returns the reason for each.
 func (rb *rebalancer) startOne(ctx context.Context, t *statusBuilder) (began *v1alpha1.PoolMove, waits []string, err error) {
 	slices.SortStableFunc(t.proposals, func(a, b proposal) int {
 		return cmp.Or(cmp.Compare(inventory.RoleOrder(v1alpha1.Role(a.in.GetRole())), inventory.RoleOrder(v1alpha1.Role(b.in.GetRole()))), cmp.Compare(a.GetBytes(), b.GetBytes()))
@@ -179,7 +181,8 @@ func (rb *rebalancer) startOne(ctx context.Context, t *statusBuilder) (began *v1
 		case !m.GetNow():
 			why = cmp.Or(m.GetNotNow(), "the agent is too old")
 		case asked < maxAttempts:
-			// The cache excludes most proposals cheaply. The gate makes the final decision.
+			// Check against the cache first, which is cheap. AdmitMove repeats the check against the API
+			// server.
 			if why, err = rb.gate.MoveBlocker(ctx, rb.kube, m.in); err != nil {
 				return nil, nil, err
 			}

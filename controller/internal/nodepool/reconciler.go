@@ -31,7 +31,8 @@ import (
 )
 
 const (
-	// refreshInterval and pendingInterval are the requeue intervals with and without applied thresholds.
+	// refreshInterval is the normal requeue interval. pendingInterval is used until all agents have
+	// applied the thresholds.
 	refreshInterval = 30 * time.Second
 	pendingInterval = 5 * time.Second
 )
@@ -132,9 +133,10 @@ type statusBuilder struct {
 	p *v1alpha1.NodePool
 	// committed and capacity are the totals of the nodes, by resource.
 	committed, capacity [2]float64
-	// conflicts, behind and notAdmitted describe the deviations from the pool's spec.
+	// These lists describe nodes that are also in another pool, nodes that have not applied the
+	// thresholds, and instances that do not match spec.admits.
 	conflicts, behind, notAdmitted []string
-	// before has the moves in the previous status, and proposals the possible ones.
+	// before lists the moves in the previous status. proposals lists the moves that agents propose now.
 	before    []v1alpha1.PoolMove
 	proposals []proposal
 	// hosts are the nodes that have applied the thresholds.
@@ -163,7 +165,7 @@ func (r *Reconciler) count(ctx context.Context, t *statusBuilder, node string) e
 		t.behind = append(t.behind, fmt.Sprintf("%q: %s", node, cmp.Or(refused, "the agent has not applied the thresholds yet")))
 		return nil
 	case has.GetNodePool() != t.p.Name:
-		// A current agent is also in this state briefly, until its next status.
+		// An up-to-date agent also reaches this case briefly, until it sends its next status.
 		t.behind = append(t.behind, fmt.Sprintf("%q: the agent has not reported usage against the thresholds; it may be too old", node))
 		return nil
 	}
@@ -209,7 +211,8 @@ func (r *Reconciler) findNotAdmitted(ctx context.Context, t *statusBuilder, node
 	return nil
 }
 
-// notAdmitted explains briefly why a pool does not admit an instance. A nil pod or an invalid selector admits it.
+// notAdmitted explains briefly why a pool does not admit an instance, or returns "". It skips the label
+// check if pod is nil or the selector is invalid.
 func notAdmitted(a *v1alpha1.PoolAdmission, engine v1alpha1.Engine, pod *corev1.Pod) string {
 	if a == nil {
 		return ""

@@ -25,13 +25,16 @@ import (
 )
 
 const (
-	// witnesses is how many other nodes must fail to reach a dead instance, of at most maxWitnesses.
+	// A witness is an agent on another node that tries to connect to an instance. Up to maxWitnesses
+	// agents are queried, and witnesses is how many must fail before the instance counts as dead.
 	witnesses, maxWitnesses = 2, 3
-	// confirmAfter is the time between the two failed checks that confirm a death. A server may be starting.
+	// confirmAfter is the time between the two failed checks that mark an instance as dead. The delay
+	// gives a restarting server time to come up.
 	confirmAfter = 10 * time.Second
 	// reachTimeout is longer than an agent's own timeout.
 	reachTimeout = 4 * time.Second
-	// reasonUnconfirmed means that an instance appears dead and there are too few witnesses.
+	// reasonUnconfirmed means that an instance appears dead, but too few other nodes are available to
+	// confirm it.
 	reasonUnconfirmed = "Unconfirmed"
 )
 
@@ -55,8 +58,7 @@ type suspect struct {
 	// port is where the server listens, and seen is when it was last checked.
 	port uint32
 	seen time.Time
-	// first is when the witnesses first failed to reach the instance, and looked is when they were last
-	// queried.
+	// first is when other nodes first failed to reach the instance. looked is when they last tried.
 	first, looked time.Time
 	verdict
 }
@@ -64,18 +66,19 @@ type suspect struct {
 // verdict is what is known about an instance that appears dead. It is empty for any other instance.
 type verdict struct {
 	dead bool
-	// alone is true if there were too few witnesses.
+	// alone is true if too few other nodes were available to check the instance.
 	alone   bool
 	message string
 }
 
-// check examines the members that appear dead and returns the requeue interval. Their own node may just be cut off, so a
-// death needs two other nodes that fail to reach the instance twice.
+// check returns a verdict for each member that appears dead, and the requeue interval. The member's node
+// may only have lost contact with the controller, so a member counts as dead only after two other nodes
+// have failed to reach it twice.
 func (lv *Liveness) check(ctx context.Context, p *v1alpha1.DatabasePolicy, own []inventory.Member) (map[types.UID]verdict, time.Duration) {
 	found, suspected := make([]verdict, len(own)), make([]bool, len(own))
-	// List the witnesses only once, because a rack failure affects hundreds of instances.
+	// List the agent nodes only once, because a rack failure affects hundreds of instances.
 	asked := sync.OnceValue(func() []string {
-		nodes, _ := lv.inventory.AgentNodes(ctx, kube.PodReady) // without witnesses, no death is confirmed
+		nodes, _ := lv.inventory.AgentNodes(ctx, kube.PodReady) // on an error, no instance is confirmed dead
 		return nodes
 	})
 	kube.Parallelize(len(own), func(i int) { found[i], suspected[i] = lv.checkMember(ctx, p, own[i], asked) })
@@ -92,7 +95,8 @@ func (lv *Liveness) check(ctx context.Context, p *v1alpha1.DatabasePolicy, own [
 	return all, again
 }
 
-// checkMember returns the verdict on one member and whether it appears dead. asked returns the possible witnesses.
+// checkMember returns the verdict on one member and whether it appears dead. asked lists the nodes that
+// can try to connect to it.
 func (lv *Liveness) checkMember(ctx context.Context, p *v1alpha1.DatabasePolicy, m inventory.Member, asked func() []string) (l verdict, suspected bool) {
 	in, no := lv.inventory.InstanceOf(p, m)
 	why := suspicion(m.Pod, in, no)
@@ -122,7 +126,8 @@ func (lv *Liveness) checkMember(ctx context.Context, p *v1alpha1.DatabasePolicy,
 	return s.verdict, true
 }
 
-// track updates an instance's history and reports whether witnesses are to be asked now.
+// track updates an instance's liveness history. due is true if other nodes should try to connect to the
+// instance now.
 func (lv *Liveness) track(p *v1alpha1.DatabasePolicy, m inventory.Member, in inventory.Instance, looksDead bool) (s *suspect, port uint32, due bool) {
 	lv.mu.Lock()
 	defer lv.mu.Unlock()
@@ -154,8 +159,9 @@ func (lv *Liveness) Suspicion(pod types.UID) string {
 	return ""
 }
 
-// suspicion explains why an instance appears dead. It is "" if the instance is starting, being deleted or under a fault.
-// no is why its agent does not see it; an instance that it sees is suspect only if its probe fails.
+// suspicion explains why an instance appears dead, or returns "". An instance that is starting, being
+// deleted or under a fault is not suspected. The argument no is non-nil if the agent does not report the
+// instance. If the agent does report it, only a failing probe makes it appear dead.
 func suspicion(pod *corev1.Pod, in inventory.Instance, no *kube.Rejection) string {
 	silent := no != nil
 	switch {
@@ -175,8 +181,8 @@ func suspicion(pod *corev1.Pod, in inventory.Instance, no *kube.Rejection) strin
 	return ""
 }
 
-// reach has witnesses connect to a pod, and returns those that could and those that could not. The witnesses of one pod
-// are always the same, so that its status is stable.
+// reach asks agents on other nodes to connect to a pod. It returns the nodes that succeeded and the
+// nodes that failed. It always picks the same nodes for a pod, which keeps the status message stable.
 func (lv *Liveness) reach(ctx context.Context, pod *corev1.Pod, port uint32, asked func() []string) (reached, not []string) {
 	if port == 0 {
 		return nil, nil
@@ -193,7 +199,7 @@ func (lv *Liveness) reach(ctx context.Context, pod *corev1.Pod, port uint32, ask
 	ctx, cancel := context.WithTimeout(ctx, reachTimeout)
 	defer cancel()
 	kube.Parallelize(len(nodes), func(i int) {
-		// An unreachable or older agent does not count as a witness.
+		// Ignore agents that are unreachable or too old for this request.
 		replies[i], _ = lv.agents.Reach(ctx, nodes[i], &agentpb.ReachRequest{Address: net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(int(port)))})
 	})
 	for i, reply := range replies {
@@ -243,8 +249,8 @@ func aliveCondition(p *v1alpha1.DatabasePolicy, own []inventory.Member, lives ma
 	return &c
 }
 
-// ReportedDead returns how many instances a policy's status reports as dead. If all of them are beyond the rows
-// that the status lists, it returns 1.
+// ReportedDead returns how many instances a policy's status reports as dead. The status lists a limited
+// number of instances, so it returns 1 if the Alive condition is False but no listed instance is dead.
 func ReportedDead(p *v1alpha1.DatabasePolicy) int {
 	n := 0
 	for _, i := range p.Status.Instances {
@@ -258,8 +264,8 @@ func ReportedDead(p *v1alpha1.DatabasePolicy) int {
 	return n
 }
 
-// ReportedUnconfirmed returns 1 while a policy's status has a suspected death that too few nodes can confirm, and
-// otherwise 0.
+// ReportedUnconfirmed returns 1 if a policy's status shows an instance that appears dead, with too few
+// other nodes to confirm it. Otherwise it returns 0.
 func ReportedUnconfirmed(p *v1alpha1.DatabasePolicy) int {
 	if c := meta.FindStatusCondition(p.Status.Conditions, v1alpha1.PolicyAlive); c != nil && c.Reason == reasonUnconfirmed {
 		return 1

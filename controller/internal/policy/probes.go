@@ -17,9 +17,10 @@ import (
 )
 
 const (
-	// provenAfter is how long a probe must work on the canary before other nodes follow.
+	// provenAfter is how long a probe must work on the canary node before it is rolled out to other
+	// nodes.
 	provenAfter = time.Minute
-	// probedPerSecond is the rate at which the other instances follow.
+	// probedPerSecond is how many instances per second receive a probe after the canary node.
 	probedPerSecond = 10
 )
 
@@ -30,7 +31,8 @@ type stagedProbe struct {
 	want func(*agentpb.Declared) string
 	// leave copies the previous setting into a declaration.
 	leave func(d, was *agentpb.Declared)
-	// works reports whether an instance is probed, and absent whether there is nothing to probe.
+	// works reports whether the probe succeeds on an instance. absent reports whether the instance does
+	// not support the probe.
 	works, absent func(*agentpb.Instance) bool
 }
 
@@ -73,7 +75,8 @@ func loggedIn(a *agentpb.Active) bool {
 	}))
 }
 
-// stageProbes holds back the probes that are not released yet, and counts them. inForce is nil if it is unknown.
+// stageProbes reverts the probe settings in p that the rollout has not reached yet, and returns how many
+// are pending. inForce is the policy that the agent has applied, or nil if unknown.
 func (ro *rollout) stageProbes(ctx context.Context, node string, p *agentpb.Policy, s *agentpb.StatusReply, inForce *agentpb.Policy) (held int, err error) {
 	if inForce == nil && p.GetDigest() == strings.TrimSuffix(s.GetPolicyDigest(), agentpb.Partial) {
 		inForce = p
@@ -128,7 +131,7 @@ func inferDeclaration(d *agentpb.Declared, in *agentpb.Instance) *agentpb.Declar
 	return was
 }
 
-// onTrial reports whether a node is the canary of a setting that is not proven yet.
+// onTrial reports whether a node is still testing a setting as the rollout's canary.
 func (ro *rollout) onTrial(t *progress, node string, w setting) bool {
 	ro.mu.Lock()
 	defer ro.mu.Unlock()
@@ -160,7 +163,7 @@ func (ro *rollout) observeProbe(x stagedProbe, node string, d, was *agentpb.Decl
 	case first.node == "":
 		t.canary[w] = canary{node, ro.now()}
 	case first.node == node && x.absent(in):
-		t.canary[w] = canary{node: node} // there is nothing to wait for
+		t.canary[w] = canary{node: node} // the probe is unsupported here, so another node may take over
 	case first.node == node && x.works(in) && !first.since.IsZero() && ro.now().Sub(first.since) >= provenAfter:
 		t.proven[w] = true
 	}

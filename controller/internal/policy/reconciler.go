@@ -27,7 +27,7 @@ import (
 // reasonNotPlaced means that an instance is not placed as its policy specifies.
 const reasonNotPlaced = "NotPlaced"
 
-// Reasons of Applied while an agent has other declarations.
+// Reasons of the Applied condition while an agent has not applied the current policy.
 const (
 	// reasonNotInForce means that the agent rejected the policy.
 	reasonNotInForce = "NotInForce"
@@ -35,10 +35,12 @@ const (
 	reasonNotToldYet = "NotToldYet"
 )
 
-// requeueInterval applies while a policy is not applied, because an agent's rejection causes no event.
+// requeueInterval is the polling interval until a policy is applied. An agent's rejection causes no
+// watch event.
 const requeueInterval = 10 * time.Second
 
-// A status has a row for each instance, so its updates are limited to one per statusPause after statusBurst.
+// A policy's status can be large, so updates are rate-limited: a burst of statusBurst, then one per
+// statusPause.
 const (
 	statusPause = 5 * time.Second
 	statusBurst = 10
@@ -169,7 +171,8 @@ func (r *Reconciler) describe(ctx context.Context, p *v1alpha1.DatabasePolicy, a
 	return again, nil
 }
 
-// describeMember returns a pod's row in the status, and what keeps it from being ready.
+// describeMember returns a pod's entry in the policy's status and, if the instance is not ready, the
+// reason.
 func (r *Reconciler) describeMember(ctx context.Context, p *v1alpha1.DatabasePolicy, all []v1alpha1.DatabasePolicy, m inventory.Member) (v1alpha1.InstanceStatus, *kube.Rejection, error) {
 	row := v1alpha1.InstanceStatus{
 		Pod: m.Pod.Name, Node: m.Pod.Spec.NodeName, Container: p.Spec.Container, Cluster: m.Cluster, Role: string(m.Role),
@@ -237,7 +240,8 @@ func CheckPlacement(p *v1alpha1.DatabasePolicy, in *agentpb.Instance, pod *corev
 	return nil
 }
 
-// policyEvents emits events for changed conditions, and for overwritten placements, which may change no condition.
+// policyEvents emits an event for each changed condition. It also emits one when another program
+// overwrites an instance's cpuset, because that may not change any condition.
 func (r *Reconciler) policyEvents(before, after *v1alpha1.DatabasePolicy) {
 	for _, row := range after.Status.Instances {
 		said := func(was v1alpha1.InstanceStatus) bool { return was.Message == row.Message }

@@ -22,7 +22,8 @@ import (
 )
 
 const (
-	// minPodAge is the age from which a pod has memory to migrate.
+	// minPodAge is the age below which a pod skips the staged rollout. A new pod has little memory to
+	// migrate.
 	minPodAge = 5 * time.Minute
 	// canaryTimeout is how long a canary may make no progress before another node takes over.
 	canaryTimeout = 2 * time.Minute
@@ -53,13 +54,16 @@ func (ro *rollout) reset() {
 	ro.placement, ro.probes = newProgress(), nil
 }
 
-// progress is the state of the rollouts of one kind of setting. Each term rebuilds it from the agents' status.
+// progress is the rollout state of one kind of setting. A new leader rebuilds it from the agents'
+// status.
 type progress struct {
 	// proven has the settings that have worked on some node.
 	proven map[setting]bool
-	// canary has the node that tries each setting and when it last made progress, or zero if it has nothing to do.
+	// canary maps each setting to the node that tries it first and the time of that node's last
+	// progress. The time is zero if the node cannot test the setting.
 	canary map[setting]canary
-	// released has the settings that pods may receive, and waiting the pods that are held back, by UID.
+	// released maps a pod's UID to the setting that the pod may receive. waiting has the UIDs of the
+	// pods that must still wait.
 	released map[string]string
 	waiting  map[string]bool
 	pace     flowcontrol.PassiveRateLimiter
@@ -100,7 +104,8 @@ func (t *progress) observe(node string, s *agentpb.StatusReply, now time.Time) {
 	}
 }
 
-// allSpanAllNodes reports whether all instances with a setting span all NUMA nodes. Nothing moved, so it proves nothing.
+// allSpanAllNodes reports whether every instance with a placement setting spans all NUMA nodes. In that
+// case no memory was migrated, so the node cannot serve as the canary.
 func allSpanAllNodes(w setting, s *agentpb.StatusReply) bool {
 	found := false
 	for _, in := range s.GetInstances() {
@@ -121,7 +126,7 @@ func onSomeNodes(in *agentpb.Instance, nodes []*agentpb.NumaNode) bool {
 	return err == nil && !on.IsEmpty() && slices.ContainsFunc(nodes, func(n *agentpb.NumaNode) bool { return !on.Contains(int(n.GetId())) })
 }
 
-// inPlace reports whether a declaration would migrate no memory.
+// inPlace reports whether an instance is already placed, so that applying d would migrate no memory.
 func inPlace(d *agentpb.Declared, in *agentpb.Instance) bool {
 	return in != nil && in.NumaNode != nil || in.GetNumaNodes() != "" && d.GetNuma() == inventory.PlacementMinimalNodes
 }
@@ -133,7 +138,8 @@ func (t *progress) forget(d *agentpb.Declared) {
 	maps.DeleteFunc(t.canary, func(w setting, _ canary) bool { return w.policy == d.GetPolicy() })
 }
 
-// stage holds back the placements and probes in p that are not released yet, and counts them.
+// stage reverts the placement and probe settings in p that the rollout has not reached yet, and returns
+// how many are pending.
 func (ro *rollout) stage(ctx context.Context, node string, p *agentpb.Policy, s *agentpb.StatusReply, inForce *agentpb.Policy) (held int, err error) {
 	known, told, waits := map[string]*agentpb.Instance{}, map[string]string{}, map[string]bool{}
 	for _, in := range s.GetInstances() {

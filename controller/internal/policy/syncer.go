@@ -18,7 +18,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/internal/leader"
 )
 
-// resendInterval is the wait before declarations that are not applied are sent again.
+// resendInterval is how long the Syncer waits before it resends a policy that the agent has not applied.
 const resendInterval = 30 * time.Second
 
 // Agents reads the status of the node agents and sends them requests.
@@ -64,10 +64,12 @@ func (sy *Syncer) ResetTerm() {
 	sy.sent = nil
 }
 
-// Reconcile stops the orphaned faults on a node and sends its agent the current declarations, unless it has them.
+// Reconcile stops the orphaned faults on a node. It also sends the node's policy to the agent, unless
+// the agent has already applied it.
 func (sy *Syncer) Reconcile(ctx context.Context, node types.NamespacedName) (time.Duration, error) {
 	name := node.Name
-	// The policies' status reports an unreachable agent. A reconnection triggers another reconciliation.
+	// Ignore the error, because each policy's status reports unreachable agents. A reconnection triggers
+	// another reconciliation.
 	s, _ := sy.agents.Status(name)
 	if s.Reply == nil {
 		sy.forgetSent(name)
@@ -107,21 +109,23 @@ func (sy *Syncer) Reconcile(ctx context.Context, node types.NamespacedName) (tim
 	if changed := sy.recordSent(name, want, o); changed {
 		sy.logOutcome(name, want, o)
 	}
-	// The digest in the agent's next status confirms the policy. Without that confirmation, resend it.
-	// An agent that ignored part of the policy may be replaced by a newer one.
+	// Requeue to resend the policy if the agent's next status does not confirm its digest. Resending
+	// also helps if an old agent ignored part of the policy and is upgraded later.
 	if o.message != "" {
 		return resendInterval, nil
 	}
 	return cmp.Or(again, resendInterval), nil
 }
 
-// hasThresholds reports whether an agent applies the thresholds. An older agent stores a policy without them.
+// hasThresholds reports whether an agent has applied the pool thresholds in want. An older agent accepts
+// the policy but drops the thresholds.
 func hasThresholds(s *agentpb.StatusReply, want *agentpb.Policy) bool {
 	l := want.GetLines()
 	return l == nil || s.GetPool().GetNodePool() == l.GetNodePool() && s.GetPool().GetRebalance() == l.GetRebalance()
 }
 
-// hasCores is hasThresholds for dedicated CPU cores.
+// hasCores reports whether an agent has received the requests for dedicated CPU cores in want. An older
+// agent drops them.
 func hasCores(s *agentpb.StatusReply, want *agentpb.Policy) bool {
 	unheard := map[string]bool{}
 	for _, in := range s.GetInstances() {
@@ -142,8 +146,8 @@ func (sy *Syncer) logOutcome(node string, p *agentpb.Policy, o outcome) {
 	}
 }
 
-// sentPolicies is what one agent was sent. A controller without this record recomputes the declarations or sends
-// them again.
+// sentPolicies records the policies that were sent to one agent. It is only a cache: without it, the
+// controller recomputes or resends the policy.
 type sentPolicies struct {
 	// contents has the last two policies sent and the applied one, by digest.
 	contents map[string]*agentpb.Policy
@@ -183,7 +187,8 @@ func (sy *Syncer) forgetSent(node string) {
 	delete(sy.sent, node)
 }
 
-// lookUpSent is Applied for only what was sent in this term.
+// lookUpSent returns the policy with the given digest if this leader sent it to the node. refusal is the
+// agent's error if it rejected the last policy.
 func (sy *Syncer) lookUpSent(node, digest string) (p *agentpb.Policy, refusal string) {
 	sy.mu.Lock()
 	defer sy.mu.Unlock()
@@ -194,8 +199,8 @@ func (sy *Syncer) lookUpSent(node, digest string) (p *agentpb.Policy, refusal st
 	return t.contents[strings.TrimSuffix(digest, agentpb.Partial)], refusal
 }
 
-// Applied returns the declarations that an agent with that digest has applied, or nil if they are unknown. It also
-// returns the agent's reason if it rejected the last declarations.
+// Applied returns the policy that matches the digest reported by a node's agent, or nil if the digest is
+// unknown. refused is the agent's error if it rejected the last policy.
 func (sy *Syncer) Applied(ctx context.Context, node, digest string) (p *agentpb.Policy, refused string, err error) {
 	if p, refused = sy.lookUpSent(node, digest); p != nil {
 		return p, refused, nil

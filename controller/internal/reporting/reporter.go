@@ -29,7 +29,8 @@ import (
 const (
 	// agentWait is how long a report waits for unreachable agents.
 	agentWait = time.Minute
-	// reportUntil is how late a report is still created. Agents keep measurements no longer.
+	// reportUntil is the longest delay after which a report is still created. Agents do not keep older
+	// measurements.
 	reportUntil = time.Hour
 	// reportRetry is the wait after a report could not be stored.
 	reportRetry = 10 * time.Minute
@@ -90,7 +91,8 @@ func (r *Reporter) Pending(o client.Object) bool {
 	return false
 }
 
-// lacksReport reports whether a finished experiment that had started still lacks its report somewhere.
+// lacksReport reports whether an experiment ran and ended, but its report is missing from the ConfigMap
+// or the archive.
 func (r *Reporter) lacksReport(e *v1alpha1.ChaosExperiment) bool {
 	return r.incomplete(e.Status.Report, e.Status.ReportURL) && e.Status.EndedAt != nil && lifecycle.Admitted(e) && lifecycle.Forged(e) == ""
 }
@@ -152,8 +154,8 @@ func (r *Reporter) ReportExperiment(ctx context.Context, e *v1alpha1.ChaosExperi
 	return again, nil
 }
 
-// ReportWorkflow is ReportExperiment for a finished workflow. It waits for the verdicts of the workflow's
-// experiments.
+// ReportWorkflow creates the report of a finished workflow once its experiments have verdicts, and
+// writes the report's location to the status. It returns the requeue interval, or 0 if it is done.
 func (r *Reporter) ReportWorkflow(ctx context.Context, w *v1alpha1.ChaosWorkflow) (time.Duration, error) {
 	var ended time.Time
 	for _, s := range w.Status.Steps {
@@ -223,7 +225,7 @@ func (r *Reporter) packed(ctx context.Context, e *v1alpha1.ChaosExperiment) (*pa
 	}
 	made := report.New(e, r.now(), beside, func(x *v1alpha1.ChaosTargetStatus) report.Memory {
 		m := r.inventory.History(ctx, x.Node, x.Instance, from, to, peers...)
-		// Keep the findings of the shorter period. Those of the longer one would include the effects of
+		// Take only the measurements from the longer period. Its findings would include the effects of
 		// other experiments.
 		if m.Missing == "" && reach.Before(from) {
 			if longer := r.inventory.History(ctx, x.Node, x.Instance, reach, to, peers...); longer.Missing == "" {
@@ -272,7 +274,7 @@ func (r *Reporter) bystanders(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 	if from.IsZero() {
 		return nil, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, reportTimeout/3) // the rest is for the targets
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout/3) // leave the remaining time for the targets
 	defer cancel()
 	var out []report.Bystander
 	var p v1alpha1.DatabasePolicy

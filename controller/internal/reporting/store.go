@@ -28,12 +28,13 @@ const (
 	archiveBackoff = time.Minute
 	// maxUnstored bounds the memory for reports that wait to be stored.
 	maxUnstored = 16
-	// folderLabel names the archive folder below the namespace. The API server rejects slashes and dots alone in labels.
+	// folderLabel selects a subfolder of the namespace's folder in the archive. The value is safe in a
+	// path, because a label value cannot contain a slash or consist only of dots.
 	folderLabel = "mooring.dev/folder"
 )
 
-// FolderLabels returns the folder label for objects that o creates, or nil. A folder named like a report file is
-// ignored, because on a volume it would block that file.
+// FolderLabels returns the folder label that objects created by o inherit, or nil. It ignores a folder
+// name that ends in .html or .json, because the directory could collide with a report file.
 func FolderLabels(o metav1.Object) map[string]string {
 	folder := o.GetLabels()[folderLabel]
 	if end := path.Ext(folder); folder == "" || end == ".html" || end == ".json" {
@@ -47,7 +48,8 @@ type reportFiles struct {
 	// archive is nil if reports are stored only in ConfigMaps.
 	archive *archive.Archive
 	retryAt time.Time
-	// unstored is keyed by experiment UID. A report created again later would have fewer measurements.
+	// unstored keeps reports for a retry, by experiment UID. Creating a report again later would lose
+	// measurements.
 	unstored map[types.UID]*packedReport
 }
 
@@ -71,7 +73,8 @@ func (f *reportFiles) retain(uid types.UID, p *packedReport) {
 
 func (f *reportFiles) backoff(now time.Time) time.Duration { return f.retryAt.Sub(now) }
 
-// storeFiles writes a report to the archive as HTML and JSON, and sets where. It returns the retry interval, or 0.
+// storeFiles writes a report to the archive as HTML and JSON, and stores its URL in *where. It returns
+// the retry interval, or 0.
 func (r *Reporter) storeFiles(ctx context.Context, of client.Object, where *string, data map[string][]byte) time.Duration {
 	if r.files.archive == nil || *where != "" {
 		return 0
@@ -110,7 +113,8 @@ func (r *Reporter) writeFile(ctx context.Context, name string, data map[string][
 	return r.files.archive.Put(ctx, name, text)
 }
 
-// storeConfigMap stores a report in a ConfigMap that its subject owns, and sets name. It returns the retry interval.
+// storeConfigMap writes a report to a ConfigMap owned by the experiment or workflow, and stores the
+// ConfigMap's name in *name. It returns the retry interval, or 0.
 func (r *Reporter) storeConfigMap(ctx context.Context, of client.Object, name *string, data map[string][]byte) (time.Duration, error) {
 	if *name != "" {
 		return 0, nil

@@ -17,8 +17,9 @@ import (
 // maxEntries and maxNameLength bound the memory of a Registry.
 const maxEntries, maxNameLength = 4096, 512
 
-// Registry maps actions to the users who requested them. The key of an object's creation is its UID; the Key
-// functions return the others. It is safe for concurrent use.
+// Registry maps actions to the users who requested them. The key for creating an object is the object's
+// UID. Functions such as StepApprovalKey return the keys for other actions. Registry is safe for
+// concurrent use.
 type Registry struct {
 	kube *kube.Client
 
@@ -66,8 +67,8 @@ func ResizeAbortKey(z *v1alpha1.InstanceResize) string { return string(z.UID) + 
 // for its runs.
 func ScheduleKey(s *v1alpha1.ChaosSchedule) string { return fmt.Sprintf("%s/%d", s.UID, s.Generation) }
 
-// StepApprovers returns the known approvers of a workflow by step. They are written to the status before their
-// steps start, because the next leader will not know them.
+// StepApprovers returns the users who approved a workflow's steps, by step name. The caller writes them
+// to the status even before the steps start, because the Registry is lost when the leader changes.
 func (reg *Registry) StepApprovers(w *v1alpha1.ChaosWorkflow) map[string]string {
 	by := map[string]string{}
 	for _, step := range w.Spec.Approved {
@@ -85,8 +86,8 @@ func (reg *Registry) Attribute(ctx context.Context, e *v1alpha1.ChaosExperiment)
 	e.Status.ApprovedBy = approved
 }
 
-// Owner describes the schedule or workflow that owns an object and its requester, and lists the approvers of the
-// workflow's completed steps.
+// Owner names the schedule or workflow that owns o, and the user who requested that owner. For a
+// workflow, it also lists the users who approved its completed steps.
 func (reg *Registry) Owner(ctx context.Context, o metav1.Object) (owner string, approved []string) {
 	by := metav1.GetControllerOf(o)
 	if by == nil {

@@ -41,13 +41,15 @@ type actuator struct {
 	log      *slog.Logger
 }
 
-// apply requests a size unless that was done, and describes its progress. final is the reason for a permanent failure.
-// Memory is reclaimed before a smaller limit, and the cache grows after a larger one.
+// apply requests a size, unless it was already requested, and reports the progress. final is the reason
+// for a permanent failure. Memory is reclaimed before the limit is lowered, and the server's cache grows
+// after the limit is raised.
 func (ac *actuator) apply(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, old, want *v1alpha1.ResizeResources) (done bool, message, final string, err error) {
 	less := shrinks(old, want)
 	if there, _ := ac.observer.readBack(x, want); less && !there {
 		fits, message, final := ac.fit(ctx, z, x, want)
-		// The page cache can grow again until the kubelet has applied the limit.
+		// Keep reclaiming until the kubelet has applied the limit, because the page cache can grow
+		// again.
 		if final != "" || !fits && !hasLimits(pod, x.Container, want) {
 			return false, message, final, nil
 		}
@@ -63,7 +65,8 @@ func (ac *actuator) apply(ctx context.Context, z *v1alpha1.InstanceResize, x *v1
 	return false, cache, final, nil
 }
 
-// applyLimits is apply for the limits alone. It records the requested size in x.
+// applyLimits changes a target's limits, without reclaiming memory or resizing the server's cache. It
+// records the requested size in x. The results are the same as for apply.
 func (ac *actuator) applyLimits(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, _, want *v1alpha1.ResizeResources) (done bool, message, final string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
@@ -122,8 +125,9 @@ func (ac *actuator) applyLimits(ctx context.Context, z *v1alpha1.InstanceResize,
 	return there, kernel, "", nil
 }
 
-// patchLimits requests new limits. Requests that equal their limit change with it, so that the pod keeps its QoS class,
-// except that with limitsFirst they do not grow.
+// patchLimits sets new limits through the pod's resize subresource. A resource request that equals its
+// limit changes too, so that the pod keeps its QoS class. If limitsFirst is true, resource requests are
+// never raised.
 func (ac *actuator) patchLimits(ctx context.Context, pod *corev1.Pod, container string, want *v1alpha1.ResizeResources, limitsFirst, dryRun bool) error {
 	c := containerOf(pod, container)
 	if c == nil {
@@ -158,7 +162,8 @@ func (ac *actuator) patchResources(ctx context.Context, pod *corev1.Pod, contain
 	return ac.kube.SubResource("resize").Patch(ctx, target, client.RawPatch(types.StrategicMergePatchType, body), opts...)
 }
 
-// notServed reports whether the API server lacks pods/resize. The error for a missing pod has another text.
+// notServed reports whether the API server lacks the pods/resize subresource. It checks the message,
+// because a missing pod also causes a NotFound error.
 func notServed(err error) bool {
 	return err != nil && strings.Contains(err.Error(), "the server could not find the requested resource")
 }
@@ -174,8 +179,9 @@ func rejectedByAPI(err error) bool {
 	return apierrors.IsInvalid(err) || apierrors.IsForbidden(err) || apierrors.IsBadRequest(err)
 }
 
-// applyByAgent has the agent write the limits, and returns what it read back. If the cache follows the limit, a dry run
-// leaves the memory check to dryRunFit, because the cache has not shrunk yet.
+// applyByAgent asks the agent to write the limits, and returns the values that the agent read back. With
+// CacheFollow, a dry run skips the memory check, because the server's cache has not shrunk yet.
+// dryRunFit makes that check instead.
 func (ac *actuator) applyByAgent(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources, dryRun bool) (*agentpb.Resources, error) {
 	reply, err := ac.agents.Apply(ctx, x.Node, 0, &agentpb.ApplyRequest{
 		Uid: string(z.UID), Instance: z.Namespace + "/" + x.Pod + "/" + x.Container, PodUid: x.UID, DryRun: dryRun,
@@ -210,7 +216,8 @@ func pending(pod *corev1.Pod) *corev1.PodCondition {
 	return &pod.Status.Conditions[i]
 }
 
-// restoreRequests restores the requests of a pod that has its original limits. done is false after a new request.
+// restoreRequests restores a pod's resource requests after its limits were rolled back. done is false if
+// it has just patched the pod.
 func (ac *actuator) restoreRequests(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, had string) (done bool, message string, err error) {
 	c := containerOf(pod, x.Container)
 	if x.Method != methodKubelet || !requestsLast(x, pod) || c == nil {
@@ -218,7 +225,8 @@ func (ac *actuator) restoreRequests(ctx context.Context, z *v1alpha1.InstanceRes
 	}
 	lower, requests := resourceList(&z.Spec.Resources), corev1.ResourceList{}
 	for name, q := range resourceList(x.From) {
-		// A request that did not change with its limit was always below the new limit; see resizable.
+		// Restore only the requests that the resize lowered. All others are below the resize's limit;
+		// see resizable.
 		if now, has := c.Resources.Requests[name]; has && now.Cmp(q) < 0 && now.Cmp(lower[name]) >= 0 {
 			requests[name] = q
 		}
@@ -238,7 +246,8 @@ func (ac *actuator) restoreRequests(ctx context.Context, z *v1alpha1.InstanceRes
 	return false, requestedFromKubelet, nil
 }
 
-// retryNote extends a message if the kubelet keeps trying after the timeout.
+// retryNote returns a suffix for the failure message if the kubelet has deferred the resize and will
+// retry it.
 func retryNote(pod *corev1.Pod) string {
 	if c := pending(pod); c == nil || c.Reason != corev1.PodReasonDeferred {
 		return ""
@@ -246,7 +255,7 @@ func retryNote(pod *corev1.Pod) string {
 	return "; the kubelet will retry when the node has capacity"
 }
 
-// cacheFor returns the cache size that keeps the cache's share of the memory limit.
+// cacheFor scales the server's cache size in proportion to the new memory limit.
 func cacheFor(x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) int64 {
 	had, of := x.Cache.Value(), x.From.Memory.Value()
 	if of <= 0 || want.Memory.Cmp(*x.From.Memory) == 0 {
@@ -255,7 +264,8 @@ func cacheFor(x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) in
 	return int64(float64(had) * (float64(want.Memory.Value()) / float64(of)))
 }
 
-// requestFit has an agent reclaim memory for a limit. A nil cache leaves the server's cache alone.
+// requestFit asks the agent to reclaim memory until the instance fits the new limit. cache is the new
+// size of the server's cache, or nil to keep the size.
 func (ac *actuator) requestFit(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources, cache *int64, dryRun bool) (*agentpb.Fitting, error) {
 	reply, err := ac.agents.Apply(ctx, x.Node, 0, &agentpb.ApplyRequest{
 		Uid: string(z.UID), Instance: z.Namespace + "/" + x.Pod + "/" + x.Container, PodUid: x.UID, DryRun: dryRun,
@@ -301,7 +311,8 @@ func (ac *actuator) dryRunFit(ctx context.Context, z *v1alpha1.InstanceResize, x
 // dryRunResult turns a temporary rejection into a note, because the resize can wait for it.
 func dryRunResult(f *agentpb.Fitting, err error) (string, error) {
 	if temporary(err) {
-		// The advice is for users of the node's CLI. Older agents word it differently.
+		// Remove the agent's advice, which applies only to mooringctl on the node. Older agents word it
+		// differently.
 		cause := strings.TrimSuffix(inventory.AgentCause(err), ": retry later, or use --force")
 		cause = strings.TrimSuffix(cause, ": try again then, or use --force")
 		return cause + "; the resize will wait for this to clear", nil
@@ -309,10 +320,12 @@ func dryRunResult(f *agentpb.Fitting, err error) (string, error) {
 	return f.GetStep(), err
 }
 
-// temporary reports whether an agent rejects less memory only during the server's current work, such as a save.
+// temporary reports whether the agent rejected a memory reduction only because the server is busy, for
+// example with a save.
 func temporary(err error) bool { return status.Code(err) == codes.Aborted }
 
-// fit continues to reclaim memory for a limit. final is the reason for a permanent failure.
+// fit asks the agent to adjust a target's memory use to the new limit, and reports the progress. final
+// is the reason for a permanent failure.
 func (ac *actuator) fit(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) (done bool, message, final string) {
 	var cache *int64
 	if x.Cache != nil {

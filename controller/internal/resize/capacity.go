@@ -39,8 +39,9 @@ const (
 	reserveWithin = 3 * time.Second
 )
 
-// capacity checks that a node has room for a size, and has agents in a NodePool reserve it. A reservation covers the
-// original size of a shrunk instance, which a rollback needs, and a size that a kubelet has not applied yet.
+// capacity checks that a node has enough capacity for a new size, and reserves capacity on nodes in a
+// NodePool. For a shrink, it reserves the original size in case of a rollback. For an increase, it
+// reserves the new size, which the kubelet may not have applied yet.
 type capacity struct {
 	agents    Agents
 	inventory *inventory.Inventory
@@ -52,8 +53,8 @@ type capacity struct {
 	reserved map[string]reservation
 }
 
-// check has the agent verify that an increase fits the node, its red thresholds and the instance's NUMA nodes. The
-// kubelet considers only requests.
+// check asks the agent whether a larger size fits the node, the pool's red thresholds and the instance's
+// NUMA nodes. The kubelet does not check this, because it considers only resource requests.
 func (cp *capacity) check(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) *kube.Rejection {
 	more := growth(x.From, want)
 	if more.CPU == nil && more.Memory == nil {
@@ -120,7 +121,8 @@ func redLineRejection(forbidden bool, pod string, err error) *kube.Rejection {
 	return kube.Reject(reasonAboveRed, "pod %q: %s%s", pod, withoutCLIAdvice(inventory.AgentCause(err)), advice)
 }
 
-// capacityReason classifies an agent's rejection, or returns "". Older agents set no status code.
+// capacityReason returns the condition reason for an agent's capacity error, or "" for other errors. It
+// matches the message, because older agents set no status code.
 func capacityReason(err error) string {
 	switch text := fleet.Text(err); {
 	case strings.Contains(text, ", where it is: "): // the agent's check of a pinned instance
@@ -133,7 +135,8 @@ func capacityReason(err error) string {
 	return ""
 }
 
-// alternatives names other nodes of the pool that have capacity for the new size, those with the most first.
+// alternatives names up to three other nodes in the pool that could fit the new size, sorted by free
+// capacity in descending order.
 func (cp *capacity) alternatives(ctx context.Context, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) []string {
 	here, _ := cp.agents.Status(x.Node)
 	size := sizeToPB(want)
@@ -182,7 +185,8 @@ func (cp *capacity) alternatives(ctx context.Context, x *v1alpha1.ResizeTargetSt
 	return names
 }
 
-// reservation records when to renew a reservation. A new session means that the agent may have lost it.
+// reservation records when a capacity reservation must be renewed. It is also renewed when the agent's
+// session changes, because a restarted agent may have lost it.
 type reservation struct {
 	next    time.Time
 	session uint64
@@ -213,7 +217,8 @@ func (cp *capacity) reserve(ctx context.Context, z *v1alpha1.InstanceResize) {
 	})
 }
 
-// reserveGrowth reserves the size that a kubelet is about to apply. If it is taken, the next check explains that.
+// reserveGrowth reserves capacity for a larger size before the kubelet applies it. If the capacity is no
+// longer free, the rejection is transient, and the next call to check reports the details.
 func (cp *capacity) reserveGrowth(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) *kube.Rejection {
 	s, _ := cp.agents.Status(x.Node)
 	if s.Reply.GetPool() == nil || !smaller(want, x.From) {

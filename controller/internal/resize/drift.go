@@ -19,7 +19,8 @@ import (
 const (
 	// reasonTemplateSize means that a pod was recreated with the size in its template.
 	reasonTemplateSize = "TemplateSize"
-	// driftInterval is the requeue interval for such a pod, because a later resize may supersede this one.
+	// driftInterval is the requeue interval while a recreated pod lacks the requested size. Polling
+	// detects when a later resize supersedes this one.
 	driftInterval = time.Minute
 )
 
@@ -94,8 +95,8 @@ func (dd *driftDetector) detect(ctx context.Context, z *v1alpha1.InstanceResize)
 	return again, nil
 }
 
-// compare sets a target's TemplateSize and returns its pod, if that was recreated. known is false while the size of
-// that pod is unknown.
+// compare returns a target's pod if the pod was recreated, and sets x.TemplateSize if the pod has lost
+// the requested size. known is false until the agent reports the new pod's size.
 func (dd *driftDetector) compare(
 	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus,
 ) (recreated *corev1.Pod, known bool, err error) {
@@ -153,7 +154,8 @@ func (dd *driftDetector) notSuperseded(ctx context.Context, z *v1alpha1.Instance
 	return &want, nil
 }
 
-// lostSize returns the requested values of the resources in a target's TemplateSize.
+// lostSize returns the size that z requested, limited to the resources that reverted when the pod was
+// recreated.
 func lostSize(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) *v1alpha1.ResizeResources {
 	asked := z.Spec.Resources
 	if x.TemplateSize.CPU == nil {

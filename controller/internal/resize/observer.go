@@ -31,7 +31,8 @@ type observer struct {
 	agents Agents
 }
 
-// targetPod reads a target's pod from the API server and rejects one that was replaced. The cache has no containers.
+// targetPod reads a target's pod, and returns a rejection if the pod was deleted or recreated. It reads
+// from the API server, because cached pods omit their containers.
 func (ob *observer) targetPod(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) (*corev1.Pod, *kube.Rejection, error) {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
@@ -48,7 +49,8 @@ func (ob *observer) targetPod(ctx context.Context, z *v1alpha1.InstanceResize, x
 	return &pod, nil, nil
 }
 
-// unchangedPod is targetPod that also rejects changes by others and, except in a rollback, a restarted container.
+// unchangedPod reads a target's pod. It returns a rejection if the pod was replaced or its limits were
+// changed outside this resize. Except during a rollback, it also rejects a restarted container.
 func (ob *observer) unchangedPod(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) (*corev1.Pod, *kube.Rejection, error) {
 	pod, no, err := ob.targetPod(ctx, z, x)
 	if no != nil || err != nil {
@@ -70,8 +72,9 @@ func (ob *observer) hasOriginalSize(ctx context.Context, z *v1alpha1.InstanceRes
 	return no == nil && (has == nil || equalSize(has, x.From)), nil
 }
 
-// compare rejects a target that has neither the last requested size nor the next one. If it has the next one, a previous
-// request succeeded without being recorded, and compare records it.
+// compare detects limits that were changed outside this resize. A target must have the last requested
+// size or the size of the next step. The second case means that a request succeeded but was not
+// recorded, so compare updates x.Asked.
 func (ob *observer) compare(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, want *v1alpha1.ResizeResources) *kube.Rejection {
 	has, no := ob.sizeNow(x, pod, want)
 	if no != nil {
@@ -100,7 +103,8 @@ func changed(x *v1alpha1.ResizeTargetStatus, has string) *kube.Rejection {
 	return kube.Reject("Changed", "the limits of pod %q were changed outside this resize: %s was requested, but %s", x.Pod, sizeText(x.Asked), has)
 }
 
-// sizeNow returns a target's size from its pod or, if the agent writes the limits, its cgroup. It is nil if unknown.
+// sizeNow returns a target's current size, or nil if it is unknown. The size comes from the pod's spec,
+// or from the cgroup if the agent writes the limits.
 func (ob *observer) sizeNow(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, want *v1alpha1.ResizeResources) (*v1alpha1.ResizeResources, *kube.Rejection) {
 	has, no := sizeOf(pod, x.Container, want)
 	if no != nil || x.Method != methodAgent {
@@ -123,7 +127,7 @@ func (ob *observer) kernelSize(x *v1alpha1.ResizeTargetStatus) *agentpb.Resource
 	return in.GetResources()
 }
 
-// readBack reports whether a target's cgroup has a size, and describes its limits.
+// readBack reports whether a target's cgroup limits equal want, and describes the current limits.
 func (ob *observer) readBack(x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) (bool, string) {
 	s, err := ob.agents.Status(x.Node)
 	if s.Reply == nil {
@@ -146,7 +150,8 @@ func instanceIn(s *agentpb.StatusReply, x *v1alpha1.ResizeTargetStatus) *agentpb
 	return nil
 }
 
-// actuated reports whether the kubelet has applied a size, or why not. final means that it will not retry.
+// actuated reports whether the kubelet has applied a size. If not, message gives the reason, and final
+// is true if the kubelet will not retry.
 func actuated(pod *corev1.Pod, container string, want *v1alpha1.ResizeResources, since time.Time) (done bool, message string, final bool) {
 	for _, c := range pod.Status.Conditions {
 		if c.Status != corev1.ConditionTrue || c.Type != corev1.PodResizePending && c.Type != corev1.PodResizeInProgress {
@@ -191,7 +196,8 @@ func restarted(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod) string {
 	return fmt.Sprintf("container %q of pod %q restarted during the resize%s", x.Container, x.Pod, why)
 }
 
-// containerReplaced is like restarted, but also believes the agent, which sees a new container before the kubelet.
+// containerReplaced reports whether a target's container has restarted. It also checks the agent's
+// status, which shows a new container earlier than the pod's status does.
 func (ob *observer) containerReplaced(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod) bool {
 	if restarted(x, pod) != "" {
 		return true
@@ -201,7 +207,8 @@ func (ob *observer) containerReplaced(x *v1alpha1.ResizeTargetStatus, pod *corev
 	return found != "" && told != nil && told.ContainerID != "" && !strings.HasSuffix(told.ContainerID, "//"+found)
 }
 
-// killedSince finds a shrunk target that restarted after it was verified, or returns -1. Its new size may be the cause.
+// killedSince returns the index of a shrunk target that restarted after it was verified, or -1. The
+// smaller size may have caused the restart.
 func (ob *observer) killedSince(ctx context.Context, z *v1alpha1.InstanceResize) (int, string, error) {
 	if lifecycle.RollingBack(z) {
 		return -1, "", nil // the rollback will reach such a target anyway
@@ -225,7 +232,8 @@ func (ob *observer) killedSince(ctx context.Context, z *v1alpha1.InstanceResize)
 	return -1, "", nil
 }
 
-// wasDown uses the cache to rule out a restart, which saves a request to the API server for each target.
+// wasDown reports whether a target's pod may have been unready since its resize finished. It reads the
+// cache, which saves a request to the API server for each healthy target.
 func (ob *observer) wasDown(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) bool {
 	var pod corev1.Pod
 	if err := ob.kube.Get(ctx, types.NamespacedName{Namespace: z.Namespace, Name: x.Pod}, &pod); err != nil || !kube.PodReady(&pod) || x.FinishedAt == nil {

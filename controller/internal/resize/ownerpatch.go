@@ -13,8 +13,8 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// ownerPatch returns the command that sets a size in the template of a pod, or "". As in a resize, a request that
-// equals its limit changes with it.
+// ownerPatch returns a command that writes a size to the pod template in the pod's owner, or "" if there
+// is none. A resource request that equals its limit is changed too, as in a resize.
 func ownerPatch(
 	ctx context.Context, live client.Reader, cached *corev1.Pod, container string, size *v1alpha1.ResizeResources,
 ) (string, error) {

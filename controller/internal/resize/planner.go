@@ -37,8 +37,8 @@ type planner struct {
 	now       func() time.Time
 }
 
-// plan selects and checks the targets, and copies the policy's defaults to the status of z. It returns the targets even
-// with a rejection, each with its own result.
+// plan selects and checks the targets, and copies the policy's defaults to the status of z. If some
+// targets are rejected, it still returns all targets, each with its own result.
 func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1alpha1.ResizeTargetStatus, *kube.Rejection, error) {
 	if d, err := z.Spec.Timeout.Parse(); err != nil || d < 0 {
 		return nil, kube.Reject("InvalidTimeout", "the timeout %q must be between 1s and 24h", z.Spec.Timeout), nil
@@ -106,7 +106,8 @@ func strictness(a v1alpha1.ResizeApproval) int {
 	return slices.Index([]v1alpha1.ResizeApproval{v1alpha1.ApprovalNone, v1alpha1.ApprovalPrimary, v1alpha1.ApprovalEach}, a)
 }
 
-// mergeRejections combines the targets' rejections. The result is transient only if all are.
+// mergeRejections combines the targets' rejections into one, which is transient only if all of them are
+// transient.
 func mergeRejections(all []*kube.Rejection) *kube.Rejection {
 	all = slices.DeleteFunc(slices.Clone(all), func(no *kube.Rejection) bool { return no == nil })
 	if len(all) == 0 {
@@ -199,7 +200,8 @@ func (pl *planner) planTarget(ctx context.Context, z *v1alpha1.InstanceResize, p
 	return x, nil
 }
 
-// rejected distinguishes a rejected dry run from one that could not run.
+// rejected converts a dry run's error to a rejection. It distinguishes a denied request from a failure
+// to reach the agent or the API server.
 func rejected(pod string, err error) *kube.Rejection {
 	var unsent *fleet.Error
 	var answer apierrors.APIStatus
@@ -254,7 +256,7 @@ func mayWait(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, want *v1alpha1.Res
 	return "; the pod is Guaranteed, so other pods can use the released resources immediately, and a rollback must wait until the node has capacity"
 }
 
-// soakLimits resolves the guards of one target against its baseline.
+// soakLimits computes a target's guard limits from its measurements before the resize.
 func (pl *planner) soakLimits(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) ([]v1alpha1.GuardStatus, *kube.Rejection) {
 	plan := soakPlan(z, x)
 	if !plan.Monitored() {
@@ -291,12 +293,13 @@ func (pl *planner) soakLimits(ctx context.Context, z *v1alpha1.InstanceResize, x
 	return guards, nil
 }
 
-// ownerObservation is how long an owner gets to react to the first resized pod. Operators that poll commonly do
-// so every 30 seconds.
+// ownerObservation is how long the controller watches for an operator's reaction to the first resized
+// pod. Many operators poll every 30 seconds.
 const ownerObservation = time.Minute
 
-// checkOwner rejects a resize through the kubelet if the pod's operator would delete the pod. Otherwise it returns
-// the kind of an owner whose reaction must be observed, if there is one.
+// checkOwner rejects a resize through the kubelet if the pod's operator would delete the pod. If the
+// operator's reaction is uncertain, it returns the kind of the pod's owner, so that the resize watches
+// for a reaction.
 func checkOwner(pod *corev1.Pod, ignoreOperator bool) (observed string, no *kube.Rejection) {
 	effect, op, owner := operators.OnResize(pod)
 	switch {
@@ -343,8 +346,9 @@ func warnOfOwners(z *v1alpha1.InstanceResize, members []inventory.Member, target
 	setCondition(z, v1alpha1.ResizeOperatorConflict, metav1.ConditionTrue, reason, strings.Join(kube.ClipList(messages, 3), "; "))
 }
 
-// observesOwner reports whether x is the first resized pod of its kind of owner, with other pods still to follow.
-// It depends only on the status, so a new controller continues the observation.
+// observesOwner reports whether the resize must pause after x to see how the pod's owner reacts. This
+// applies to the first resized pod for each kind of owner, if more pods are pending. The result depends
+// only on the status, so a new leader continues the pause.
 func observesOwner(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) bool {
 	pending := func(t v1alpha1.ResizeTargetStatus) bool { return t.State == v1alpha1.TargetPending }
 	observed := func(t v1alpha1.ResizeTargetStatus) bool {

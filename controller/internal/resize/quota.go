@@ -22,9 +22,9 @@ import (
 // agentStatus returns the latest status of a node's agent.
 type agentStatus func(node string) (fleet.Status, error)
 
-// checkQuota enforces ResourceQuotas and LimitRanges for the pending targets that agents will resize, because the
-// API server does not see those limits. The reader must not be a cache. To exclude concurrent resizes, call it
-// while the gate admits z.
+// checkQuota enforces ResourceQuotas and LimitRanges for the pending targets that agents will resize,
+// because the API server does not see those limits. The reader must not be a cache. To prevent a race
+// with other resizes, call it from the callback of Gate.AdmitResize.
 func checkQuota(ctx context.Context, reader client.Reader, agents agentStatus, z *v1alpha1.InstanceResize) *kube.Rejection {
 	var changes []quota.Change
 	grows := false
@@ -57,7 +57,8 @@ func checkQuota(ctx context.Context, reader client.Reader, agents agentStatus, z
 	return nil
 }
 
-// readNamespace reads the rules of the namespace of z and, if there are any, the sizes of its pods.
+// readNamespace reads the LimitRanges and ResourceQuotas in the namespace of z. If there are any, it
+// also reads the sizes of the namespace's pods.
 func readNamespace(
 	ctx context.Context, reader client.Reader, agents agentStatus, z *v1alpha1.InstanceResize, withQuotas bool,
 ) (*quota.Namespace, error) {
@@ -81,7 +82,8 @@ func readNamespace(
 	if len(ns.Quotas) == 0 && len(ns.LimitRanges) == 0 {
 		return ns, nil
 	}
-	// Resizes are read before the agents, so that one that finishes meanwhile is still counted.
+	// Read the resizes before the agents' status, so that a resize that finishes in between is still
+	// counted.
 	for _, list := range []client.ObjectList{&resizes, &policies, &pods} {
 		if err := reader.List(ctx, list, in); err != nil {
 			return nil, fmt.Errorf("read the namespace's usage: %w", err)
@@ -126,8 +128,9 @@ func addCgroupLimits(
 	return measured, nil
 }
 
-// addPromisedLimits adds the limits that a resize may still apply or restore, and those that it applied but no
-// agent has reported yet. A resize that has started reserves quota for all its targets, except against itself.
+// addPromisedLimits adds the limits that a resize may still apply or restore, and applied limits that no
+// agent has reported yet. A running resize reserves quota for all its targets. self is true if z is the
+// resize being checked; its pending targets are then skipped.
 func addPromisedLimits(limits quota.Limits, z *v1alpha1.InstanceResize, self bool, measured map[quota.Container]time.Time) {
 	running := lifecycle.ResizeInProgress(z)
 	for _, x := range z.Status.Targets {

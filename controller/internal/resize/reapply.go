@@ -23,25 +23,27 @@ import (
 
 const resizeKind = "InstanceResize"
 
-// reapplier restores the size of recreated pods, if their policy opts in. For each pod it creates one attempt: an
-// ordinary resize, owned by the resize that gave the pod its size. An attempt is named after the pod's UID, so a
-// size that was rolled back is not tried again on that pod.
+// reapplier restores the size of recreated pods, if their policy opts in. For each pod it creates one
+// child resize, also called an attempt: an ordinary InstanceResize owned by the original resize. The
+// child's name is derived from the pod's UID, so a size that was rolled back is not tried again on that
+// pod.
 type reapplier struct {
 	kube      *kube.Client
 	inventory *inventory.Inventory
 	planner   *planner
 }
 
-// recreation is a pod that has replaced a verified target.
+// recreation is a pod that was recreated after a successful resize.
 type recreation struct {
 	target *v1alpha1.ResizeTargetStatus
 	pod    *corev1.Pod
-	// known is false until its agent reports its size.
+	// known is false until the agent reports the new pod's size.
 	known bool
 	role  v1alpha1.Role
 }
 
-// reapplies reports whether z is an attempt. Attempts neither supersede other resizes nor report lost sizes.
+// reapplies reports whether the controller created z to restore the size of a recreated pod. Such a
+// resize does not override earlier resizes, and is not itself checked for recreated pods.
 func reapplies(z *v1alpha1.InstanceResize) bool {
 	owner := metav1.GetControllerOf(z)
 	return owner != nil && owner.Kind == resizeKind && owner.APIVersion == v1alpha1.GroupVersion().String()
@@ -54,7 +56,8 @@ func ownerUID(pod *corev1.Pod) string {
 	return ""
 }
 
-// reconcile starts the next attempt for z and deletes obsolete ones. It describes what happens to the lost sizes.
+// reconcile creates a child resize for the next recreated pod of z, and deletes obsolete child resizes.
+// It returns a status message that explains whether the size will be restored.
 func (re *reapplier) reconcile(ctx context.Context, z *v1alpha1.InstanceResize, recreated []recreation) (string, error) {
 	var all v1alpha1.InstanceResizeList
 	if err := re.kube.List(ctx, &all, client.InNamespace(z.Namespace)); err != nil {
@@ -73,8 +76,8 @@ func (re *reapplier) reconcile(ctx context.Context, z *v1alpha1.InstanceResize, 
 	return re.start(ctx, z, due[0], all.Items)
 }
 
-// due returns the pods whose size is to be reapplied, replicas first, or else why there are none. It includes pods of
-// unknown size, so that a primary waits for its replicas.
+// due returns the pods whose size must be restored, replicas first. If there are none, why gives the
+// reason. Pods of unknown size are included, so that a primary waits for its replicas.
 func (re *reapplier) due(
 	ctx context.Context, z *v1alpha1.InstanceResize, recreated []recreation, all []v1alpha1.InstanceResize,
 ) (due []recreation, why string, err error) {
@@ -103,7 +106,8 @@ func (re *reapplier) due(
 		switch {
 		case i < 0 || !inventory.InTarget(members[i], t.Cluster, t.Role, t.Pods):
 			obstacle = "it does not match the target of the resize"
-		// An attempt changes the size from which a change of the template is inferred.
+		// Check the template only before a child resize exists, because the child changes the limits
+		// that templateChanged compares.
 		case r.known && attempt == nil && templateChanged(r, all):
 			obstacle = "its owner, template or limits have changed"
 		default:
@@ -119,8 +123,9 @@ func (re *reapplier) due(
 	return due, why, nil
 }
 
-// templateChanged compares a recreated pod with its predecessor, because the controller cannot read
-// owners. Limits that differ from the original ones count as a change, regardless of who set them.
+// templateChanged reports whether a pod's template has changed since the resize. The controller cannot
+// read the pod's owner, so it compares the recreated pod with the previous pod. Any difference from the
+// original limits counts as a change.
 func templateChanged(r recreation, all []v1alpha1.InstanceResize) bool {
 	x := r.target
 	if x.OwnerUID != "" && x.OwnerUID != ownerUID(r.pod) {
@@ -137,7 +142,7 @@ func templateChanged(r recreation, all []v1alpha1.InstanceResize) bool {
 	return false
 }
 
-// originalSize returns a limit of a target's pod before its first resize.
+// originalSize returns the CPU or memory limit that a target's pod had before its first resize.
 func originalSize(
 	x *v1alpha1.ResizeTargetStatus, name corev1.ResourceName, all []v1alpha1.InstanceResize,
 ) (resource.Quantity, bool) {
@@ -154,7 +159,8 @@ func originalSize(
 	return original, ok
 }
 
-// sameLimit compares a cgroup's limit with a pod's, which the kernel or systemd may have rounded.
+// sameLimit reports whether a cgroup limit matches the limit in a pod's spec, allowing for rounding by
+// the kernel or systemd.
 func sameLimit(name corev1.ResourceName, cgroup, spec resource.Quantity) bool {
 	if name == corev1.ResourceCPU {
 		return soak.SameCPU(cgroup.MilliValue(), spec.MilliValue())
@@ -162,7 +168,8 @@ func sameLimit(name corev1.ResourceName, cgroup, spec resource.Quantity) bool {
 	return sameMemory(cgroup.Value(), spec.Value())
 }
 
-// prune deletes the attempts for pods that are gone, and those that are not next and have changed nothing.
+// prune deletes obsolete child resizes of z. A finished child is obsolete when its pod is gone. A child
+// that has not started is obsolete unless its pod is next in line.
 func (re *reapplier) prune(
 	ctx context.Context, z *v1alpha1.InstanceResize, recreated, due []recreation, all []v1alpha1.InstanceResize,
 ) error {
@@ -178,7 +185,7 @@ func (re *reapplier) prune(
 		if slices.ContainsFunc(keep, func(r recreation) bool { return attemptName(z, r.pod) == attempt.Name }) {
 			continue
 		}
-		// The precondition fails if the attempt has started since the cache saw it.
+		// The precondition fails if the cache is stale and the child resize has started.
 		err := re.kube.Delete(ctx, attempt, client.Preconditions{ResourceVersion: &attempt.ResourceVersion})
 		if client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("delete resize %q: %w", attempt.Name, err)
@@ -187,7 +194,8 @@ func (re *reapplier) prune(
 	return nil
 }
 
-// recordsOriginalSize reports whether a user has resized a pod after an attempt, which originalSize then needs.
+// recordsOriginalSize reports whether a finished child resize must be kept because a user has resized
+// the same pod again. originalSize then reads the pod's initial limits from the child.
 func recordsOriginalSize(attempt *v1alpha1.InstanceResize, all []v1alpha1.InstanceResize) bool {
 	targets := attempt.Status.Targets
 	if attempt.Status.Phase != v1alpha1.ResizeDone || len(targets) == 0 {
@@ -199,7 +207,7 @@ func recordsOriginalSize(attempt *v1alpha1.InstanceResize, all []v1alpha1.Instan
 	})
 }
 
-// start creates the attempt for a pod as soon as it passes a dry run, and describes its state.
+// start creates the child resize for a recreated pod once a dry run passes. It returns a status message.
 func (re *reapplier) start(
 	ctx context.Context, z *v1alpha1.InstanceResize, r recreation, all []v1alpha1.InstanceResize,
 ) (string, error) {
@@ -237,8 +245,9 @@ func (re *reapplier) start(
 	return started, nil
 }
 
-// checkSuperseded rejects an attempt if a user has resized its pod while it waited. It reads from the API server,
-// because the cache may not have seen that resize finish.
+// checkSuperseded rejects a resize that restores a recreated pod's size if a user has resized that pod
+// in the meantime. It reads from the API server, because the cache may not show the user's resize as
+// finished yet.
 func (re *reapplier) checkSuperseded(
 	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus,
 ) (*kube.Rejection, error) {
@@ -260,7 +269,8 @@ func (re *reapplier) checkSuperseded(
 	return nil, nil
 }
 
-// newAttempt keeps the guards and approval mode of z. Approvals and aboveRed were granted for z alone.
+// newAttempt builds the child resize that restores a recreated pod's size. It inherits the guards and
+// approval mode of z. It does not inherit approvals or aboveRed, which were granted only for z.
 func newAttempt(z *v1alpha1.InstanceResize, r recreation) *v1alpha1.InstanceResize {
 	attempt := &v1alpha1.InstanceResize{
 		ObjectMeta: metav1.ObjectMeta{

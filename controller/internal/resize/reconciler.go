@@ -30,15 +30,16 @@ const (
 	reasonRunning  = "Running"
 	reasonWaits    = "Waiting"
 	reasonApproval = "WaitsForApproval"
-	// rollbackSuffix ends the message of Complete during a rollback.
+	// rollbackSuffix ends the message of the Complete condition during a rollback.
 	rollbackSuffix = "; rolling back"
 	// legacyRollbackSuffix is the same suffix as older controllers wrote it. A rollback can span an upgrade.
 	legacyRollbackSuffix = "; what was done is being taken back"
 )
 
 const (
-	// stepInterval, soakInterval, waitInterval and heldInterval are the requeue intervals of a resize that is changing
-	// a target, monitoring one, waiting for other work, and suspended or waiting for approval.
+	// These are the requeue intervals: stepInterval while a target is being changed, soakInterval while
+	// it is monitored, waitInterval while other work blocks the resize, and heldInterval while the
+	// resize is suspended or needs approval.
 	stepInterval = time.Second
 	soakInterval = 5 * time.Second
 	waitInterval = 2 * time.Second
@@ -107,7 +108,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	case z.DeletionTimestamp != nil:
 		return 0, nil
 	case lifecycle.ResizeFinished(z.Status.Phase) && reapplies(&z):
-		return 0, nil // its owner watches the pod
+		return 0, nil // the parent resize watches the pod
 	case lifecycle.ResizeFinished(z.Status.Phase):
 		return r.drift.detect(ctx, &z)
 	case z.Status.Phase == v1alpha1.ResizeRunning, z.Spec.Abort:
@@ -294,7 +295,8 @@ func lastVerified(targets []v1alpha1.ResizeTargetStatus) int {
 	return last
 }
 
-// checkHeld explains why a suspension or a missing approval holds the next target. The reason is "" if none does.
+// checkHeld returns a reason and a message if the next target must wait because the resize is suspended
+// or needs approval. Otherwise both are "".
 func (r *Reconciler) checkHeld(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) (reason, message string) {
 	// The gate repeats this check against the API server. Checking the cache first saves requests to the
 	// API server and the agents during a suspension.
@@ -342,12 +344,14 @@ func (r *Reconciler) prepareTarget(ctx context.Context, z *v1alpha1.InstanceResi
 	return nil
 }
 
-// admit writes after, which starts the i-th target, if the gate admits it. Otherwise it records what the resize waits
-// for. It returns a rejection if the remaining targets no longer fit the namespace's quota.
+// admit requests admission for the i-th target. If the target may start, admit saves the updated status
+// in after. Otherwise it records what the resize is waiting for. It returns a rejection if the remaining
+// targets no longer fit the namespace's quota.
 func (r *Reconciler) admit(ctx context.Context, z, after *v1alpha1.InstanceResize, i int) (admitted bool, no *kube.Rejection, err error) {
 	err = r.gate.AdmitResize(ctx, z, i, func(ctx context.Context, blocker string) error {
 		if blocker == "" && !lifecycle.RollingBack(z) {
-			// Another resize may have changed the pod and finished since it was read. The next step reads it again.
+			// Another resize may have changed the pod after this reconciliation read it. In that case,
+			// retry in the next reconciliation.
 			if same, err := r.observer.hasOriginalSize(ctx, z, &after.Status.Targets[i]); !same {
 				return err
 			}
@@ -374,7 +378,8 @@ func waits(z *v1alpha1.InstanceResize) bool {
 	return c != nil && c.Reason == reasonWaits && !lifecycle.ResizeInProgress(z)
 }
 
-// awaitAdmission waits until a resize may start and then plans it again, because the other work may have changed pods.
+// awaitAdmission waits until no other work blocks a resize. It then plans the resize again, because that
+// work may have changed the pods.
 func (r *Reconciler) awaitAdmission(ctx context.Context, z *v1alpha1.InstanceResize) (time.Duration, error) {
 	after := z.DeepCopy()
 	next, _ := r.nextTarget(ctx, after)
@@ -431,7 +436,8 @@ func (r *Reconciler) recordApprovals(ctx context.Context, z *v1alpha1.InstanceRe
 	return r.status.update(ctx, z, after)
 }
 
-// recordAbort records an abort and starts the rollback of the current target. The earlier targets follow.
+// recordAbort records an abort and starts the rollback of the current target. Completed targets are
+// rolled back afterward.
 func (r *Reconciler) recordAbort(ctx context.Context, z *v1alpha1.InstanceResize) error {
 	if c := meta.FindStatusCondition(z.Status.Conditions, v1alpha1.ResizeComplete); !z.Spec.Abort || lifecycle.ResizeAbandoned(z) || c != nil && c.Reason == lifecycle.ReasonAborted {
 		return nil
@@ -469,8 +475,9 @@ func validateRecord(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) 
 	return kube.Reject(lifecycle.ReasonForged, "the recorded original size of pod %q was not written by a Mooring controller", x.Pod)
 }
 
-// fail stops a resize where it is. An aborted resize continues with its other targets. A shrunk target that restarted is
-// rolled back, because its new size may be the cause.
+// fail marks the i-th target as failed and stops the resize without a rollback. There are two
+// exceptions. An aborted resize continues to roll back its other targets. A shrunk target that restarted
+// is rolled back, because the smaller size may have caused the restart.
 func (r *Reconciler) fail(ctx context.Context, z *v1alpha1.InstanceResize, i int, why *kube.Rejection) (time.Duration, error) {
 	after := z.DeepCopy()
 	x := &after.Status.Targets[i]

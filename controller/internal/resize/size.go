@@ -101,7 +101,8 @@ func growth(from, want *v1alpha1.ResizeResources) *v1alpha1.ResizeResources {
 	return &more
 }
 
-// largest returns the larger of each resource. to may be nil.
+// largest returns the larger CPU value and the larger memory value of two sizes. The second size may be
+// nil.
 func largest(from, to *v1alpha1.ResizeResources) *agentpb.Size {
 	if to == nil {
 		return sizeToPB(from)
@@ -135,7 +136,8 @@ func stepsTo(from, want *v1alpha1.ResizeResources) []*v1alpha1.ResizeResources {
 	return all
 }
 
-// due returns the size that is being applied to a target, or else its next step.
+// due returns the size that is being applied to a target. If no change is in progress, it returns the
+// size of the next step.
 func due(x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) *v1alpha1.ResizeResources {
 	switch {
 	case x.State == v1alpha1.TargetRollingBack:
@@ -146,8 +148,9 @@ func due(x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) *v1alph
 	return nextSize(x.Asked, want)
 }
 
-// effectiveSize returns spec with the cgroup's values. If a value differs only by rounding from one in
-// spec or in the argument some, it returns the last such match instead.
+// effectiveSize returns the cgroup's limits for the resources that spec sets. The kernel rounds limits,
+// so a limit that matches spec or one of the additional sizes after rounding is replaced by that exact
+// value. The last match wins.
 func effectiveSize(kernel *agentpb.Resources, spec *v1alpha1.ResizeResources, some ...*v1alpha1.ResizeResources) *v1alpha1.ResizeResources {
 	has := *spec
 	if cpu := kernel.GetCpuMillicores(); has.CPU != nil && cpu > 0 {
@@ -211,8 +214,8 @@ func statusOf(pod *corev1.Pod, name string) *corev1.ContainerStatus {
 	return &pod.Status.ContainerStatuses[i]
 }
 
-// sizeOf returns the limits that want would change. Each must be set: a rollback could not remove a new
-// limit, and the pod's QoS class would change.
+// sizeOf returns a container's current limits for the resources in want. It rejects a missing limit,
+// because adding one could not be rolled back and would change the pod's QoS class.
 func sizeOf(pod *corev1.Pod, container string, want *v1alpha1.ResizeResources) (*v1alpha1.ResizeResources, *kube.Rejection) {
 	c := containerOf(pod, container)
 	if c == nil {
@@ -239,7 +242,7 @@ func hasLimits(pod *corev1.Pod, container string, want *v1alpha1.ResizeResources
 	return c != nil && sameSize(c.Resources.Limits, want)
 }
 
-// reported is sameSize for the rounded limits that a kubelet reports.
+// reported reports whether the limits in a container's status match want, allowing for rounding.
 func reported(have corev1.ResourceList, want *v1alpha1.ResizeResources) bool {
 	return (want.CPU == nil || soak.SameCPU(have.Cpu().MilliValue(), want.CPU.MilliValue())) &&
 		(want.Memory == nil || sameMemory(have.Memory().Value(), want.Memory.Value()))

@@ -83,7 +83,8 @@ func progress(targets []v1alpha1.ResizeTargetStatus) string {
 	return fmt.Sprintf("%d/%d", done, len(targets))
 }
 
-// measure refreshes the percentages and the current target's measurements, with every write and every few seconds.
+// measure refreshes the progress percentages and the current target's measurements. It does nothing
+// unless the status has changed or metricsInterval has passed.
 func (sw *statusWriter) measure(before, after *v1alpha1.InstanceResize) {
 	now, st := sw.now(), &after.Status
 	due := !equality.Semantic.DeepEqual(before.Status, *st)

@@ -78,7 +78,8 @@ func (r *Reconciler) resizeTarget(ctx context.Context, z *v1alpha1.InstanceResiz
 	return r.advance(ctx, z, after)
 }
 
-// soakTarget monitors a target at its current size, and then verifies it, takes the next step or rolls it back.
+// soakTarget monitors a target at its current size. Depending on the result, it marks the target as
+// verified, applies the next size step, or starts a rollback.
 func (r *Reconciler) soakTarget(ctx context.Context, z *v1alpha1.InstanceResize, i int) (time.Duration, error) {
 	after := z.DeepCopy()
 	x := &after.Status.Targets[i]
@@ -153,7 +154,8 @@ func (r *Reconciler) stepDown(ctx context.Context, z, after *v1alpha1.InstanceRe
 	return r.stepStarted(ctx, z, after, i, detail)
 }
 
-// promoted explains why a target in progress must not be changed any further, or returns "".
+// promoted returns a message if the resize targets only replicas and x has become the primary. Otherwise
+// it returns "".
 func (r *Reconciler) promoted(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) (string, error) {
 	if z.Spec.Target.Role != v1alpha1.Replica {
 		return "", nil
@@ -175,7 +177,7 @@ func (r *Reconciler) stepStarted(ctx context.Context, z, after *v1alpha1.Instanc
 	return stepInterval, r.status.update(ctx, z, after)
 }
 
-// startRollback starts to roll back a target, and thereby the targets before it.
+// startRollback starts the rollback of the i-th target. Completed targets are rolled back afterward.
 func (r *Reconciler) startRollback(ctx context.Context, z, after *v1alpha1.InstanceResize, i int, reason, message string) (time.Duration, error) {
 	x := &after.Status.Targets[i]
 	x.State, x.StartedAt, x.FinishedAt, x.Message = v1alpha1.TargetRollingBack, kube.MicroTime(r.now()), nil, kube.Clip(message)
@@ -213,8 +215,9 @@ func (r *Reconciler) rollBackTarget(ctx context.Context, z *v1alpha1.InstanceRes
 		x.Message = kube.Clip("not rolled back yet: " + err.Error())
 		return 0, errors.Join(err, r.status.update(ctx, z, after))
 	}
-	// The failure may be temporary. The kubelet's condition may be the one that caused this rollback,
-	// and an agent rejects requests until it has found a restarted container.
+	// Treat the failure as temporary in two cases. Without an observed generation, the kubelet's
+	// condition may be left over from the failed resize. After a container restart, the agent rejects
+	// requests until it has found the new container.
 	if lacksObservedGeneration(pod) || r.observer.containerReplaced(x, pod) {
 		final = ""
 	}
@@ -241,7 +244,8 @@ func inProgress(s v1alpha1.ResizeState) bool {
 	return s == v1alpha1.TargetResizing || s == v1alpha1.TargetSoaking || s == v1alpha1.TargetRollingBack
 }
 
-// soakPlan describes how a target is monitored. A resize that an older release started has no soak in its status.
+// soakPlan describes how a target is monitored. It falls back to spec.soak, because older controllers
+// did not write status.soak.
 func soakPlan(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) soak.Plan {
 	want := &z.Spec.Resources
 	return soak.Plan{Soak: cmp.Or(z.Status.Soak, z.Spec.Soak), LowersCPU: lessCPU(x.From, want), LowersMemory: shrinks(x.From, want)}

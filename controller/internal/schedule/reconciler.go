@@ -48,7 +48,7 @@ type Workflows interface {
 	) (*v1alpha1.ChaosExperiment, *kube.Rejection, error)
 }
 
-// Reporter knows whether a run still gets a report; see reporting.Reporter.
+// Reporter reports whether a run's report is still pending; see reporting.Reporter.
 type Reporter interface {
 	Pending(run client.Object) bool
 }
@@ -172,7 +172,8 @@ func (r *Reconciler) startDue(ctx context.Context, s *v1alpha1.ChaosSchedule, ow
 	return after, waits
 }
 
-// prune deletes the oldest finished runs beyond the history, except those whose report is pending.
+// prune deletes the oldest finished runs that exceed spec.history. It keeps runs whose report is
+// pending.
 func (r *Reconciler) prune(ctx context.Context, s *v1alpha1.ChaosSchedule, own []scheduled) error {
 	keep := defaultHistory
 	if s.Spec.History != nil {
@@ -226,7 +227,8 @@ func (x scheduled) over() bool {
 	return lifecycle.Finished(x.experiment.Status.Phase)
 }
 
-// measuring reports whether the canary of a finished run still waits for recovery. The next fault would distort that.
+// measuring reports whether the canary is still measuring the recovery from a finished run. A new fault
+// would distort the result.
 func (r *Reconciler) measuring(x scheduled) bool {
 	e := x.experiment
 	return e != nil && lifecycle.CanaryMeasuring(e) && e.Status.Verdict == nil && r.reporter.Pending(e)
@@ -274,7 +276,8 @@ func (r *Reconciler) abortRun(ctx context.Context, x scheduled) string {
 	return fmt.Sprintf("workflow %s/%s", x.workflow.Namespace, x.workflow.Name)
 }
 
-// lengthOf returns how long a run may take, for windows and blackouts.
+// lengthOf returns the maximum duration of a run, which is checked against the schedule's windows and
+// blackouts.
 func (r *Reconciler) lengthOf(ctx context.Context, s *v1alpha1.ChaosSchedule) (sum time.Duration, err error) {
 	if e := s.Spec.Experiment; e != nil {
 		if e.Canary != nil {

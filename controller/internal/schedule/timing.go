@@ -15,7 +15,8 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// dueTime returns the last due time without a run, which may be zero, and the next due time.
+// dueTime returns the most recent scheduled time that has no run yet, or zero if there is none. It also
+// returns the next scheduled time.
 func dueTime(s *v1alpha1.ChaosSchedule, now time.Time) (due, next time.Time, err error) {
 	zone, err := time.LoadLocation(s.Spec.TimeZone)
 	if err != nil {
@@ -51,8 +52,9 @@ func dueTime(s *v1alpha1.ChaosSchedule, now time.Time) (due, next time.Time, err
 	return due, next, nil
 }
 
-// windowFor returns the latest start that fits the open window, and when the next sufficient window opens. Either is zero
-// if there is none.
+// windowFor fits a run of the given length into the time windows. latest is the last possible start in a
+// window that is open now. next is when the next window that is long enough opens. Each is zero if there
+// is no such window.
 func windowFor(all []v1alpha1.Window, now time.Time, length time.Duration) (latest, next time.Time, err error) {
 	for i := range all {
 		// Yesterday's window can extend into today. The next window is at most one week away.
@@ -76,8 +78,8 @@ func windowFor(all []v1alpha1.Window, now time.Time, length time.Duration) (late
 	return latest, next, nil
 }
 
-// latestStart returns the latest start that windows and blackouts allow, or zero for any. If a run cannot start now, it
-// returns a rejection and when to check again.
+// latestStart returns the latest start time that the windows and blackouts allow, or zero if there is no
+// limit. If a run cannot start now, it returns a rejection and the time to check again.
 func latestStart(s *v1alpha1.ChaosSchedule, now time.Time, length time.Duration) (until, again time.Time, no *kube.Rejection) {
 	for _, b := range s.Spec.Blackouts {
 		from := b.From.Time
@@ -114,7 +116,8 @@ func latestStart(s *v1alpha1.ChaosSchedule, now time.Time, length time.Duration)
 	return until, again, nil
 }
 
-// limitStartingDeadline keeps an experiment from waiting beyond its latest start.
+// limitStartingDeadline shortens an experiment's startingDeadline, so that it expires no later than
+// until.
 func limitStartingDeadline(e *v1alpha1.ChaosExperimentSpec, now, until time.Time) {
 	if e.StartingDeadline == nil || until.IsZero() {
 		return

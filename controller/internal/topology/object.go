@@ -66,9 +66,10 @@ type topologyResource struct {
 	Available   resource.Quantity `json:"available"`
 }
 
-// fromStatus converts an agent's status, or returns nil if it has no zones. An instance counts with its limits, or its
-// memory usage if it has none, divided equally among its NUMA nodes. Other pods count with their memory usage. CPUs that
-// the kubelet reserves are not available.
+// fromStatus builds a node's topology from its agent's status, or returns nil if the status has no NUMA
+// nodes. Each instance's limits are divided equally among its NUMA nodes and subtracted from the
+// available resources. For other pods and for instances without a memory limit, the memory usage is
+// subtracted. CPUs that the kubelet reserves are also subtracted.
 func fromStatus(s *agentpb.StatusReply) *nodeTopology {
 	nodes := s.GetNodes()
 	if len(nodes) == 0 {
@@ -115,7 +116,8 @@ func fromStatus(s *agentpb.StatusReply) *nodeTopology {
 	return t
 }
 
-// roundMemory rounds memory up to 1/128 of its zone, which is below the tolerance, so that noise causes no writes.
+// roundMemory rounds used memory up to a multiple of 1/128 of the zone's capacity. One such step is
+// smaller than tolerance, so small fluctuations cause no writes.
 func roundMemory(taken, all int64) int64 {
 	part := max(1, all/128)
 	return (taken + part - 1) / part * part
@@ -154,7 +156,8 @@ func committed(s *agentpb.StatusReply) (cpu, memory []int64) {
 	return cpu, memory
 }
 
-// alike compares two topologies, tolerating differences in availability of up to a share of the capacity.
+// alike reports whether two topologies are nearly equal. The available amount of a resource may differ
+// by the given fraction of its capacity.
 func (t *nodeTopology) alike(o *nodeTopology, share float64) bool {
 	sameResource := func(a, b topologyResource) bool {
 		moved := math.Abs(a.Available.AsApproximateFloat64() - b.Available.AsApproximateFloat64())
@@ -181,8 +184,9 @@ func (t *nodeTopology) object(node string) (*unstructured.Unstructured, error) {
 	return o, nil
 }
 
-// isOurs reports whether an object has the controller's label, no owner and no other writer of its zones. Node Feature
-// Discovery makes its pod the owner of its objects.
+// isOurs reports whether this controller manages an object. The object must have the controller's label,
+// and no other field manager for its zones. It must also have no owner, which excludes the objects of
+// Node Feature Discovery.
 func isOurs(o *unstructured.Unstructured) bool {
 	if o.GetLabels()[partOf] != mooring || len(o.GetOwnerReferences()) > 0 {
 		return false

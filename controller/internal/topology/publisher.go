@@ -29,7 +29,8 @@ const (
 	// syncInterval and maxWrites limit the writes to five per second in the whole cluster.
 	syncInterval = 5 * time.Second
 	maxWrites    = 25
-	// tolerance is the share of a zone's capacity by which an object may be outdated, for at most maxAge.
+	// tolerance is the fraction of a zone's capacity that must change to trigger a write. Smaller
+	// changes are written after maxAge.
 	tolerance = 0.01
 	maxAge    = 10 * time.Minute
 	// maxSilence is how long a node may go unreported before its object is deleted.
@@ -96,7 +97,7 @@ type knownTopology struct {
 	written, heard time.Time
 }
 
-// topologyWrite is one object to create, update or, without content, delete.
+// topologyWrite is a pending change to one node's object. A nil content deletes the object.
 type topologyWrite struct {
 	node    string
 	content *nodeTopology
@@ -199,7 +200,7 @@ func (pub *Publisher) dueTopologies(nodes []string) []topologyWrite {
 	now := pub.now()
 	var due []topologyWrite
 	for _, node := range nodes {
-		// An unready agent still has a status.
+		// Ignore the error, because an unready agent still has a status.
 		s, _ := pub.agents.Status(node)
 		is, old := fromStatus(s.Reply), pub.known[node]
 		if is == nil || old != nil && !old.ours {
@@ -223,12 +224,13 @@ func (pub *Publisher) dueTopologies(nodes []string) []topologyWrite {
 	return due
 }
 
-// hasFault reports whether a fault is active on a node. Its limits would misstate what is free.
+// hasFault reports whether a fault is active on a node. A fault can change limits temporarily, which
+// would distort the published free capacity.
 func hasFault(s *agentpb.StatusReply) bool {
 	return slices.ContainsFunc(s.GetFaults(), func(f *agentpb.Fault) bool { return f.GetPhase() != "ended" })
 }
 
-// stale reports whether an object must be written. A nil k does not exist yet.
+// stale reports whether an object must be written. k is nil if the object does not exist yet.
 func (k *knownTopology) stale(is *nodeTopology, now time.Time) bool {
 	return k == nil || !is.alike(k.content, tolerance) || now.Sub(k.written) >= maxAge && !is.alike(k.content, 0)
 }
@@ -271,7 +273,8 @@ func (pub *Publisher) writeTopology(ctx context.Context, w topologyWrite) error 
 	return nil
 }
 
-// patch replaces an object's content unless it has changed.
+// patch returns a merge patch that replaces an object's content. The patch fails if the resource version
+// has changed.
 func (w *topologyWrite) patch() ([]byte, error) {
 	type metadata struct {
 		ResourceVersion string `json:"resourceVersion"`

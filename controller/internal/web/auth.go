@@ -211,7 +211,7 @@ func (d *authenticator) byToken(ctx context.Context, token string) (*viewer, err
 	return v, nil
 }
 
-// maySee reports whether a user may see a namespace, or with "" all namespaces.
+// maySee reports whether a user may see a namespace. An empty namespace means all namespaces.
 func (d *authenticator) maySee(ctx context.Context, v *viewer, namespace string) (bool, error) {
 	v.rights.mu.Lock()
 	defer v.rights.mu.Unlock()

@@ -35,7 +35,8 @@ const (
 	historyPeriod = 30 * time.Minute
 )
 
-// visiblePolicies lists the policies that a user may see in a namespace, or with "" in all, by namespace.
+// visiblePolicies returns the policies that a user may see, grouped by namespace. An empty namespace
+// means all namespaces.
 func (w *Server) visiblePolicies(ctx context.Context, v *viewer, namespace string) (map[string][]v1alpha1.DatabasePolicy, error) {
 	var list v1alpha1.DatabasePolicyList
 	if err := w.kube.List(ctx, &list, client.InNamespace(namespace)); err != nil {
@@ -55,7 +56,8 @@ func (w *Server) visiblePolicies(ctx context.Context, v *viewer, namespace strin
 	return out, nil
 }
 
-// visibleInstances lists the instances of policies, those with problems first.
+// visibleInstances lists the database instances that the given policies match. Instances that have a
+// problem are sorted first.
 func (w *Server) visibleInstances(ctx context.Context, policies map[string][]v1alpha1.DatabasePolicy) ([]page.Instance, error) {
 	lost, err := resize.LostSizes(ctx, w.kube)
 	if err != nil {
@@ -136,7 +138,8 @@ func addMeasurements(f report.Figures, in *agentpb.Instance) {
 	l := in.GetLoad()
 	if l != nil && l.StatementsPerSecond != nil {
 		figure := report.Errors
-		// An older agent counts unread requests as successes.
+		// An older agent counts requests that it could not parse as successes, so its error rate is
+		// unreliable.
 		if t := in.GetTraffic(); l.ErrorsPerSecond == nil || t != nil && t.Unread == nil {
 			figure = report.ErrorsSeen // shown as unknown
 		}
@@ -156,7 +159,8 @@ func addMeasurements(f report.Figures, in *agentpb.Instance) {
 	}
 }
 
-// isGateway reports whether a server stores no data itself, by its engine or its component label.
+// isGateway reports whether a server is a proxy or router that stores no data. It checks the engine and
+// the pod's component label.
 func isGateway(p *v1alpha1.DatabasePolicy, pod *corev1.Pod) bool {
 	return state.Engine(p.Spec.Engine).Traits().Stateless ||
 		slices.Contains([]string{"gateway", "proxy", "router", "coordinator"}, pod.Labels["app.kubernetes.io/component"])
@@ -207,7 +211,8 @@ func (w *Server) fleetPage(ctx context.Context, v *viewer, by page.By, namespace
 	return f.Main(), err
 }
 
-// machines returns the problems and thresholds of one node, or with "" of all nodes with an agent.
+// machines returns the problems and pool thresholds of the named node. An empty name means all nodes
+// that have an agent.
 func (w *Server) machines(ctx context.Context, only string) ([]page.Node, error) {
 	names, err := w.inventory.AgentNodes(ctx, onNode(only))
 	var all []page.Node
@@ -223,7 +228,7 @@ func (w *Server) machines(ctx context.Context, only string) ([]page.Node, error)
 	return all, err
 }
 
-// onNode accepts the pods on a node, or all pods if the name is empty.
+// onNode returns a filter that matches the pods on a node, or all pods if the name is empty.
 func onNode(name string) func(*corev1.Pod) bool {
 	return func(pod *corev1.Pod) bool { return name == "" || pod.Spec.NodeName == name }
 }
@@ -280,7 +285,7 @@ func machine(name string, s *agentpb.StatusReply) page.Node {
 	return n
 }
 
-// thresholdsAt returns the thresholds of a NUMA node, or with nil those of the machine.
+// thresholdsAt returns the pool thresholds of one NUMA node, or of the whole machine if zone is nil.
 func thresholdsAt(s *agentpb.StatusReply, zone *int32) []page.Line {
 	var all []page.Line
 	for _, p := range s.GetPool().GetPlaces() {
@@ -362,7 +367,8 @@ func shownExperiment(e *v1alpha1.ChaosExperiment) page.Experiment {
 	}
 }
 
-// shownPhase qualifies the phase of an experiment that only looks successful.
+// shownPhase returns an experiment's phase for display. It adds a warning to Recovered if, for example,
+// the databases did not recover or the fault had no effect.
 func shownPhase(e *v1alpha1.ChaosExperiment) string {
 	phase := string(cmp.Or(e.Status.Phase, v1alpha1.ExperimentPending))
 	if v := e.Status.Verdict; e.Status.Phase == v1alpha1.ExperimentRecovered && v != nil && v.Outcome == v1alpha1.OutcomeNotRecovered {

@@ -25,7 +25,8 @@ type noReport string
 
 func (e noReport) Error() string { return string(e) }
 
-// visibleReports lists the experiments with reports that a user may see in a namespace, or with "" in all, newest first.
+// visibleReports lists the experiments that have a report and that the user may see, newest first. An
+// empty namespace means all namespaces.
 func (w *Server) visibleReports(ctx context.Context, v *viewer, namespace string) ([]page.Experiment, error) {
 	var list v1alpha1.ChaosExperimentList
 	if err := w.kube.List(ctx, &list, client.InNamespace(namespace)); err != nil {

@@ -23,8 +23,9 @@ import (
 )
 
 const (
-	// liveEvery is the interval of live updates, and liveEveryStep that of an instance's page. An expensive page waits
-	// liveIdleFactor times its rendering time, at most maxLiveInterval, so that it does not delay lease renewals.
+	// liveEvery is the interval between live updates. Instance pages use liveEveryStep instead. For a
+	// slow page, the interval grows to liveIdleFactor times the rendering time, up to maxLiveInterval,
+	// so that rendering does not delay fault lease renewals.
 	liveEvery, liveEveryStep, maxLiveInterval, liveIdleFactor = 2 * time.Second, 10 * time.Second, 15 * time.Second, 20
 	// liveFor is how long one stream lasts. Browsers reconnect automatically.
 	liveFor = 10 * time.Minute
@@ -60,10 +61,12 @@ type Server struct {
 	namespace string
 	log       *slog.Logger
 	now       func() time.Time
-	// streams limits the number of pages with live updates, and every is their interval.
+	// streams limits the number of pages that receive live updates. The field every is the update
+	// interval.
 	streams chan struct{}
 	every   time.Duration
-	// reading allows one report at a time to be decoded. A report that a user wrote may be large.
+	// reading ensures that only one report is decoded at a time. Users can write report ConfigMaps, so a
+	// report may be very large.
 	reading sync.Mutex
 }
 
@@ -140,7 +143,8 @@ func (w *Server) write(out http.ResponseWriter, in *http.Request, v *viewer, m p
 	_ = page.Frame{User: v.name, Now: w.now(), Nodes: nodes}.Write(out, m) // writes fail only if the client has disconnected
 }
 
-// enter returns the user of a request. If no page can be shown, it writes the reason and returns nil.
+// enter authenticates a request and returns the user. If authentication fails or this controller is not
+// the leader, it writes an error page and returns nil.
 func (w *Server) enter(out http.ResponseWriter, in *http.Request) *viewer {
 	if name, leads := w.leader(); !leads {
 		message := "No controller is the leader yet. Try again in a moment."

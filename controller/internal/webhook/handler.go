@@ -61,15 +61,15 @@ type Validators struct {
 
 // Handler answers AdmissionReviews.
 type Handler struct {
-	// Valid, if set, reports whether an object follows its CRD's rules. It is needed where the API server does not check
-	// them first, because an invalid object is not safe to decode.
+	// Valid, if set, reports whether an object follows its CRD's validation rules. Set it if the API
+	// server does not enforce these rules, because an invalid object is not safe to decode.
 	Valid func(object []byte) bool
 
 	kube       *kube.Client
 	inventory  *inventory.Inventory
 	requesters *requester.Registry
 	validators Validators
-	// namespace is that of the controller's service account.
+	// namespace is the namespace of the controller's service account.
 	namespace string
 	busy      chan struct{}
 	reviews   *prometheus.CounterVec
@@ -120,7 +120,8 @@ func (decide Reviewer) ServeHTTP(out http.ResponseWriter, in *http.Request) {
 	_ = json.NewEncoder(out).Encode(&review) // if the API server has stopped waiting, it accepts the object
 }
 
-// Review denies a request that is certain to be rejected, and allows any other, with a warning if it is in doubt.
+// Review denies a request that the reconciler would certainly reject. It allows all other requests, and
+// adds a warning if a check could not run or found a temporary problem.
 func (h *Handler) Review(ctx context.Context, q *admissionv1.AdmissionRequest) *admissionv1.AdmissionResponse {
 	judge := h.reviewers()[q.Kind.Kind]
 	yes := &admissionv1.AdmissionResponse{Allowed: true}
@@ -169,7 +170,8 @@ func decoded[T any](by func(context.Context, *admissionv1.AdmissionRequest, *T) 
 	}
 }
 
-// unchanged reports whether an update keeps the spec or concerns a deleted object. Metadata can always be changed.
+// unchanged reports whether an update needs no review, because the spec is the same or the object is
+// being deleted.
 func unchanged(q *admissionv1.AdmissionRequest) bool {
 	type object struct {
 		Metadata struct {
@@ -184,7 +186,8 @@ func unchanged(q *admissionv1.AdmissionRequest) bool {
 	return is.Metadata.DeletionTimestamp != nil || reflect.DeepEqual(is.Spec, was.Spec)
 }
 
-// fromController reports whether a controller makes the request. Its rejections belong in the object's status.
+// fromController reports whether the Mooring controller sent the request. The webhook allows such
+// requests, so that any rejection appears in the object's status.
 func (h *Handler) fromController(q *admissionv1.AdmissionRequest) bool {
 	return q.UserInfo.Username == "system:serviceaccount:"+h.namespace+":mooring-controller"
 }
@@ -216,7 +219,7 @@ func (h *Handler) experiment(ctx context.Context, q *admissionv1.AdmissionReques
 
 func (h *Handler) schedule(ctx context.Context, q *admissionv1.AdmissionRequest, s *v1alpha1.ChaosSchedule) (*kube.Rejection, error) {
 	if h.fromController(q) {
-		return nil, nil // it only reverts changes; see package admission
+		return nil, nil // the controller only reverts unreviewed changes; see package admission
 	}
 	no, err := h.validateSchedule(ctx, q, s)
 	if no == nil || no.Transient {
@@ -275,7 +278,8 @@ func (h *Handler) workflow(ctx context.Context, q *admissionv1.AdmissionRequest,
 	return h.validateWorkflow(ctx, q, w)
 }
 
-// validateWorkflow checks permissions first, because any other problem may be only a warning.
+// validateWorkflow checks the user's permissions and then the workflow. Permissions come first, so that
+// a problem that is only a warning cannot hide a missing permission.
 func (h *Handler) validateWorkflow(ctx context.Context, q *admissionv1.AdmissionRequest, w *v1alpha1.ChaosWorkflow) (*kube.Rejection, error) {
 	for i := range w.Spec.Experiments {
 		e, _, err := h.validators.Workflows.Experiment(ctx, w, &w.Spec.Experiments[i], "check")
@@ -323,7 +327,8 @@ func (h *Handler) resize(ctx context.Context, q *admissionv1.AdmissionRequest, z
 	return h.validators.Resizes.Validate(ctx, z)
 }
 
-// policy rejects a new policy that overlaps another. An update only gets a warning, so it can be fixed in steps.
+// policy rejects a new policy that is invalid or overlaps another policy. An update only gets a warning,
+// so that users can fix a conflict in several steps.
 func (h *Handler) policy(ctx context.Context, q *admissionv1.AdmissionRequest, p *v1alpha1.DatabasePolicy) (*kube.Rejection, error) {
 	own, err := inventory.Members(ctx, h.kube, p)
 	if err != nil {
@@ -340,8 +345,8 @@ func (h *Handler) policy(ctx context.Context, q *admissionv1.AdmissionRequest, p
 	return no, nil
 }
 
-// authorize rejects an experiment that exceeds the user's permissions. A canary sends its login to a Service that the
-// user chooses, so the user must be allowed to read that login.
+// authorize rejects an experiment that exceeds the user's permissions. The canary sends the credentials
+// in a Secret to a Service that the user chooses, so the user must be allowed to read that Secret.
 func (h *Handler) authorize(
 	ctx context.Context, q *admissionv1.AdmissionRequest, e *v1alpha1.ChaosExperimentSpec,
 ) (*kube.Rejection, error) {
@@ -360,8 +365,9 @@ func (h *Handler) authorize(
 	return h.authorizeFault(ctx, q, &e.Fault, e.Target.Policy)
 }
 
-// authorizeFault rejects a fault that exceeds the user's permissions: deleting pods, listing them in another namespace,
-// or affecting other namespaces on the same node. An empty policy means any in the namespace.
+// authorizeFault rejects a fault that the user has no permission for. It checks faults that delete pods,
+// select peers in another namespace, or affect other namespaces on the same node. An empty policy means
+// all policies in the namespace.
 func (h *Handler) authorizeFault(ctx context.Context, q *admissionv1.AdmissionRequest, f *v1alpha1.Fault, policy string) (*kube.Rejection, error) {
 	who := cmp.Or(q.UserInfo.Username, "this user")
 	t := faults.Traffic(f)

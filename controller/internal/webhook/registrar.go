@@ -24,10 +24,11 @@ import (
 )
 
 const (
-	// Name is that of the optional webhook, and AdmissionName that of the webhook of package admission. Each names a
-	// Service, its endpoints and a ValidatingWebhookConfiguration.
+	// Name identifies the optional validating webhook. AdmissionName identifies the webhook of package
+	// admission. Each is the name of a Service, its endpoints and a ValidatingWebhookConfiguration.
 	Name, AdmissionName = "mooring-webhook", "mooring-admission"
-	// certificateFor is how long a certificate is used; it is valid for a year.
+	// certificateFor is how long a certificate is used before it is replaced. Certificates are valid for
+	// a year.
 	certificateFor = 90 * 24 * time.Hour
 )
 
@@ -56,7 +57,8 @@ func NewRegistrar(
 	return &Registrar{kube: c, name: name, pod: pod, port: port, log: log, now: now}
 }
 
-// Protect passes on only the requests for the secret path. Reviews reveal details that not every pod may see.
+// Protect rejects requests that do not use the webhook's random, secret URL path. Review responses
+// contain details that other pods must not see.
 func (reg *Registrar) Protect(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(out http.ResponseWriter, in *http.Request) {
 		reg.mu.Lock()

@@ -142,7 +142,8 @@ func (pl *Planner) template(ctx context.Context, w *v1alpha1.ChaosWorkflow, name
 	return &t, nil, nil
 }
 
-// checkRights rejects a fault that needs a permission missing from spec.rights. Only those were checked for its creator.
+// checkRights rejects a fault that needs a permission that spec.rights does not list. Admission verified
+// only the listed permissions for the workflow's creator.
 func checkRights(w *v1alpha1.ChaosWorkflow, f *v1alpha1.Fault) *kube.Rejection {
 	var has v1alpha1.WorkflowRights
 	if w.Spec.Rights != nil {
@@ -157,7 +158,7 @@ func checkRights(w *v1alpha1.ChaosWorkflow, f *v1alpha1.Fault) *kube.Rejection {
 	return nil
 }
 
-// checkSecretRight is checkRights for the Secret of a canary, which may be nil.
+// checkSecretRight rejects a canary whose Secret is not listed in spec.rights.getSecrets. c may be nil.
 func checkSecretRight(w *v1alpha1.ChaosWorkflow, c *v1alpha1.Canary) *kube.Rejection {
 	if c == nil || w.Spec.Rights != nil && slices.Contains(w.Spec.Rights.GetSecrets, c.SecretRef.Name) {
 		return nil
@@ -166,8 +167,8 @@ func checkSecretRight(w *v1alpha1.ChaosWorkflow, c *v1alpha1.Canary) *kube.Rejec
 		"which requires permission to get it", c.SecretRef.Name)
 }
 
-// stepExperiments builds the experiments of a step and its parallel steps, and returns how long they may wait. It omits
-// invalid ones, which fail when they are created.
+// stepExperiments builds the experiments of a step and its parallel steps. limit is how long the step
+// may wait to start. Invalid experiments are omitted here and fail when the step creates them.
 func (pl *Planner) stepExperiments(ctx context.Context, w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep) (all []*v1alpha1.ChaosExperiment, limit time.Duration, err error) {
 	lengths := map[string]time.Duration{}
 	for _, s := range lifecycle.WithParallel(step) {
@@ -186,7 +187,8 @@ func (pl *Planner) stepExperiments(ctx context.Context, w *v1alpha1.ChaosWorkflo
 	return all, limit, nil
 }
 
-// childName is unique because the names of steps and experiments contain no dots.
+// childName returns the name of the ChaosExperiment that a step creates. The name is unique, because
+// step and experiment names contain no dots.
 func childName(w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep, experiment string) string {
 	return w.Name + "." + step.Name + "." + experiment
 }

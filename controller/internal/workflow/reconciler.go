@@ -140,7 +140,7 @@ func (r *Reconciler) advance(ctx context.Context, w *v1alpha1.ChaosWorkflow) (ti
 	}
 	if c, err := kube.ChaosConfig(ctx, r.kube); err != nil || c.Halt {
 		setPhase(w, v1alpha1.WorkflowSuspended, "%s", lifecycle.Halted().Message)
-		return haltInterval, err // the kill switch aborts it in a moment
+		return haltInterval, err // the kill switch is about to abort the workflow
 	}
 	if startedAt == 0 {
 		no, err := r.planner.Validate(ctx, w)
@@ -168,7 +168,8 @@ func (r *Reconciler) advance(ctx context.Context, w *v1alpha1.ChaosWorkflow) (ti
 	return immediately, nil
 }
 
-// admitStep returns a requeue interval while a step waits for other work, and a rejection once it has waited too long.
+// admitStep checks whether a step may start. It returns a requeue interval while other work blocks the
+// step, and a rejection once the step has waited too long.
 func (r *Reconciler) admitStep(ctx context.Context, w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep, since *metav1.MicroTime) (no *kube.Rejection, again time.Duration, err error) {
 	all, limit, err := r.planner.stepExperiments(ctx, w, step)
 	if err != nil {
@@ -204,7 +205,8 @@ func stepWaits(w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep, since *me
 	setPhase(w, v1alpha1.WorkflowRunning, "%s%s", waitingStep(step), no.Message)
 }
 
-// startStep records that a step has started, or with a rejection that it has failed.
+// startStep adds a step to the status as running. If a rejection is given, it records the step as failed
+// instead.
 func (r *Reconciler) startStep(w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep, no *kube.Rejection) {
 	for _, s := range lifecycle.WithParallel(step) {
 		x := v1alpha1.WorkflowStepStatus{Name: s.Name, State: v1alpha1.StepRunning, StartedAt: kube.MicroTime(r.now())}

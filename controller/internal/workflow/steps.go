@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	// settledInterval is how often a settled step checks the databases.
+	// settledInterval is how often a step that waits for healthy databases checks them.
 	settledInterval = 2 * time.Second
 	// verdictInterval is the requeue interval while a step waits for a verdict.
 	verdictInterval = time.Minute
@@ -78,7 +78,7 @@ func (sr *stepRunner) run(ctx context.Context, w *v1alpha1.ChaosWorkflow, step *
 	return sr.runSettled(ctx, w, step, x)
 }
 
-// end ends a step. The next reconciliation starts the next one.
+// end records a step's final state. The next reconciliation starts the following step.
 func (sr *stepRunner) end(x *v1alpha1.WorkflowStepStatus, state v1alpha1.StepState, message string) time.Duration {
 	x.State, x.EndedAt, x.SettledSince, x.Message = state, kube.MicroTime(sr.now()), nil, kube.Clip(message)
 	return immediately
@@ -334,7 +334,9 @@ func (sr *stepRunner) unsettled(ctx context.Context, namespace string, s *v1alph
 	return "", nil
 }
 
-// lagging describes a replica whose lag is unknown or exceeds most, unless most is negative. The text is stable.
+// lagging returns a message if a replica's lag is unknown or exceeds the limit most. A negative limit
+// disables the check. The message omits the current lag, so that the status does not change on every
+// check.
 func lagging(in *agentpb.Instance, m inventory.Member, most time.Duration) string {
 	lag := in.GetLoad().GetReplicationDelay()
 	switch {
