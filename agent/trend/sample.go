@@ -254,7 +254,7 @@ func LossesOf(reasons map[string]uint64) Losses {
 		case "connections_full", "operations_full", "pids_full", "unreadable":
 			out.Uncounted += n
 		case "aborted": // the client disconnected; no data is missing
-		case "audit": // either counted under another reason too, or only the audit class is missing
+		case "audit": // affects only the audit log; a loss that also affects metrics has a second counter
 		default:
 			out.Partial += n
 		}

@@ -16,7 +16,7 @@ import (
 type GrowthOptions struct {
 	// AboveRed allows a limit above the red threshold.
 	AboveRed bool
-	// GivesBack allows any limit, because the instance had it before.
+	// GivesBack marks a rollback to the instance's previous limits, which skips the capacity checks.
 	GivesBack bool
 	// Unlimited allows a limit of 0, which removes the limit.
 	Unlimited bool

@@ -157,8 +157,8 @@ func (ma *Manager) plan(spec chaos.Spec, o Options) (*activeFault, error) {
 	return f, nil
 }
 
-// unlimited reports whether an instance has a CPU limit only because of a fault. Other faults must not
-// rely on that limit, because it can end first. The caller holds mu.
+// unlimited reports whether an instance had no CPU limit until a cpu-throttle fault set one. Other
+// faults must not rely on that limit, because the throttle can end before they do. The caller holds mu.
 func (ma *Manager) unlimited(id string) bool {
 	for _, f := range ma.faults {
 		if f.Instance != id || f.Kind != "cpu-throttle" || f.Phase == state.FaultEnded || f.op == nil {

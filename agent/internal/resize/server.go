@@ -188,11 +188,11 @@ func (si *serverInspector) checkServerNow(ctx context.Context, in *state.Instanc
 	return si.checkServer(ctx, in, s, limit)
 }
 
-// checkServer rejects a shrink if the server is starting, stopping or unresponsive. Unless limit is 0,
-// it also rejects it if the full cache would not fit, or if a rejected login hides the cache size. The
-// result describes the minimum limit for the cache, if known.
-//
-// It can block on the server and its volume, so the caller must hold no lock.
+// checkServer rejects a memory shrink if the server is starting, stopping or unresponsive. If limit is
+// not 0, checkServer also rejects the shrink if the server's cache would not fit when full, or if a
+// failed login leaves the cache size unknown. least describes the smallest memory limit that fits the
+// cache, if known.
+// checkServer can block on the server and its volume, so the caller must hold no lock.
 func (si *serverInspector) checkServer(ctx context.Context, in *state.Instance, s cgroup.Stat, limit int64) (least string, err error) {
 	if why := si.startupState(in); why != "" {
 		return "", busyError(why, s.MemoryInUseBytes)

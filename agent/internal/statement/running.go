@@ -17,7 +17,7 @@ const (
 	maxRunning   = 5
 )
 
-// running returns the long statements in flight. It walks the connections only if open shows one.
+// running lists the statements older than runningAfter. It skips the scan if open reports no statement that old.
 func (mo *Monitor) running(open map[string]bpf.Open) (map[string][]bpf.RunningStatement, error) {
 	for _, o := range open {
 		if o.OldestInFlight >= runningAfter {
