@@ -260,7 +260,7 @@ func (m *measurement) awaitRecovery(ctx context.Context, timeout time.Duration) 
 }
 
 // readBack reports, by write number, which writes the current primary has. It first commits one more
-// write through the Service as a marker. A server without the marker is a stale replica or a former
+// write through the Service as a marker. A server without the marker is a stale replica or a previous
 // primary.
 func (m *measurement) readBack(ctx context.Context) ([]bool, error) {
 	fence := int64(m.ledger.progress().attempts)

@@ -9,7 +9,7 @@ import (
 )
 
 // probe checks whether the server accepts writes. It normally rolls its write back, because a commit on
-// a former primary is an errant transaction that keeps the server from replicating again. It commits
+// a previous primary is an errant transaction that keeps the server from replicating again. It commits
 // only with group or semisynchronous replication, where a write also depends on other servers.
 func (s *mySQL) probe(ctx context.Context, key int64) (r probeResult, err error) {
 	settings, err := s.settings(ctx)

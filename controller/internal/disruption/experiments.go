@@ -261,7 +261,7 @@ func together(a, b *v1alpha1.ChaosExperiment) bool {
 }
 
 // admittedBefore reports whether a was admitted before b. The order resolves a conflict between admitted
-// experiments, which occurs only if a former leader admitted one of them after it was replaced.
+// experiments, which occurs only if a previous leader admitted one of them after it was replaced.
 func admittedBefore(a, b *v1alpha1.ChaosExperiment) bool {
 	return cmp.Or(lifecycle.AdmittedAt(a).Compare(lifecycle.AdmittedAt(b)), cmp.Compare(a.UID, b.UID)) < 0
 }
