@@ -39,6 +39,9 @@ type Operator struct {
 	PrimaryValue string
 	// StaticRoleLabel looks like a role label, but does not change after a failover.
 	StaticRoleLabel string
+	// FixedRoles applies to charts without failover. It is only proposed for new policies, because other charts may
+	// use the same labels.
+	FixedRoles FixedRoles
 
 	// TLS is how the operator configures client connections by default.
 	TLS TLSDefault

@@ -219,6 +219,21 @@ var table = []Operator{
 		ClusterLabels: []string{instance},
 	},
 	{
+		Name: "Bitnami mongodb-sharded chart (shards)",
+		Servers: []Server{
+			{state.MongoDB, Labels{name: "mongodb-sharded", component: "shardsvr"}},
+			{state.MongoDB, Labels{name: "mongodb-sharded", component: "shardsvr-arbiter"}},
+		},
+		Containers:    []string{"mongodb"},
+		ClusterLabels: []string{instance, "shard"},
+	},
+	{
+		Name:          "Bitnami mongodb-sharded chart (config servers)",
+		Servers:       []Server{{state.MongoDB, Labels{name: "mongodb-sharded", component: "configsvr"}}},
+		Containers:    []string{"mongodb"},
+		ClusterLabels: []string{instance, component},
+	},
+	{
 		Name:          "mariadb-galera chart",
 		Servers:       []Server{{state.MariaDB, Labels{name: "mariadb-galera"}}},
 		ClusterLabels: []string{instance},
@@ -232,6 +247,8 @@ var table = []Operator{
 	},
 	{
 		Name: "Other charts",
+		// Bitnami's charts. With Sentinel, every pod has the component "node".
+		FixedRoles: FixedRoles{component, []string{"primary", "master"}, []string{"read", "secondary", "replica"}},
 		Servers: []Server{
 			{state.PostgreSQL, Labels{name: "postgresql"}},
 			{state.PostgreSQL, Labels{name: "postgres"}},
