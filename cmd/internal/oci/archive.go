@@ -20,7 +20,8 @@ import (
 // refName is the annotation that names an image in an OCI image layout.
 const refName = "org.opencontainers.image.ref.name"
 
-// WriteArchive writes an OCI image layout as a tar file. The keys of images are tags or full references.
+// WriteArchive writes an OCI image layout as a tar file that Docker can also load. The keys of images are tags or
+// full references.
 func WriteArchive(file string, images map[string]v1.ImageIndex) error {
 	var index v1.ImageIndex = empty.Index
 	for _, ref := range slices.Sorted(maps.Keys(images)) {
@@ -35,6 +36,9 @@ func WriteArchive(file string, images map[string]v1.ImageIndex) error {
 	defer os.RemoveAll(dir)
 	if _, err := layout.Write(dir, index); err != nil {
 		return fmt.Errorf("write image layout: %w", err)
+	}
+	if err := writeDockerManifest(dir, images); err != nil {
+		return fmt.Errorf("write manifest.json: %w", err)
 	}
 	entries, err := Tree(dir, func(string) bool { return true })
 	if err != nil {
