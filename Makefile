@@ -167,11 +167,11 @@ dist: ## write the release artifacts to dist/ (VERSION=v1.2.3 PLATFORMS=linux/am
 	$(DIST) build $(DISTFLAGS)
 
 # The versions "dev" and "-dirty" do not identify the sources, so their images are always rebuilt.
-push: ## upload the images of dist/ to REGISTRY=HOST/PATH; builds them first if they are missing
+push: ## upload the images of dist/ to REGISTRY=HOST/PATH (REGISTRY_CA=FILE, PLAIN_HTTP=true); builds missing ones
 	@test -n '$(REGISTRY)' || { echo 'No registry specified: run make push REGISTRY=registry.example.com/mooring' >&2; exit 2; }
 	@test -z '$(filter dev %-dirty,$(VERSION))' -a -f 'dist/mooring-controller_$(VERSION).oci.tar' || \
 	  $(MAKE) --no-print-directory dist PLATFORMS='$(or $(PLATFORMS),$(LINUX))'
-	$(DIST) push -version '$(VERSION)' -registry '$(REGISTRY)'
+	$(DIST) push -version '$(VERSION)' -registry '$(REGISTRY)' -ca '$(REGISTRY_CA)' -plain-http='$(or $(PLAIN_HTTP),false)'
 
 ##@ Before a release
 

@@ -2,7 +2,7 @@
 // Run it from the root of the repository, usually through make dist and make push:
 //
 //	dist build -version v1.2.3 [-platforms linux/amd64] [-download-url URL] [-dir dist]
-//	dist push -version v1.2.3 -registry registry.example.com/mooring [-dir dist]
+//	dist push -version v1.2.3 -registry registry.example.com/mooring [-ca FILE | -plain-http] [-dir dist]
 //
 // Package release lists the artifacts.
 package main
@@ -35,7 +35,8 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return errors.New("specify a command: build or push")
 	}
 	r := release.Release{Source: "."}
-	var platforms, registry string
+	var platforms string
+	var registry release.Registry
 	flags := flag.NewFlagSet("dist "+args[0], flag.ExitOnError)
 	flags.StringVar((*string)(&r.Version), "version", "", "version of the release, such as v1.2.3")
 	flags.StringVar(&r.Dir, "dir", "dist", "directory of the artifacts")
@@ -44,7 +45,9 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		flags.StringVar(&r.DownloadURL, "download-url", "",
 			"URL of the directory from which krew downloads the archives (default: the project's release page)")
 	} else {
-		flags.StringVar(&registry, "registry", "", "registry and path, such as registry.example.com/mooring")
+		flags.StringVar(&registry.Path, "registry", "", "registry and path, such as registry.example.com/mooring")
+		flags.StringVar(&registry.CAFile, "ca", "", "PEM file with the CA of the registry's certificate")
+		flags.BoolVar(&registry.PlainHTTP, "plain-http", false, "allow a registry without TLS")
 	}
 	if err := flags.Parse(args[1:]); err != nil {
 		return err
@@ -58,8 +61,8 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	return push(ctx, r, registry, out)
 }
 
-func push(ctx context.Context, r release.Release, registry string, out io.Writer) error {
-	if registry == "" {
+func push(ctx context.Context, r release.Release, registry release.Registry, out io.Writer) error {
+	if registry.Path == "" {
 		return errors.New("no registry specified: run make push REGISTRY=registry.example.com/mooring")
 	}
 	pushed, err := r.Push(ctx, registry)
@@ -67,7 +70,7 @@ func push(ctx context.Context, r release.Release, registry string, out io.Writer
 		fmt.Fprintln(out, "Pushed", ref)
 	}
 	if err == nil {
-		fmt.Fprintln(out, "To install, run: kubectl mooring install --registry", registry)
+		fmt.Fprintln(out, "To install, run: kubectl mooring install --registry", registry.Path)
 	}
 	return err
 }

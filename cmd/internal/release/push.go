@@ -2,6 +2,8 @@ package release
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -19,10 +21,47 @@ import (
 	"github.com/mooring-dev/mooring/cmd/internal/oci"
 )
 
+// Registry is the destination of a push.
+type Registry struct {
+	// Path is a host name with an optional path.
+	Path string
+	// CAFile contains PEM certificates to trust in addition to the system's.
+	CAFile string
+	// PlainHTTP allows a registry without TLS.
+	PlainHTTP bool
+}
+
+func (r Registry) transport() (http.RoundTripper, error) {
+	if r.CAFile == "" {
+		return remote.DefaultTransport, nil
+	}
+	if r.PlainHTTP {
+		return nil, errors.New("specify either REGISTRY_CA or PLAIN_HTTP, not both")
+	}
+	pem, err := os.ReadFile(r.CAFile)
+	if err != nil {
+		return nil, fmt.Errorf("read the registry's CA: %w", err)
+	}
+	roots, err := x509.SystemCertPool()
+	if err != nil {
+		roots = x509.NewCertPool()
+	}
+	if !roots.AppendCertsFromPEM(pem) {
+		return nil, fmt.Errorf("%s contains no certificate: specify the registry's CA in PEM format", r.CAFile)
+	}
+	t := remote.DefaultTransport.(*http.Transport).Clone()
+	t.TLSClientConfig = &tls.Config{RootCAs: roots}
+	return t, nil
+}
+
 // Push uploads the image archives in Dir as REGISTRY/IMAGE:TAG and returns the references with their digests.
 // It uses the credential files and credential helpers of Docker and Podman.
-func (r Release) Push(ctx context.Context, registry string) ([]string, error) {
+func (r Release) Push(ctx context.Context, registry Registry) ([]string, error) {
 	if err := r.Version.Validate(); err != nil {
+		return nil, err
+	}
+	roundTripper, err := registry.transport()
+	if err != nil {
 		return nil, err
 	}
 	work, err := os.MkdirTemp("", "mooring-push-")
@@ -47,7 +86,8 @@ func (r Release) Push(ctx context.Context, registry string) ([]string, error) {
 		if err != nil {
 			return pushed, err
 		}
-		err = remote.WriteIndex(tag, indexes[i], remote.WithContext(ctx), remote.WithAuthFromKeychain(authn.DefaultKeychain))
+		err = remote.WriteIndex(tag, indexes[i], remote.WithContext(ctx), remote.WithTransport(roundTripper),
+			remote.WithAuthFromKeychain(authn.DefaultKeychain))
 		if err != nil {
 			return pushed, pushError(tag, err)
 		}
@@ -57,12 +97,16 @@ func (r Release) Push(ctx context.Context, registry string) ([]string, error) {
 }
 
 // imageTag requires a host name: otherwise a typing error would publish the images on Docker Hub.
-func (r Release) imageTag(registry, image string) (name.Tag, error) {
-	ref := strings.TrimSuffix(registry, "/") + "/" + image + ":" + r.Version.Tag()
-	tag, err := name.NewTag(ref, name.StrictValidation)
-	if err != nil || strings.Contains(registry, "://") {
+func (r Release) imageTag(registry Registry, image string) (name.Tag, error) {
+	ref := strings.TrimSuffix(registry.Path, "/") + "/" + image + ":" + r.Version.Tag()
+	options := []name.Option{name.StrictValidation}
+	if registry.PlainHTTP {
+		options = append(options, name.Insecure)
+	}
+	tag, err := name.NewTag(ref, options...)
+	if err != nil || strings.Contains(registry.Path, "://") {
 		return name.Tag{}, fmt.Errorf("invalid registry %q: use a host name and an optional lowercase path, "+
-			"such as registry.example.com/mooring", registry)
+			"such as registry.example.com/mooring", registry.Path)
 	}
 	return tag, nil
 }
@@ -87,6 +131,12 @@ func pushError(tag name.Tag, err error) error {
 	if ok && (rejected.StatusCode == http.StatusUnauthorized || rejected.StatusCode == http.StatusForbidden) {
 		return fmt.Errorf("push %s: access denied: run docker login %s, or set DOCKER_CONFIG to a directory "+
 			"whose config.json has credentials that may push: %w", tag, tag.RegistryStr(), err)
+	}
+	switch {
+	case errors.As(err, &x509.UnknownAuthorityError{}):
+		return fmt.Errorf("push %s: %w: set REGISTRY_CA to a file with the registry's CA", tag, err)
+	case errors.Is(err, http.ErrSchemeMismatch):
+		return fmt.Errorf("push %s: %w: set PLAIN_HTTP=true to push without TLS", tag, err)
 	}
 	return fmt.Errorf("push %s: %w", tag, err)
 }

@@ -2,14 +2,15 @@ package release
 
 import (
 	"encoding/base64"
+	"encoding/pem"
 	"fmt"
 	"io"
 	"log"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -29,6 +30,10 @@ type testRegistry struct {
 }
 
 func startRegistry(t *testing.T) *testRegistry {
+	return startRegistryWith(t, (*httptest.Server).Start)
+}
+
+func startRegistryWith(t *testing.T, start func(*httptest.Server)) *testRegistry {
 	t.Helper()
 	// Hide the credentials of the user who runs the test.
 	for _, variable := range []string{"HOME", "DOCKER_CONFIG", "XDG_RUNTIME_DIR", "XDG_CONFIG_HOME"} {
@@ -37,7 +42,7 @@ func startRegistry(t *testing.T) *testRegistry {
 	t.Setenv("REGISTRY_AUTH_FILE", "")
 	reg := &testRegistry{}
 	handler := registry.New(registry.Logger(log.New(io.Discard, "", 0)))
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		reg.requests.Add(1)
 		if user, password, _ := r.BasicAuth(); user != "ci" || password != "secret" {
 			w.Header().Set("WWW-Authenticate", `Basic realm="test"`)
@@ -46,8 +51,9 @@ func startRegistry(t *testing.T) *testRegistry {
 		}
 		handler.ServeHTTP(w, r)
 	}))
+	start(server)
 	t.Cleanup(server.Close)
-	reg.host = strings.TrimPrefix(server.URL, "http://")
+	reg.host = server.Listener.Addr().String()
 	return reg
 }
 
@@ -60,11 +66,11 @@ func (reg *testRegistry) login(t *testing.T) {
 func TestPushUploadsTheImagesOfTheDockerfile(t *testing.T) {
 	reg := startRegistry(t)
 	r, _ := write(t, "v1.2.3+bank.1", AllPlatforms)
-	_, err := r.Push(t.Context(), reg.host+"/team")
+	_, err := r.Push(t.Context(), Registry{Path: reg.host + "/team"})
 	require.ErrorContains(t, err, "run docker login "+reg.host)
 
 	reg.login(t)
-	pushed, err := r.Push(t.Context(), reg.host+"/team/")
+	pushed, err := r.Push(t.Context(), Registry{Path: reg.host + "/team/"})
 	require.NoError(t, err)
 	require.Len(t, pushed, 2)
 	for i, want := range []struct{ program, user, port string }{
@@ -98,7 +104,7 @@ func TestPushUploadsTheImagesOfTheDockerfile(t *testing.T) {
 		require.Equal(t, []string{"linux/amd64", "linux/arm64"}, platforms)
 	}
 
-	again, err := r.Push(t.Context(), reg.host+"/team")
+	again, err := r.Push(t.Context(), Registry{Path: reg.host + "/team"})
 	require.NoError(t, err)
 	require.Equal(t, pushed, again)
 }
@@ -110,11 +116,11 @@ func TestPushUploadsNothingIfAnArchiveIsUnusable(t *testing.T) {
 	archive := filepath.Join(r.Dir, r.ImageArchive(Controller))
 
 	require.NoError(t, os.Truncate(archive, 1100))
-	_, err := r.Push(t.Context(), reg.host)
+	_, err := r.Push(t.Context(), Registry{Path: reg.host})
 	require.ErrorContains(t, err, "run make dist again")
 
 	require.NoError(t, os.Remove(archive))
-	_, err = r.Push(t.Context(), reg.host)
+	_, err = r.Push(t.Context(), Registry{Path: reg.host})
 	require.ErrorContains(t, err, "run make dist for version v1.2.3 first")
 	require.Zero(t, reg.requests.Load())
 }
@@ -122,12 +128,49 @@ func TestPushUploadsNothingIfAnArchiveIsUnusable(t *testing.T) {
 func TestRegistryMustNameAHost(t *testing.T) {
 	r := Release{Version: "v1.2.3"}
 	for _, bad := range []string{"", "team", "team/db", "https://example.com", "example.com/Team", "example.com/a b"} {
-		_, err := r.imageTag(bad, Agent)
+		_, err := r.imageTag(Registry{Path: bad}, Agent)
 		require.ErrorContains(t, err, "invalid registry", bad)
 	}
 	for _, good := range []string{"example.com", "example.com:5000/a/b", "localhost:5000"} {
-		tag, err := r.imageTag(good, Agent)
+		tag, err := r.imageTag(Registry{Path: good}, Agent)
 		require.NoError(t, err)
 		require.Equal(t, good+"/mooring-agent:v1.2.3", tag.Name())
 	}
+}
+
+func TestPushTrustsAPrivateCA(t *testing.T) {
+	ca := filepath.Join(t.TempDir(), "ca.crt")
+	reg := startRegistryWith(t, func(s *httptest.Server) {
+		s.StartTLS()
+		block := &pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}
+		require.NoError(t, os.WriteFile(ca, pem.EncodeToMemory(block), 0o600))
+	})
+	reg.login(t)
+	r, _ := write(t, "v1.2.3", "linux/amd64")
+	for want, to := range map[string]Registry{
+		"set REGISTRY_CA":         {Path: reg.host},
+		"contains no certificate": {Path: reg.host, CAFile: os.DevNull},
+		"not both":                {Path: reg.host, CAFile: ca, PlainHTTP: true},
+	} {
+		_, err := r.Push(t.Context(), to)
+		require.ErrorContains(t, err, want)
+	}
+	_, err := r.Push(t.Context(), Registry{Path: reg.host, CAFile: ca})
+	require.NoError(t, err)
+}
+
+func TestPushUsesPlainHTTPOnRequest(t *testing.T) {
+	reg := startRegistryWith(t, func(s *httptest.Server) {
+		l, err := net.Listen("tcp", "127.0.0.2:0") // the client always allows HTTP for 127.0.0.1
+		require.NoError(t, err)
+		require.NoError(t, s.Listener.Close())
+		s.Listener = l
+		s.Start()
+	})
+	reg.login(t)
+	r, _ := write(t, "v1.2.3", "linux/amd64")
+	_, err := r.Push(t.Context(), Registry{Path: reg.host})
+	require.ErrorContains(t, err, "set PLAIN_HTTP=true")
+	_, err = r.Push(t.Context(), Registry{Path: reg.host, PlainHTTP: true})
+	require.NoError(t, err)
 }
