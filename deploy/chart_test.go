@@ -52,6 +52,8 @@ func TestTheChartRefusesValuesThatItDoesNotKnow(t *testing.T) {
 		{"agents.records=stdout", "agents"},
 		{"dashboard.enabled=true", "dashboard"},
 		{"serviceMonitor.enable=true", "enable"},
+		{"agent.digest=abc", "digest"},
+		{`agent.podLabels.app\.kubernetes\.io/name=x`, "podLabels"},
 		{"tag=20261224", "tag"},
 		{"agent.nodeFaults={node-reboot}", "nodeFaults"},
 	} {

@@ -28,6 +28,8 @@ podSecurityPolicy: false
 agent:
   # If the name contains a "/", `registry` is not added to it.
   image: mooring-agent
+  # Pin the image, as sha256:HEX. A digest overrides the tag, so change it in every upgrade.
+  digest: ""
   # Node-wide faults to allow: node-isolate, node-restart, node-power-off. The policies of all
   # databases on a node must also allow them. Add node-restart-no-sync to let node-restart skip the
   # sync, which loses the unflushed writes of every pod on the node.
@@ -49,6 +51,10 @@ agent:
   extraArgs: []
   extraVolumes: []
   extraVolumeMounts: []
+  extraEnv: []
+  podLabels: {}
+  podAnnotations: {}
+  affinity: {}
   # Number or percentage of nodes that can be without a ready agent during a rollout. Nodes that
   # are down count toward this limit.
   maxUnavailable: 1
@@ -68,6 +74,8 @@ agent:
 controller:
   # If the name contains a "/", `registry` is not added to it.
   image: mooring-controller
+  # Pin the image, as sha256:HEX. A digest overrides the tag, so change it in every upgrade.
+  digest: ""
   replicas: 2
   # Publish the free capacity of NUMA zones as NodeResourceTopology objects, for the scheduler
   # plugin NodeResourceTopologyMatch. Requires their CRD.
@@ -97,6 +105,15 @@ controller:
   extender: false
   # Namespaces in which the controller can delete pods, for experiments with podKill.
   podKillNamespaces: []
+  # Additional flags, such as --prometheus-token-file, and the variables and volumes that they require.
+  extraArgs: []
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  podLabels: {}
+  podAnnotations: {}
+  # Unless this sets podAntiAffinity, the replicas prefer different nodes.
+  affinity: {}
   nodeSelector:
     kubernetes.io/os: linux
   tolerations: []
@@ -112,6 +129,13 @@ controller:
 # It uses the controller's image.
 canary:
   enabled: false
+  extraArgs: []
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  podLabels: {}
+  podAnnotations: {}
+  affinity: {}
   # Run it where your applications run, and not on a node that a drill takes down.
   nodeSelector:
     kubernetes.io/os: linux
@@ -130,10 +154,13 @@ networkPolicy:
 # Requires the ServiceMonitor CRD of the Prometheus Operator.
 serviceMonitor:
   enabled: false
+  # Labels that your Prometheus selects. For kube-prometheus-stack, set release to its release name.
+  labels: {}
 
 # Recording rules and alerts. Requires the PrometheusRule CRD of the Prometheus Operator.
 prometheusRule:
   enabled: false
+  labels: {}
 
 # Grafana dashboards as ConfigMaps, with the labels that Grafana's sidecar selects.
 dashboards:

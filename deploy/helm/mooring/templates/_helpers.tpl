@@ -3,14 +3,18 @@
 {{ .Values.tag | default .Chart.AppVersion | replace "+" "_" }}
 {{- end }}
 
-{{/* An image reference. Takes the root context and an image name. A name with a "/" already has a registry. */}}
+{{/* An image reference. Takes the root context and the values of a workload. A name with a "/" already has a registry. */}}
 {{- define "mooring.image" -}}
 {{- $root := index . 0 -}}
-{{- $name := index . 1 -}}
+{{- $name := (index . 1).image -}}
+{{- $digest := (index . 1).digest -}}
+{{- if and $digest (contains "@" $name) -}}
+{{- fail (printf "image %s already has a digest: remove it there, or leave the value digest empty" $name) -}}
+{{- end -}}
 {{- if and $root.Values.registry (not (contains "/" $name)) -}}
 {{- $name = printf "%s/%s" (trimSuffix "/" $root.Values.registry) $name -}}
 {{- end -}}
-{{ $name }}:{{ include "mooring.tag" $root }}
+{{ $name }}{{ if not (contains ":" (base $name)) }}:{{ include "mooring.tag" $root }}{{ end }}{{ with $digest }}@{{ . }}{{ end }}
 {{- end }}
 
 {{/* Not empty if the cluster is older than a version. Takes the root context and a version such as "1.30". */}}

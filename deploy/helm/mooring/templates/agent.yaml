@@ -22,9 +22,17 @@ spec:
       labels:
         app.kubernetes.io/name: mooring-agent
         app.kubernetes.io/part-of: mooring
-      {{- if include "mooring.before" (list . "1.30") }}
+        {{- with .Values.agent.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- if or .Values.agent.podAnnotations (include "mooring.before" (list . "1.30")) }}
       annotations:
+        {{- with .Values.agent.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+        {{- if include "mooring.before" (list . "1.30") }}
         container.apparmor.security.beta.kubernetes.io/agent: unconfined
+        {{- end }}
         {{- if include "mooring.before" (list . "1.19") }}
         seccomp.security.alpha.kubernetes.io/pod: unconfined
         {{- end }}
@@ -45,6 +53,10 @@ spec:
       tolerations:
       {{- toYaml . | nindent 6 }}
       {{- end }}
+      {{- with .Values.agent.affinity }}
+      affinity:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
       # Faults are ended and verified before the agent goes.
       terminationGracePeriodSeconds: 30
       # The interfaces that network faults are set on are the host's.
@@ -57,7 +69,7 @@ spec:
       enableServiceLinks: false
       containers:
       - name: agent
-        image: {{ include "mooring.image" (list . .Values.agent.image) }}
+        image: {{ include "mooring.image" (list . .Values.agent) }}
         {{- with .Values.imagePullPolicy }}
         imagePullPolicy: {{ . }}
         {{- end }}
@@ -88,6 +100,9 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: spec.nodeName
+        {{- with .Values.agent.extraEnv }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
         ports:
         - name: metrics
           containerPort: 9750

@@ -77,9 +77,17 @@ spec:
       labels:
         app.kubernetes.io/name: mooring-canary
         app.kubernetes.io/part-of: mooring
-      {{- if include "mooring.before" (list . "1.19") }}
+        {{- with .Values.canary.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- if or .Values.canary.podAnnotations (include "mooring.before" (list . "1.19")) }}
       annotations:
+        {{- with .Values.canary.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+        {{- if include "mooring.before" (list . "1.19") }}
         seccomp.security.alpha.kubernetes.io/pod: runtime/default
+        {{- end }}
       {{- end }}
     spec:
       serviceAccountName: mooring-canary
@@ -92,6 +100,10 @@ spec:
       {{- with .Values.canary.tolerations }}
       tolerations:
       {{- toYaml . | nindent 6 }}
+      {{- end }}
+      {{- with .Values.canary.affinity }}
+      affinity:
+        {{- toYaml . | nindent 8 }}
       {{- end }}
       enableServiceLinks: false
       securityContext:
@@ -106,7 +118,7 @@ spec:
         {{- end }}
       containers:
       - name: canary
-        image: {{ include "mooring.image" (list . .Values.controller.image) }}
+        image: {{ include "mooring.image" (list . .Values.controller) }}
         {{- with .Values.imagePullPolicy }}
         imagePullPolicy: {{ . }}
         {{- end }}
@@ -114,11 +126,17 @@ spec:
         - canary
         - --identity=$(POD_NAME)
         - --log-json
+        {{- with .Values.canary.extraArgs }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
         env:
         - name: POD_NAME
           valueFrom:
             fieldRef:
               fieldPath: metadata.name
+        {{- with .Values.canary.extraEnv }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
         resources:
           {{- toYaml .Values.canary.resources | nindent 10 }}
         securityContext:
@@ -126,4 +144,12 @@ spec:
           readOnlyRootFilesystem: true
           capabilities:
             drop: [ALL]
+        {{- with .Values.canary.extraVolumeMounts }}
+        volumeMounts:
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- with .Values.canary.extraVolumes }}
+      volumes:
+      {{- toYaml . | nindent 6 }}
+      {{- end }}
 {{- end }}

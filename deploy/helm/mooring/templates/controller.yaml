@@ -26,9 +26,17 @@ spec:
       labels:
         app.kubernetes.io/name: mooring-controller
         app.kubernetes.io/part-of: mooring
-      {{- if include "mooring.before" (list . "1.19") }}
+        {{- with .Values.controller.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- if or .Values.controller.podAnnotations (include "mooring.before" (list . "1.19")) }}
       annotations:
+        {{- with .Values.controller.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+        {{- if include "mooring.before" (list . "1.19") }}
         seccomp.security.alpha.kubernetes.io/pod: runtime/default
+        {{- end }}
       {{- end }}
     spec:
       serviceAccountName: mooring-controller
@@ -46,8 +54,12 @@ spec:
       {{- toYaml . | nindent 6 }}
       {{- end }}
       enableServiceLinks: false
-      # Preferred only: on a cluster of one node both run there.
       affinity:
+        {{- with .Values.controller.affinity }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+        {{- if not (hasKey (.Values.controller.affinity | default dict) "podAntiAffinity") }}
+        # Preferred only: on a cluster of one node both run there.
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
           - weight: 100
@@ -56,6 +68,7 @@ spec:
               labelSelector:
                 matchLabels:
                   app.kubernetes.io/name: mooring-controller
+        {{- end }}
       {{- if not (include "mooring.before" (list . "1.19")) }}
       topologySpreadConstraints:
       - maxSkew: 1
@@ -77,7 +90,7 @@ spec:
         {{- end }}
       containers:
       - name: controller
-        image: {{ include "mooring.image" (list . .Values.controller.image) }}
+        image: {{ include "mooring.image" (list . .Values.controller) }}
         {{- with .Values.imagePullPolicy }}
         imagePullPolicy: {{ . }}
         {{- end }}
@@ -112,6 +125,9 @@ spec:
         {{- if include "mooring.before" (list . "1.30") }}
         - --admission=:9756
         {{- end }}
+        {{- with .Values.controller.extraArgs }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
         env:
         - name: POD_NAME
           valueFrom:
@@ -121,6 +137,9 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
+        {{- with .Values.controller.extraEnv }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
         {{- with .Values.controller.reportsSecret }}
         envFrom:
         - secretRef:
@@ -164,6 +183,9 @@ spec:
           mountPath: /etc/mooring/extender
           readOnly: true
         {{- end }}
+        {{- with .Values.controller.extraVolumeMounts }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       volumes:
       - name: tls
         secret:
@@ -179,6 +201,9 @@ spec:
         secret:
           secretName: mooring-extender-tls
           defaultMode: 0440
+      {{- end }}
+      {{- with .Values.controller.extraVolumes }}
+      {{- toYaml . | nindent 6 }}
       {{- end }}
 ---
 apiVersion: policy/v1{{ if include "mooring.before" (list . "1.21") }}beta1{{ end }}

@@ -7,6 +7,9 @@ metadata:
   labels:
     app.kubernetes.io/name: mooring-agent
     app.kubernetes.io/part-of: mooring
+    {{- with .Values.serviceMonitor.labels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
 spec:
   selector:
     matchLabels:
@@ -28,6 +31,9 @@ metadata:
   labels:
     app.kubernetes.io/name: mooring-controller
     app.kubernetes.io/part-of: mooring
+    {{- with .Values.serviceMonitor.labels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
 spec:
   selector:
     matchLabels:
