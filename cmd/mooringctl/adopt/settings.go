@@ -99,12 +99,30 @@ func (c *cluster) configureRole(p *Proposal, spec *v1alpha1.DatabasePolicySpec) 
 		if op.PrimaryValue != "" {
 			spec.Role.PrimaryValues = []string{op.PrimaryValue}
 		}
+	case c.hasFixedRoles():
+		roles := op.FixedRoles
+		spec.Role = &v1alpha1.RoleSource{Label: roles.Label, PrimaryValues: roles.Primary, ReplicaValues: roles.Replica}
+		p.note("roles come from label %s, which does not change: if you promote a replica, replace spec.role with a probe",
+			roles.Label)
 	case spec.Probe != nil, op.Topology == operators.MultiPrimary, operators.TopologyOf(c.engine) != "":
 	case op.RoleLabel != "":
 		p.note("roles are unknown until the operator sets label %s", op.RoleLabel)
 	default:
 		p.note("roles are unknown, because no known label tracks the primary: use --probe-secret or set spec.role")
 	}
+}
+
+// hasFixedRoles reports whether the labels name one primary and its replicas, and nothing can fail over.
+func (c *cluster) hasFixedRoles() bool {
+	roles, primaries := c.operator.FixedRoles, 0
+	for _, pod := range c.pods {
+		if value := pod.Labels[roles.Label]; slices.Contains(roles.Primary, value) {
+			primaries++
+		} else if !slices.Contains(roles.Replica, value) {
+			return false
+		}
+	}
+	return primaries == 1 && c.engine != state.MongoDB && !slices.Contains(c.excluded, "sentinel")
 }
 
 func (c *cluster) configureTLSText(p *Proposal, spec *v1alpha1.DatabasePolicySpec, o Options) {
