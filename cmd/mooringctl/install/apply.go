@@ -124,6 +124,8 @@ func admitPrivilegedPods(namespace *object) (*object, error) {
 type outcome struct {
 	action string // "created", "configured", or "" if the object did not change
 	stored *object
+	// previous is nil if the object did not exist.
+	previous *object
 }
 
 // apply writes a change. With dryRun the API server only authorizes and validates it.
@@ -145,6 +147,7 @@ func (c *Cluster) apply(ctx context.Context, ch change, dryRun bool) (outcome, e
 				return err
 			}
 		}
+		result.previous = live
 		if result.stored, err = ch.applyTo(live); err != nil {
 			return err
 		}

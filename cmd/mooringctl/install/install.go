@@ -21,6 +21,8 @@ type plan struct {
 	obsolete []*object
 	// omitted are optional objects that the user removed from the installation.
 	omitted []*object
+	// dryRuns has the predicted outcome of each change.
+	dryRuns []outcome
 }
 
 // Install installs or upgrades Mooring and returns the tag or digest of the agent image. It changes nothing unless all
@@ -30,6 +32,7 @@ func (c *Cluster) Install(ctx context.Context, r Request) (tag string, err error
 	if err != nil {
 		return "", err
 	}
+	c.warn(ctx, p)
 	if p.installed.exists() && p.installed.agentImage != p.wanted.agentImage {
 		c.printf("Changing the image from %s to %s", p.installed.agentImage, p.wanted.agentImage)
 	}
@@ -138,9 +141,11 @@ func (c *Cluster) plan(ctx context.Context, r Request) (p plan, err error) {
 	}
 	// A dry run finds what access reviews cannot: RBAC escalation, admission policies and immutable fields.
 	for _, ch := range p.changes {
-		if _, err := c.apply(ctx, ch, true); err != nil {
+		result, err := c.apply(ctx, ch, true)
+		if err != nil {
 			return p, err
 		}
+		p.dryRuns = append(p.dryRuns, result)
 	}
 	return p, nil
 }

@@ -26,6 +26,7 @@ func TestRealAPIServer(t *testing.T) {
 	t.Run("rejected requests change nothing", s.testRejections)
 	t.Run("reruns complete an interrupted installation", s.testInterruptedInstall)
 	t.Run("reruns keep options and user changes", s.testRerun)
+	t.Run("shows the diff of an upgrade", s.testDiff)
 	t.Run("adopts the release's Kustomize installation", s.testAdoption)
 	t.Run("adds the controller to agents", s.testAgentOnly)
 	t.Run("reports an image that cannot be pulled", s.testImagePull)

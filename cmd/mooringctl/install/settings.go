@@ -92,6 +92,8 @@ type Request struct {
 	Namespace string
 	// Registry and Tag are empty if they were not specified.
 	Registry, Tag string
+	// AgentDigest and ControllerDigest pin the images, if they are set.
+	AgentDigest, ControllerDigest string
 	// Version is the version of the CLI.
 	Version string
 	// Options contains only the options that were specified. An empty value turns an option off.
@@ -179,6 +181,9 @@ func (r Request) resolve(installed settings) (settings, error) {
 	case r.Tag != "" || installed.version != r.Version:
 		s.agentImage = repository(installed.agentImage) + ":" + r.tag()
 		s.controllerImage = repository(installed.controllerImage) + ":" + r.tag()
+	}
+	if err := r.pinImages(&s, installed); err != nil {
+		return s, err
 	}
 	return s, s.checkCombination()
 }
