@@ -62,11 +62,9 @@ func WriteCheckup(w io.Writer, c Checkup) error {
 			off = append(off, row)
 		case c.optional(k.Name):
 			optional = append(optional, row)
-		default:
-			problems = append(problems, row)
 		}
 	}
-	for _, p := range c.Problems {
+	for _, p := range c.AllProblems() {
 		problems = append(problems, []string{p.Subject, p.Detail})
 	}
 	var b strings.Builder

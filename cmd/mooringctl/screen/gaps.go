@@ -17,3 +17,14 @@ func (c Checkup) Gaps() (missing, switchedOff []string) {
 	slices.Sort(switchedOff)
 	return missing, switchedOff
 }
+
+// AllProblems returns the required capabilities that the node lacks, followed by its other problems.
+func (c Checkup) AllProblems() []Problem {
+	var all []Problem
+	for _, k := range c.Capabilities {
+		if !k.OK && !k.SwitchedOff() && !c.optional(k.Name) {
+			all = append(all, Problem{k.Name, k.Detail})
+		}
+	}
+	return append(all, c.Problems...)
+}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
+	"github.com/spf13/pflag"
 	"k8s.io/apimachinery/pkg/runtime"
 	clientscheme "k8s.io/client-go/kubernetes/scheme"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
@@ -56,6 +57,10 @@ type Client struct {
 	AllNamespaces              bool
 	RequestTimeout             time.Duration
 	overrides                  clientcmd.ConfigOverrides
+
+	// namespaceFlag is --system-namespace until FindSystemNamespace has run. namespaceAssumed is true if it failed.
+	namespaceFlag    *pflag.Flag
+	namespaceAssumed bool
 
 	// Tests replace these fields.
 	Connect       func(*Client) (*Session, error)

@@ -78,7 +78,7 @@ func (c *Client) APIError(action string, err error) error {
 		return Failf("%s: the API server cannot reach the controller, which must admit new work before Kubernetes 1.30; "+
 			"check `%s status`, and that port 9756 of the controller pods is reachable", action, c.Name)
 	case apierrors.IsForbidden(err):
-		return Failf("%s: %w; %s", action, err, c.permissionHint(err))
+		return Failf("%s: %w%s", action, err, c.permissionHint(err))
 	case apierrors.IsUnauthorized(err):
 		return Failf("%s: the API server rejected your credentials; log in or choose another --context", action)
 	case apierrors.IsInvalid(err), apierrors.IsBadRequest(err):
@@ -112,28 +112,6 @@ func (c *Client) ReadError(action, namespace string, err error) error {
 		return Failf("%s: %w; to get this permission, bind the built-in ClusterRole view with a RoleBinding in %s", action, err, namespace)
 	}
 	return c.APIError(action, err)
-}
-
-// permissionHint names the role that grants the missing permission.
-func (c *Client) permissionHint(err error) string {
-	role, where := "mooring-view", "a RoleBinding in the databases' namespace"
-	if c.AllNamespaces {
-		where = "a ClusterRoleBinding, or use -n and a RoleBinding in that namespace"
-	}
-	var status apierrors.APIStatus
-	if errors.As(err, &status) && status.Status().Details != nil {
-		switch d := status.Status().Details; {
-		case d.Group != v1alpha1.GroupName:
-			role, where = "mooring-doctor", "a RoleBinding in "+c.SystemNamespace
-		case d.Kind == "mooringconfigs":
-			return "to get this permission, bind the ClusterRole mooring-halt with a ClusterRoleBinding"
-		case c.Writing && d.Kind == "chaosexperiments":
-			role = "mooring-chaos"
-		case c.Writing:
-			role = "mooring-operator"
-		}
-	}
-	return fmt.Sprintf("to get this permission, bind the ClusterRole %s with %s", role, where)
 }
 
 // WithHint appends a hint to a Failure, unless the resource was not found.

@@ -47,7 +47,7 @@ func New(c *plugin.Client, version string) *cobra.Command {
 	f.StringVar(&c.KubeContext, "context", "", "kubeconfig context to use (default: the current context)")
 	f.StringVarP(&c.Namespace, "namespace", "n", "", "namespace of the databases (default: from the context)")
 	f.BoolVarP(&c.AllNamespaces, "all-namespaces", "A", false, "list in all namespaces")
-	f.StringVar(&c.SystemNamespace, "system-namespace", "mooring-system", "namespace in which Mooring runs")
+	c.AddSystemNamespaceFlag(f)
 	f.StringVarP(&c.Format, "output", "o", "", "output format: json, yaml, name or wide")
 	f.DurationVar(&c.RequestTimeout, "request-timeout", 30*time.Second, "timeout for each request to the API server")
 	c.AddConnectionFlags(f)

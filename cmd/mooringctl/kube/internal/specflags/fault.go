@@ -70,26 +70,39 @@ func SetParams(f *v1alpha1.Fault, k chaos.Kind, set []string, needed func(chaos.
 // ExampleOf returns an example --set flag for p, quoted for the shell.
 func ExampleOf(p chaos.Param) string { return screen.SetFlag(p.Name, p.Example) }
 
-// FaultsHelp lists the faults and their parameters for --help.
+// FaultsHelp lists the names of the faults for --help.
 func FaultsHelp() string {
-	var b strings.Builder
-	b.WriteString("Faults:\n")
+	const width = 100
+	text, line := "Faults (for the parameters of one, use --fault FAULT --help):\n", " "
 	for _, k := range FaultKinds() {
-		fmt.Fprintf(&b, "  %-15s %s\n", k.Name, k.Help)
-		for _, p := range k.Params {
-			note := "required"
-			if !p.Required {
-				note = "default " + cmp.Or(p.Default, "none")
-			}
-			fmt.Fprintf(&b, "      %s  %s (%s)\n", ExampleOf(p), p.Help, note)
+		if len(line)+len(k.Name) >= width {
+			text, line = text+line+"\n", " "
 		}
-		if f, _ := faults.New(k.Name); faults.Traffic(&f) != nil {
-			for _, h := range PeersHelp() {
-				b.WriteString("      " + h + "\n")
-			}
-		}
+		line += " " + k.Name
 	}
-	return strings.TrimSuffix(b.String(), "\n")
+	return text + line
+}
+
+// FaultHelp describes a fault and its parameters. It returns "" for an unknown fault.
+func FaultHelp(name string) string {
+	f, ok := faults.New(name)
+	k, err := chaos.Find(name)
+	if !ok || err != nil {
+		return ""
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s: %s\n", k.Name, k.Help)
+	for _, p := range k.Params {
+		note := "required"
+		if !p.Required {
+			note = "default " + cmp.Or(p.Default, "none")
+		}
+		fmt.Fprintf(&b, "  %s  %s (%s)\n", ExampleOf(p), p.Help, note)
+	}
+	if faults.Traffic(&f) != nil {
+		b.WriteString("  " + strings.Join(PeersHelp(), "\n  ") + "\n")
+	}
+	return b.String()
 }
 
 // PeersHelp documents the parameters that select peers. They exist only in the API, not in the fault

@@ -17,17 +17,21 @@ import (
 // MaxConcurrentQueries limits how many agents are queried concurrently.
 const MaxConcurrentQueries = 16
 
-// ReadMetrics reads all metrics of an agent through the API server.
+// ReadMetrics reads all metrics of an agent or a controller through the API server.
 func ReadMetrics(ctx context.Context, c *plugin.Client, s *plugin.Session, agent *corev1.Pod) (Metrics, error) {
 	return ReadMetricsAt(ctx, c, s, agent, "metrics")
 }
 
 // ReadMetricsAt reads the metrics that an agent serves at path.
 func ReadMetricsAt(ctx context.Context, c *plugin.Client, s *plugin.Session, agent *corev1.Pod, path string) (Metrics, error) {
-	data, err := s.Pods.Read(ctx, c.SystemNamespace, agent.Name, metricsPort, path)
+	program, port := "agent", metricsPort
+	if agent.Labels[NameLabel] == ControllerName {
+		program, port = "controller", controllerPort
+	}
+	data, err := s.Pods.Read(ctx, c.SystemNamespace, agent.Name, port, path)
 	switch {
 	case apierrors.IsServiceUnavailable(err), apierrors.IsInternalError(err):
-		return nil, plugin.Failf("agent %s on node %q is not responding on port %s: %w; see `kubectl -n %s logs %s`", agent.Name, agent.Spec.NodeName, metricsPort, err, c.SystemNamespace, agent.Name)
+		return nil, plugin.Failf("%s %s on node %q is not responding on port %s: %w; see `kubectl -n %s logs %s`", program, agent.Name, agent.Spec.NodeName, port, err, c.SystemNamespace, agent.Name)
 	case err != nil:
 		return nil, c.APIError("read metrics of "+agent.Name, err)
 	}

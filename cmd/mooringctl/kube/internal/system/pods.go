@@ -2,6 +2,7 @@
 package system
 
 import (
+	"cmp"
 	"context"
 
 	corev1 "k8s.io/api/core/v1"
@@ -16,33 +17,44 @@ const (
 	ControllerName = "mooring-controller"
 	NameLabel      = "app.kubernetes.io/name"
 	metricsPort    = "9750"
+	controllerPort = "9752"
 )
 
 // Pods lists the pods of the agent or the controller.
 func Pods(ctx context.Context, c *plugin.Client, s *plugin.Session, app string) ([]corev1.Pod, error) {
+	c.FindSystemNamespace(ctx, s)
 	var list corev1.PodList
 	err := s.List(ctx, &list, client.InNamespace(c.SystemNamespace), client.MatchingLabels{NameLabel: app})
 	return list.Items, err
 }
 
-// AgentOn returns the agent pod of a node. If there are several, as during a rollout, it returns the
-// newest.
-func AgentOn(ctx context.Context, c *plugin.Client, s *plugin.Session, node string) (*corev1.Pod, error) {
+// Agents returns the agent pods by node, and fails if there are none. If a node has several, as during a rollout, it
+// returns the newest.
+func Agents(ctx context.Context, c *plugin.Client, s *plugin.Session) (map[string]*corev1.Pod, error) {
+	ctx, cancel := c.WithTimeout(ctx)
+	defer cancel()
 	pods, err := Pods(ctx, c, s, AgentName)
 	if err != nil {
 		return nil, c.APIError("list pods of "+c.SystemNamespace, err)
 	}
-	var found *corev1.Pod
-	for i := range pods {
-		if pods[i].Spec.NodeName == node && (found == nil || found.CreationTimestamp.Before(&pods[i].CreationTimestamp)) {
-			found = &pods[i]
-		}
-	}
-	if found != nil {
-		return found, nil
-	}
 	if len(pods) == 0 {
 		return nil, plugin.Failf("no agents found in namespace %q: check that Mooring is installed there, or set --system-namespace", c.SystemNamespace)
+	}
+	agents := map[string]*corev1.Pod{}
+	for i := range pods {
+		node := cmp.Or(pods[i].Spec.NodeName, "(unscheduled "+pods[i].Name+")")
+		if old := agents[node]; old == nil || old.CreationTimestamp.Before(&pods[i].CreationTimestamp) {
+			agents[node] = &pods[i]
+		}
+	}
+	return agents, nil
+}
+
+// AgentOn returns the agent pod of a node.
+func AgentOn(ctx context.Context, c *plugin.Client, s *plugin.Session, node string) (*corev1.Pod, error) {
+	pods, err := Agents(ctx, c, s)
+	if err != nil || pods[node] != nil {
+		return pods[node], err
 	}
 	return nil, plugin.Failf("no agent on node %q (%d on other nodes): check the node name with `kubectl get nodes` and the DaemonSet with `kubectl -n %s describe daemonset %s`", node, len(pods), c.SystemNamespace, AgentName)
 }

@@ -102,6 +102,7 @@ func run(ctx context.Context, c *plugin.Client, names []string, o adopt.Options,
 		policies = append(policies, policy)
 	}
 	if o.ProbeSecret != "" && len(policies) > 0 {
+		c.FindSystemNamespace(ctx, s)
 		printSecretAccess(c, s.Namespace, o.ProbeSecret)
 	}
 	return errors.Join(append(errs, c.Print(plugin.ListOf(policies), func() error {

@@ -78,6 +78,13 @@ func newRunCommand(c *plugin.Client) *cobra.Command {
 	fs.BoolVarP(&f.watch, "watch", "w", false, "print progress until the report is ready")
 	fs.DurationVar(&f.timeout, "timeout", 0, "with --watch, how long to wait for the experiment to finish (default: no limit)")
 	f.canary.register(fs)
+	cmd.SetHelpFunc(func(cmd *cobra.Command, args []string) {
+		if help := specflags.FaultHelp(f.fault); help != "" {
+			cmd.Print(help)
+		} else {
+			cmd.Parent().HelpFunc()(cmd, args)
+		}
+	})
 	return cmd
 }
 

@@ -36,9 +36,9 @@ apply to yours. The output contains no Secret: add --cert-manager, or create and
 --certificates-only.`
 
 type options struct {
-	request                        install.Request
-	wait, dryRun, certificatesOnly bool
-	timeout                        time.Duration
+	request                              install.Request
+	wait, dryRun, diff, certificatesOnly bool
+	timeout                              time.Duration
 }
 
 // NewCommand returns the install command.
@@ -50,6 +50,7 @@ func NewCommand(c *plugin.Client, version string) *cobra.Command {
 		Long:  installHelp,
 		Example: "  " + c.Name + " install --registry registry.example.com/mooring\n" +
 			"  " + c.Name + " install --monitoring --dashboards\n" +
+			"  " + c.Name + " install --diff\n" +
 			"  " + c.Name + " install --registry registry.example.com/mooring --cert-manager --dry-run -o yaml",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -61,6 +62,9 @@ func NewCommand(c *plugin.Client, version string) *cobra.Command {
 	flags.StringVar(&f.request.Registry, "registry", "",
 		"`REGISTRY` that contains the images mooring-agent and mooring-controller (required the first time)")
 	flags.StringVar(&f.request.Tag, "tag", "", "`TAG` of the images (default: the version of this program)")
+	flags.StringVar(&f.request.AgentDigest, "agent-digest", "", "pin the agent image to this `DIGEST`, as sha256:HEX")
+	flags.StringVar(&f.request.ControllerDigest, "controller-digest", "", "pin the controller image to this `DIGEST`")
+	flags.BoolVar(&f.diff, "diff", false, "print what the command would change in the cluster, and change nothing")
 	flags.BoolVar(&f.wait, "wait", true, "wait until the controller and all agents are ready")
 	flags.DurationVar(&f.timeout, "timeout", 10*time.Minute, "how long to wait for the pods")
 	flags.BoolVar(&f.dryRun, "dry-run", false, "print the objects of a new installation without contacting a cluster")
@@ -93,16 +97,22 @@ func run(ctx context.Context, c *plugin.Client, f options) error {
 		return err
 	}
 	switch r := f.request; {
-	case f.certificatesOnly && (f.dryRun || r.Registry != "" || r.Tag != "" || len(r.Options) > 0):
+	case f.diff && (f.dryRun || f.certificatesOnly || c.Document != nil):
+		return plugin.Invalidf("--diff cannot be combined with --dry-run, --certificates-only or -o")
+	case f.certificatesOnly && (f.dryRun || r.Registry+r.Tag+r.AgentDigest+r.ControllerDigest != "" || len(r.Options) > 0):
 		return plugin.Invalidf("--certificates-only cannot be combined with --dry-run, image flags or optional components")
 	case f.dryRun:
 		return printManifests(c, r)
 	case c.Document != nil:
 		return plugin.Invalidf("-o %s requires --dry-run", c.Format)
 	}
-	s, cluster, err := openInstaller(c)
+	s, cluster, err := openInstaller(ctx, c)
 	if err != nil {
 		return err
+	}
+	f.request.Namespace = c.SystemNamespace
+	if f.diff {
+		return cluster.Diff(ctx, f.request)
 	}
 	if f.certificatesOnly {
 		return cluster.InstallCertificates(ctx, f.request)
@@ -135,11 +145,12 @@ func checkInstallFlags(c *plugin.Client, timeout time.Duration) error {
 	return nil
 }
 
-func openInstaller(c *plugin.Client) (*plugin.Session, *install.Cluster, error) {
+func openInstaller(ctx context.Context, c *plugin.Client) (*plugin.Session, *install.Cluster, error) {
 	s, err := c.Open()
 	if err != nil {
 		return nil, nil, err
 	}
+	c.FindSystemNamespace(ctx, s)
 	config := *s.Config
 	config.Timeout = c.RequestTimeout
 	cluster, err := install.NewCluster(&config, sanitizingWriter{c.Out})

@@ -36,6 +36,7 @@ func TestInstallRejectsInvalidCommandLines(t *testing.T) {
 		"install --registry r -o yaml":          "-o yaml requires --dry-run",
 		"install --registry r -n platform":      "--system-namespace platform",
 		"install --certificates-only --webhook": "cannot be combined",
+		"install --diff --dry-run":              "--diff cannot be combined",
 		"uninstall --timeout 0s":                "--timeout must be positive",
 		"uninstall -o json":                     "omit -o json",
 	} {

@@ -27,7 +27,6 @@ func NewUninstallCommand(c *plugin.Client, version string) *cobra.Command {
 		Example: "  " + c.Name + " uninstall\n  " + c.Name + " uninstall --purge",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			r.Namespace = c.SystemNamespace
 			return installFailure(uninstall(cmd.Context(), c, r))
 		},
 	}
@@ -47,10 +46,11 @@ func uninstall(ctx context.Context, c *plugin.Client, r install.UninstallRequest
 	if c.Document != nil {
 		return plugin.Invalidf("uninstall prints no objects; omit -o %s", c.Format)
 	}
-	_, cluster, err := openInstaller(c)
+	_, cluster, err := openInstaller(ctx, c)
 	if err != nil {
 		return err
 	}
+	r.Namespace = c.SystemNamespace
 	found, err := cluster.Uninstall(ctx, r)
 	switch {
 	case err != nil:

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -49,37 +50,55 @@ type statusMessage struct {
 
 // NewDoctorCommand returns the doctor command.
 func NewDoctorCommand(c *plugin.Client) *cobra.Command {
-	return &cobra.Command{
-		Use:   "doctor NODE",
-		Short: "Check a node's capabilities and report problems",
+	var fail failOnProblems
+	cmd := &cobra.Command{
+		Use:   "doctor [NODE]",
+		Short: "Check the capabilities of one node or all nodes, and report problems",
 		Long: "doctor reads the metrics of the node's agent through the API server. It lists the capabilities that\n" +
 			"are available, the options that are switched off and the problems on the node, and ends with a\n" +
 			"verdict. The agent tests each capability when it starts, and a capability is available only if that\n" +
-			"test succeeded.",
-		Args:    cobra.ExactArgs(1),
-		Example: "  " + c.Name + " doctor worker-1",
+			"test succeeded.\n\n" +
+			"Without a node, doctor checks all nodes and lists each problem once, with the nodes that have it.",
+		Args:    cobra.MaximumNArgs(1),
+		Example: "  " + c.Name + " doctor worker-1\n  " + c.Name + " doctor --fail-on-problems",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := c.Open()
 			if err != nil {
 				return err
 			}
-			// Show the messages of policies and experiments even if the agent does not respond. They are
-			// most useful in that case.
-			h := &Health{Node: args[0], Problems: []string{}, Capabilities: []capability{}, Complaints: []statusMessage{}}
-			err = plugin.JoinDistinct(checkAgent(cmd.Context(), c, s, h), addStatusMessages(cmd.Context(), c, s, h))
-			return errors.Join(c.Print(h, func() error { return printHealth(c, h, err != nil) }), err)
+			if len(args) == 0 {
+				return doctorAll(cmd.Context(), c, s, fail)
+			}
+			return doctorNode(cmd.Context(), c, s, args[0], fail)
 		},
 	}
+	fail.register(cmd)
+	return cmd
+}
+
+func doctorNode(ctx context.Context, c *plugin.Client, s *plugin.Session, node string, fail failOnProblems) error {
+	// Show the messages of policies and experiments even if the agent does not respond. They are
+	// most useful in that case.
+	messages, messagesErr := statusMessages(ctx, c, s)
+	h := newHealth(node, messages)
+	agent, err := system.AgentOn(ctx, c, s, node)
+	if err == nil {
+		err = checkAgent(ctx, c, s, agent, h)
+	}
+	err = plugin.JoinDistinct(err, messagesErr)
+	return errors.Join(c.Print(h, func() error { return printHealth(c, h, err != nil) }),
+		cmp.Or(err, fail.check(len(h.checkup().AllProblems()) > 0, messages == nil || len(h.Capabilities) == 0)))
+}
+
+func newHealth(node string, messages map[string][]statusMessage) *Health {
+	complaints := append([]statusMessage{}, messages[node]...)
+	return &Health{Node: node, Problems: []string{}, Capabilities: []capability{}, Complaints: complaints}
 }
 
 // checkAgent adds the state, capabilities and problems of the node's agent to h.
-func checkAgent(ctx context.Context, c *plugin.Client, s *plugin.Session, h *Health) error {
+func checkAgent(ctx context.Context, c *plugin.Client, s *plugin.Session, p *corev1.Pod, h *Health) error {
 	ctx, cancel := c.WithTimeout(ctx)
 	defer cancel()
-	p, err := system.AgentOn(ctx, c, s, h.Node)
-	if err != nil {
-		return err
-	}
 	h.Agent = agentStateOf(p)
 	f, err := system.ReadMetrics(ctx, c, s, p)
 	if err != nil {
@@ -117,7 +136,9 @@ func problems(f system.Metrics) []string {
 		}
 	}
 	for _, m := range f["mooring_collector_success"].GetMetric() {
-		if m.GetGauge().GetValue() == 0 {
+		// The capabilities show why the probe is off. Older agents report --probe=off as a failure.
+		probeOff := system.Label(m, "collector") == "statements" && f.FirstLabel("db_probe_mode", "mode") == "off"
+		if m.GetGauge().GetValue() == 0 && !probeOff {
 			all = append(all, fmt.Sprintf("collector %s failed in its last run", system.Label(m, "collector")))
 		}
 	}
@@ -125,19 +146,24 @@ func problems(f system.Metrics) []string {
 }
 
 func printHealth(c *plugin.Client, h *Health, incomplete bool) error {
-	found := screen.Checkup{Incomplete: incomplete}
-	problem := func(subject, detail string) {
-		found.Problems = append(found.Problems, screen.Problem{Subject: subject, Detail: display.OneLine(detail)})
-	}
 	if a := h.Agent; a != nil {
 		fmt.Fprintf(c.Out, "node %s  agent %s  version %s  ready %s  restarts %d\n", h.Node, a.Pod, a.Version, display.YesNo(a.Ready), a.Restarts)
 		if h.Built != "" {
 			fmt.Fprintf(c.Out, "build %s  statement probe %s\n", h.Built, h.Probe)
 		}
 		fmt.Fprintln(c.Out)
-		if !a.Ready {
-			problem("agent", "not ready"+display.Prefixed(": ", a.Message))
-		}
+	}
+	found := h.checkup()
+	found.Incomplete = incomplete
+	return screen.WriteCheckup(c.Out, found)
+}
+
+func (h *Health) checkup() (found screen.Checkup) {
+	problem := func(subject, detail string) {
+		found.Problems = append(found.Problems, screen.Problem{Subject: subject, Detail: display.OneLine(detail)})
+	}
+	if a := h.Agent; a != nil && !a.Ready {
+		problem("agent", "not ready"+display.Prefixed(": ", a.Message))
 	}
 	for _, x := range h.Capabilities {
 		found.Capabilities = append(found.Capabilities, screen.Capability(x))
@@ -148,11 +174,11 @@ func printHealth(c *plugin.Client, h *Health, incomplete bool) error {
 	for _, x := range h.Complaints {
 		problem(x.Object, x.Pod+display.Prefixed(": ", x.Message))
 	}
-	return screen.WriteCheckup(c.Out, found)
+	return found
 }
 
-// addStatusMessages adds to h the status messages of policies and experiments about pods on the node.
-func addStatusMessages(ctx context.Context, c *plugin.Client, s *plugin.Session, h *Health) error {
+// statusMessages returns the status messages of policies and experiments by node, or nil if they cannot be read.
+func statusMessages(ctx context.Context, c *plugin.Client, s *plugin.Session) (map[string][]statusMessage, error) {
 	ctx, cancel := c.WithTimeout(ctx)
 	defer cancel()
 	var policies v1alpha1.DatabasePolicyList
@@ -162,26 +188,27 @@ func addStatusMessages(ctx context.Context, c *plugin.Client, s *plugin.Session,
 		err = s.List(ctx, &experiments, client.InNamespace(""))
 	}
 	if apierrors.IsForbidden(err) {
-		fmt.Fprintln(c.ErrOut, "cannot show policy and experiment messages for this node: you need permission to list them in all namespaces")
-		return nil
+		fmt.Fprintln(c.ErrOut, "cannot show policy and experiment messages: you need permission to list them in all namespaces")
+		return nil, nil
 	}
 	if err != nil {
-		return c.APIError("list databasepolicies and chaosexperiments", err)
+		return nil, c.APIError("list databasepolicies and chaosexperiments", err)
 	}
+	all := map[string][]statusMessage{}
 	for _, p := range policies.Items {
 		for _, in := range p.Status.Instances {
-			if in.Node == h.Node && !in.Ready {
-				h.Complaints = append(h.Complaints, statusMessage{"policy " + p.Namespace + "/" + p.Name, in.Pod, in.Message})
+			if in.Node != "" && !in.Ready {
+				all[in.Node] = append(all[in.Node], statusMessage{"policy " + p.Namespace + "/" + p.Name, in.Pod, in.Message})
 			}
 		}
 	}
 	for i := range experiments.Items {
 		x := &experiments.Items[i]
 		for _, target := range x.Status.Targets {
-			if target.Node == h.Node && target.Message != "" && !resources.ExperimentFinished(x) {
-				h.Complaints = append(h.Complaints, statusMessage{"experiment " + x.Namespace + "/" + x.Name, target.Pod, target.Message})
+			if target.Node != "" && target.Message != "" && !resources.ExperimentFinished(x) {
+				all[target.Node] = append(all[target.Node], statusMessage{"experiment " + x.Namespace + "/" + x.Name, target.Pod, target.Message})
 			}
 		}
 	}
-	return nil
+	return all, nil
 }

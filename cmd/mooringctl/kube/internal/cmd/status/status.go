@@ -1,4 +1,4 @@
-// Package status implements the status and doctor commands, which check the cluster and a single node.
+// Package status implements the status and doctor commands, which check the installation and the nodes.
 package status
 
 import (
@@ -29,6 +29,8 @@ const maxListedAgents = 12
 
 // Overview is the output of status. Parts that could not be read are omitted or null.
 type Overview struct {
+	// Namespace is where Mooring runs.
+	Namespace  string           `json:"namespace"`
 	Controller *controllerState `json:"controller,omitempty"`
 	Agents     *agentsState     `json:"agents,omitempty"`
 	// Halted is true if the kill switch is on.
@@ -37,6 +39,9 @@ type Overview struct {
 	// Experiments and Resizes contain only unfinished resources.
 	Experiments []client.Object `json:"experiments"`
 	Resizes     []client.Object `json:"resizes"`
+	// Problems and NotChecked have one sentence for each problem, and for each check that could not run.
+	Problems   []string `json:"problems"`
+	NotChecked []string `json:"notChecked"`
 }
 
 type controllerState struct {
@@ -45,12 +50,15 @@ type controllerState struct {
 	// Leader is the name of the leader pod. If there is no leader, Message gives the reason.
 	Leader  string `json:"leader"`
 	Message string `json:"message,omitempty"`
+	leader  *corev1.Pod
 }
 
 type agentsState struct {
 	Ready  int           `json:"ready"`
 	Wanted int           `json:"wanted"`
 	Pods   []*agentState `json:"pods"`
+	// ready is one of the ready agents, or nil.
+	ready *corev1.Pod
 }
 
 type agentState struct {
@@ -69,21 +77,35 @@ func agentStateOf(p *corev1.Pod) *agentState {
 
 // NewCommand returns the status command.
 func NewCommand(c *plugin.Client) *cobra.Command {
-	return &cobra.Command{
+	var fail failOnProblems
+	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show the controller, agents, policies and operations in progress",
-		Args:  cobra.NoArgs,
+		Long: "status shows the controller, the agents, the policies and the operations in progress. It then lists\n" +
+			"problems: unready pods, agents that the controller cannot reach, certificates in their last 30 days,\n" +
+			"CRDs that are older than the controller, and policies that are not applied.",
+		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			s, err := c.Open()
 			if err != nil {
 				return err
 			}
 			// If one part cannot be read, show the other parts anyway.
-			o := &Overview{}
+			o := &Overview{Problems: []string{}, NotChecked: []string{}}
 			err = plugin.JoinDistinct(systemStatus(cmd.Context(), c, s, o), workStatus(cmd.Context(), c, s, o))
-			return errors.Join(c.Print(o, func() error { return printStatus(c, s, o) }), err)
+			if o.Agents != nil {
+				o.checkInstallation(cmd.Context(), c, s)
+			}
+			o.checkPolicies(c)
+			printErr := c.Print(o, func() error { return errors.Join(printStatus(c, s, o), printProblems(c, o)) })
+			for _, text := range o.NotChecked {
+				fmt.Fprintln(c.ErrOut, "cannot check", display.OneLine(text))
+			}
+			return errors.Join(printErr, err, fail.check(len(o.Problems) > 0, len(o.NotChecked) > 0))
 		},
 	}
+	fail.register(cmd)
+	return cmd
 }
 
 // systemStatus adds the controller and the agents to o. A missing permission causes only a warning,
@@ -95,8 +117,9 @@ func systemStatus(ctx context.Context, c *plugin.Client, s *plugin.Session, o *O
 	if o.Controller, err = readController(ctx, c, s); err == nil {
 		o.Agents, err = readAgents(ctx, c, s)
 	}
+	o.Namespace = c.SystemNamespace
 	if apierrors.IsForbidden(err) {
-		fmt.Fprintf(c.ErrOut, "cannot show the controller and agents: %v\n", c.APIError("read "+c.SystemNamespace, err))
+		o.notChecked("the controller and agents", c.APIError("read "+c.SystemNamespace, err))
 		return nil
 	}
 	return c.APIError("read "+c.SystemNamespace, err)
@@ -128,6 +151,9 @@ func readController(ctx context.Context, c *plugin.Client, s *plugin.Session) (*
 	default:
 		state.Leader = *lease.Spec.HolderIdentity
 	}
+	if i := slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.Name == state.Leader }); i >= 0 {
+		state.leader = &pods[i]
+	}
 	return state, nil
 }
 
@@ -148,6 +174,7 @@ func readAgents(ctx context.Context, c *plugin.Client, s *plugin.Session) (*agen
 	for i := range pods {
 		a := agentStateOf(&pods[i])
 		if a.Ready {
+			state.ready = &pods[i]
 			state.Ready++
 		}
 		state.Pods = append(state.Pods, a)
@@ -178,10 +205,10 @@ func workStatus(ctx context.Context, c *plugin.Client, s *plugin.Session, o *Ove
 }
 
 func printStatus(c *plugin.Client, s *plugin.Session, o *Overview) error {
-	if x := o.Controller; x != nil {
+	if x := o.Controller; x != nil && !o.missing() {
 		fmt.Fprintf(c.Out, "controller  %d of %d ready, %s\n", x.Ready, x.Pods, cmp.Or(x.Message, "leader "+x.Leader))
 	}
-	if o.Agents != nil {
+	if o.Agents != nil && !o.missing() {
 		if err := printAgents(c, o.Agents); err != nil {
 			return err
 		}
@@ -206,6 +233,18 @@ func printStatus(c *plugin.Client, s *plugin.Session, o *Overview) error {
 	}
 	fmt.Fprintln(c.Out)
 	return resources.PrintTable(c, resources.Known("resizes"), o.Resizes)
+}
+
+func printProblems(c *plugin.Client, o *Overview) error {
+	if len(o.Problems) == 0 {
+		return nil
+	}
+	text := "\nProblems:\n"
+	for _, p := range o.Problems {
+		text += "  " + display.OneLine(p) + "\n"
+	}
+	_, err := fmt.Fprint(c.Out, text)
+	return err
 }
 
 func printAgents(c *plugin.Client, a *agentsState) error {
