@@ -75,6 +75,8 @@ type Active struct {
 	Stopped string `json:"stopped,omitempty"`
 	// Note explains which data is unavailable and how to fix that, or why the server is not replicating.
 	Note string `json:"note,omitempty"`
+	// Counters has the counters that the server reports and the account may read.
+	Counters map[EngineCounter]uint64 `json:"counters,omitempty"`
 }
 
 // Kinds of active probes.

@@ -133,6 +133,8 @@ type Declared struct {
 	Probe ProbeSpec `json:"probe,omitzero"`
 	// Statements configures statement monitoring. The zero value selects the agent's defaults.
 	Statements StatementsPolicy `json:"statements,omitzero"`
+	// Sessions configures session monitoring. The zero value selects the agent's defaults.
+	Sessions SessionsPolicy `json:"sessions,omitzero"`
 	// Limits are the disk and network limits.
 	Limits IOLimits `json:"limits,omitzero"`
 }
@@ -225,6 +227,8 @@ type InstanceStatus struct {
 	// Statements is nil if the statement probe is off or cannot monitor this instance alongside the
 	// others. In the second case, Snapshot.Unresolved gives the reason.
 	Statements *Statements `json:"statements,omitempty"`
+	// Sessions is nil if Statements is.
+	Sessions *Sessions `json:"-"`
 	// Active is nil if no active probe is configured.
 	Active *Active `json:"active,omitempty"`
 	// Usage is nil if it could not be read.

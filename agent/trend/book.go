@@ -43,6 +43,9 @@ type ring struct {
 	statements *state.Statements
 	// peers accumulates until the step ends.
 	peers state.PeerTraffic
+	// sessions accumulates in the same way. blocking comes from the latest snapshot.
+	sessions SessionSummary
+	blocking *state.Blocking
 	// replaced and killed count the server restarts and the pod's OOM kills during a gap. The next step
 	// reports them.
 	replaced int
@@ -88,6 +91,8 @@ type History struct {
 	Points []Summary
 	// Current is the step in progress. It contains only statement metrics.
 	Current Summary
+	// Blocking is the chain at the end of Current, or nil.
+	Blocking *state.Blocking
 	// Roles lists the role changes in chronological order. It is empty without active probe results.
 	Roles []RoleStep
 	// Texts maps the IDs of currently counted or running digests to their texts.
@@ -148,7 +153,7 @@ func (b *Book) Add(s *state.Snapshot) {
 func (b *Book) add(s *state.Snapshot, in *state.InstanceStatus) {
 	r := b.rings[in.ID]
 	if r == nil {
-		r = &ring{last: SampleOf(s, in), seen: s.Time, owner: ownerOf(s, in)}
+		r = &ring{last: SampleOf(s, in), seen: s.Time, owner: ownerOf(s, in), sessions: sessionSummaryOf(in.Sessions)}
 		r.roles.observe(in, s.Time)
 		b.rings[in.ID] = r
 		return
@@ -158,6 +163,10 @@ func (b *Book) add(s *state.Snapshot, in *state.InstanceStatus) {
 	r.operations, r.statements = in.Operations, in.Statements
 	r.high = r.high.highest(gaugesOf(in))
 	r.peers = r.peers.Plus(in.PeerTraffic)
+	r.sessions, r.blocking = r.sessions.Plus(sessionSummaryOf(in.Sessions)), nil
+	if in.Sessions != nil {
+		r.blocking = in.Sessions.Blocking
+	}
 	since := s.Time.Sub(r.last.Time)
 	if since >= 0 && since < Step-Step/20 {
 		return
@@ -171,6 +180,7 @@ func (b *Book) add(s *state.Snapshot, in *state.InstanceStatus) {
 		step := Between(&r.last, &now, Digests)
 		step.Gauges = step.Gauges.highest(r.high)
 		step.PeerTraffic = r.peers.Slowest()
+		step.Sessions, r.sessions = r.sessions, SessionSummary{}
 		step.Restarts += r.replaced
 		step.OOMKills += r.killed
 		r.replaced, r.killed = 0, 0
@@ -244,6 +254,7 @@ func (b *Book) History(id string) (History, error) {
 		now.statements(r.statements)
 		h.Current = Summary{Start: r.last.Time, Length: r.seen.Sub(r.last.Time), Statements: true}
 		h.Current.statements(&r.last, &now, Digests)
+		h.Current.Sessions, h.Blocking = r.sessions, r.blocking
 	}
 	for _, d := range now.Digests {
 		if d.Text != "" {

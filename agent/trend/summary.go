@@ -66,6 +66,8 @@ type Summary struct {
 	Replication  Replication
 	// PeerTraffic is set only in the steps of a Book.
 	PeerTraffic state.PeerTraffic
+	// Sessions is also set only by a Book.
+	Sessions SessionSummary
 	// Codes lists the most frequent error codes, in descending order.
 	Codes []Code
 	// Digests lists the digests with the most total time, in descending order. It can include aggregates
@@ -298,6 +300,7 @@ func (s *Summary) join(next *Summary) {
 	s.SocketBytes += next.SocketBytes
 	s.Lost = s.Lost.plus(next.Lost)
 	s.PeerTraffic = s.PeerTraffic.Plus(next.PeerTraffic).Slowest()
+	s.Sessions = s.Sessions.Plus(next.Sessions)
 	byCode := map[string]uint64{}
 	for _, c := range slices.Concat(s.Codes, next.Codes) {
 		byCode[c.Code] += c.Count

@@ -120,6 +120,7 @@ type DatabasePolicy struct {
 // +kubebuilder:validation:XValidation:rule="self.engine != 'tikv' || !has(self.probe) && !has(self.statements)",message="probe and statements are not supported for tikv: the agent does not implement its protocol"
 // +kubebuilder:validation:XValidation:rule="!has(self.probe) || !has(self.probe.socketUser) || self.engine in ['postgresql', 'mysql', 'mariadb', 'percona']",message="probe.socketUser is supported only for postgresql, mysql, mariadb and percona"
 // +kubebuilder:validation:XValidation:rule="!has(self.statements) || !has(self.statements.tlsText) || !self.statements.tlsText || !(self.engine in ['mongodb', 'ferretdb', 'tidb'])",message="statements.tlsText is not supported for mongodb, ferretdb and tidb: they do not use a libssl that the agent can trace"
+// +kubebuilder:validation:XValidation:rule="self.engine != 'tikv' || !has(self.sessions)",message="sessions is not supported for tikv: the agent does not implement its protocol"
 // +kubebuilder:validation:XValidation:rule="!has(self.cores) || self.cores == 'Shared' || (has(self.numa) && self.numa in ['SingleNode', 'Pack', 'Spread', 'Apart'])",message="dedicated cores require placement on one NUMA node: numa must be SingleNode, Pack, Spread or Apart"
 // +kubebuilder:validation:XValidation:rule="!has(self.autoscale) || !has(self.autoscale.cache) || self.autoscale.cache != 'Follow' || self.engine in ['mysql', 'mariadb', 'percona', 'oceanbase', 'redis', 'valkey', 'mongodb', 'tikv']",message="autoscale.cache: Follow is supported only for mysql, mariadb, percona, oceanbase, redis, valkey, mongodb and tikv"
 // +kubebuilder:validation:XValidation:rule="!has(self.autoscale) || !has(self.autoscale.cache) || self.autoscale.cache != 'Follow' || has(self.probe) || self.engine == 'tikv'",message="autoscale.cache: Follow requires probe, except for tikv"
@@ -174,6 +175,9 @@ type DatabasePolicySpec struct {
 	// statements configures statement monitoring. If omitted, the agent's flags apply.
 	// +optional
 	Statements *StatementsSpec `json:"statements,omitempty"`
+	// sessions configures long transactions, load metrics and unexpected access. If omitted, the agent's flags apply.
+	// +optional
+	Sessions *SessionsSpec `json:"sessions,omitempty"`
 	// directories lists additional directories whose disk usage is measured, such as a backup directory. An entry
 	// named log overrides the log directory, for servers that are configured to keep logs elsewhere. File faults
 	// can select an entry by name.
