@@ -124,6 +124,8 @@ type Declared struct {
 	Cores string `json:"cores,omitempty"`
 	// Bursty is true if the instance's load comes in bursts.
 	Bursty bool `json:"bursty,omitempty"`
+	// Alerting is exported as metrics.
+	Alerting Alerting `json:"alerting,omitzero"`
 	// Autoscale configures InstanceStatus.Autoscale. The zero value disables it.
 	Autoscale AutoscalePolicy `json:"autoscale,omitzero"`
 	// Directories are measured in addition to the engine's default directories. Entries without a name
@@ -235,6 +237,8 @@ type InstanceStatus struct {
 	PeerTraffic PeerTraffic `json:"-"`
 	// Advice is nil if there is no recommendation or less than a week of data.
 	Advice *Advice `json:"advice,omitempty"`
+	// Diagnosis is nil until the instance has a history.
+	Diagnosis *Diagnosis `json:"diagnosis,omitempty"`
 	// Autoscale is nil unless the policy requests it.
 	Autoscale *Autoscale `json:"autoscale,omitempty"`
 	// PlacementErr is the reason why the instance is not placed as its policy specifies, or "".

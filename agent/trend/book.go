@@ -211,6 +211,18 @@ func (b *Book) Last(id string) (Summary, bool) {
 	return s, r.seen.Sub(s.End()) <= MaxGap
 }
 
+// LastSeenIn returns the ID of the instance that was seen last in a pod, or "".
+func (b *Book) LastSeenIn(namespace, pod string) (id string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for other, r := range b.rings {
+		if r.owner.Namespace == namespace && r.owner.Pod == pod && (id == "" || r.seen.After(b.rings[id].seen)) {
+			id = other
+		}
+	}
+	return id
+}
+
 // Since returns the steps of the last ten minutes that began after t.
 func (b *Book) Since(id string, t time.Time) []Summary {
 	b.mu.Lock()

@@ -150,6 +150,9 @@ type DatabasePolicySpec struct {
 	// NodePool can admit and protect by grade, and treats a database without one as Normal.
 	// +optional
 	Grade Grade `json:"grade,omitempty"`
+	// objective is the latency objective that the alerts use. Defaults to 99.9% of statements within 100ms.
+	// +optional
+	Objective *LatencyObjective `json:"objective,omitempty"`
 	// limits restricts the disk and network usage of each instance. Changes apply without a restart.
 	// +optional
 	Limits *IOLimits `json:"limits,omitempty"`

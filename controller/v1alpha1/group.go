@@ -24,6 +24,7 @@ func AddToScheme(s *runtime.Scheme) error {
 		&MooringConfig{}, &MooringConfigList{}, &NodePool{}, &NodePoolList{},
 		&ChaosTemplate{}, &ChaosTemplateList{},
 		&ChaosWorkflow{}, &ChaosWorkflowList{},
+		&DiagnosticQuery{}, &DiagnosticQueryList{},
 	)
 	metav1.AddToGroupVersion(s, GroupVersion())
 	return nil

@@ -1,0 +1,86 @@
+package v1alpha1
+
+import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+// QueryType is the command that a DiagnosticQuery serves.
+//
+// +kubebuilder:validation:Enum=Top;Sessions;Diagnose;Inspect
+type QueryType string
+
+// Types of queries.
+const (
+	QueryTop      QueryType = "Top"
+	QuerySessions QueryType = "Sessions"
+	QueryDiagnose QueryType = "Diagnose"
+	QueryInspect  QueryType = "Inspect"
+)
+
+// DiagnosticQuery is one request of kubectl mooring for live data about the databases in its namespace. Permission
+// to create it is permission to see their statements, users and clients. It is deleted within about a minute.
+//
+// +kubebuilder:object:root=true
+// +kubebuilder:subresource:status
+// +kubebuilder:printcolumn:name="Type",type=string,JSONPath=`.spec.type`
+// +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
+type DiagnosticQuery struct {
+	metav1.TypeMeta `json:",inline"`
+	// +optional
+	metav1.ObjectMeta `json:"metadata,omitempty"`
+
+	// spec is the request. The controller rejects a query whose spec was changed.
+	// +required
+	Spec DiagnosticQuerySpec `json:"spec"`
+	// status is the controller's reply.
+	// +optional
+	Status DiagnosticQueryStatus `json:"status,omitempty"`
+}
+
+// DiagnosticQuerySpec selects the data and the instances.
+type DiagnosticQuerySpec struct {
+	// type selects the data.
+	// +required
+	Type QueryType `json:"type"`
+	// pod restricts the query to one pod.
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	Pod string `json:"pod,omitempty"`
+	// policy restricts the query to the pods of one DatabasePolicy.
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	Policy string `json:"policy,omitempty"`
+	// allNamespaces extends Inspect to all namespaces. It is accepted only in the controller's namespace.
+	// +optional
+	AllNamespaces bool `json:"allNamespaces,omitempty"`
+	// at is the end of the window of Diagnose. Defaults to now.
+	// +optional
+	At *metav1.Time `json:"at,omitempty"`
+	// windowSeconds is the length of that window. Defaults to 300.
+	// +optional
+	// +kubebuilder:validation:Minimum=30
+	// +kubebuilder:validation:Maximum=21600
+	WindowSeconds int32 `json:"windowSeconds,omitempty"`
+	// publicKey is the P-256 key for which the reply is encrypted.
+	// +required
+	// +kubebuilder:validation:MaxLength=128
+	PublicKey []byte `json:"publicKey"`
+}
+
+// DiagnosticQueryStatus has either a reply or an error.
+type DiagnosticQueryStatus struct {
+	// reply is encrypted, so that etcd, its backups and audit logs contain no statements, users or clients.
+	// +optional
+	Reply []byte `json:"reply,omitempty"`
+	// error is why there is no reply.
+	// +optional
+	// +kubebuilder:validation:MaxLength=1024
+	Error string `json:"error,omitempty"`
+}
+
+// DiagnosticQueryList is a list of queries.
+//
+// +kubebuilder:object:root=true
+type DiagnosticQueryList struct {
+	metav1.TypeMeta `json:",inline"`
+	metav1.ListMeta `json:"metadata,omitempty"`
+	Items           []DiagnosticQuery `json:"items"`
+}
