@@ -23,6 +23,16 @@ const (
 	TiKV Engine = "tikv"
 )
 
+// The supported gateways. See Engine.Gateway.
+const (
+	PgBouncer   Engine = "pgbouncer"
+	Pgpool      Engine = "pgpool"
+	ProxySQL    Engine = "proxysql"
+	MySQLRouter Engine = "mysql-router"
+	OBProxy     Engine = "obproxy"
+	Mongos      Engine = "mongos"
+)
+
 // engineTable has one row for each engine. The agent, the controller and the CLI all read it.
 var engineTable = []EngineTraits{
 	{
@@ -94,6 +104,8 @@ var engineTable = []EngineTraits{
 		facts:       EngineFacts{TiDB, WireMySQL, Compatible},
 		Port:        4000,
 		Executables: []string{"tidb-server"},
+		portFlags:   []string{"-P", "--P"},
+		otherPorts:  []uint16{10080}, // status
 		Dialect:     TiDB,
 		LockViews:   "information_schema.data_lock_waits",
 		Heartbeat:   true, MultiPrimary: true, Stateless: true, OpaqueTLS: true, pooled: true,
@@ -102,6 +114,8 @@ var engineTable = []EngineTraits{
 		facts:       EngineFacts{OceanBase, WireMySQL, Compatible},
 		Port:        2881,
 		Executables: []string{"observer"},
+		portFlags:   []string{"-p", "--mysql_port"},
+		otherPorts:  []uint16{2882}, // RPC
 		Dialect:     OceanBase,
 		Cache:       OceanBase,
 		dataLock:    "block_file", // in store/sstable
@@ -161,6 +175,7 @@ var engineTable = []EngineTraits{
 		facts:       EngineFacts{FerretDB, WireMongoDB, Compatible},
 		Port:        27017,
 		Executables: []string{"ferretdb"},
+		otherPorts:  []uint16{8088}, // metrics
 		Stateless:   true, OpaqueTLS: true, pooled: true,
 	},
 	{
@@ -170,6 +185,47 @@ var engineTable = []EngineTraits{
 		Cache:       TiKV,
 		dataLock:    "LOCK", // see init_fs in TiKV's components/server
 		Sharded:     true, pooled: true,
+	},
+	{
+		facts:       EngineFacts{PgBouncer, WirePostgreSQL, Certified},
+		Port:        6432,
+		Executables: []string{"pgbouncer"},
+		Stateless:   true, gateway: true, pooled: true,
+	},
+	{
+		facts:       EngineFacts{Pgpool, WirePostgreSQL, Certified},
+		Port:        9999,
+		Executables: []string{"pgpool"},
+		otherPorts:  []uint16{9898, 9000}, // PCP, watchdog
+		Stateless:   true, gateway: true, pooled: true,
+	},
+	{
+		facts:       EngineFacts{ProxySQL, WireMySQL, Compatible},
+		Port:        6033,
+		Executables: []string{"proxysql"},
+		otherPorts:  []uint16{6032, 6070, 6080, 6132, 6133}, // administration, REST, web UI, two for PostgreSQL
+		Stateless:   true, OpaqueTLS: true, Supervised: true, gateway: true, pooled: true,
+	},
+	{
+		facts:       EngineFacts{MySQLRouter, WireMySQL, Compatible},
+		Port:        6446,
+		Executables: []string{"mysqlrouter"},
+		otherPorts:  []uint16{8081, 8443, 6448, 6449, 64460, 64470}, // two for REST, four for the X Protocol
+		Stateless:   true, OpaqueTLS: true, gateway: true, pooled: true,
+	},
+	{
+		facts:       EngineFacts{OBProxy, WireMySQL, Compatible},
+		Port:        2883,
+		Executables: []string{"obproxy"},
+		otherPorts:  []uint16{2884, 2885}, // metrics, RPC
+		portFlags:   []string{"-p", "--listen_port"},
+		Stateless:   true, OpaqueTLS: true, gateway: true, pooled: true,
+	},
+	{
+		facts:       EngineFacts{Mongos, WireMongoDB, Certified},
+		Port:        27017,
+		Executables: []string{"mongos"},
+		Stateless:   true, OpaqueTLS: true, gateway: true, pooled: true,
 	},
 }
 

@@ -72,12 +72,20 @@ type EngineTraits struct {
 	Sharded bool
 	// Stateless is true if the server stores its data in another system.
 	Stateless bool
+	// Supervised is true if the server can be the child of a process that runs the same executable.
+	Supervised bool
+
+	// portFlags are the command-line options that set the only client port. otherPorts are the default ports
+	// of the engine's other protocols.
+	portFlags  []string
+	otherPorts []uint16
 
 	// Engine has a method for each of these fields.
 	facts      EngineFacts
 	logFolders []string
 	dataLock   string
 	pooled     bool
+	gateway    bool
 }
 
 // Engines returns the supported engines in table order.
@@ -116,6 +124,10 @@ func (e Engine) DataLock() string { return e.row().dataLock }
 // Pooled reports whether the engine runs a statement on several threads or under its own scheduler,
 // so that the counters of one thread cannot explain the statement's time.
 func (e Engine) Pooled() bool { return e.row().pooled }
+
+// Gateway reports whether the engine is a pooler or router. Its statements are also counted at the data nodes to
+// which it forwards them, so totals must omit it. It has no role and no vote.
+func (e Engine) Gateway() bool { return e.row().gateway }
 
 // Facts returns the engine's protocol and support level. It returns false if the engine is unknown.
 func (e Engine) Facts() (EngineFacts, bool) {

@@ -60,6 +60,8 @@ type Instance struct {
 	PIDs []int `json:"pids"`
 	// Ports are the TCP ports the server listens on, ascending.
 	Ports []uint16 `json:"ports"`
+	// ClientPort is the only client port according to the server's command line, or 0. See ClientPorts.
+	ClientPort uint16 `json:"clientPort,omitempty"`
 	// DataDir is the data directory in the server's mount namespace. It is the working directory or the
 	// directory that contains Engine.DataLock.
 	DataDir string `json:"dataDir,omitempty"`
@@ -233,6 +235,8 @@ type InstanceStatus struct {
 	UsageBefore *Usage `json:"-"`
 	// PeerTraffic is what was measured since the previous snapshot.
 	PeerTraffic PeerTraffic `json:"-"`
+	// Gateway is nil unless the instance is a gateway whose sockets could be listed.
+	Gateway *Gateway `json:"gateway,omitempty"`
 	// Advice is nil if there is no recommendation or less than a week of data.
 	Advice *Advice `json:"advice,omitempty"`
 	// Autoscale is nil unless the policy requests it.

@@ -133,6 +133,8 @@ type Gauges struct {
 	OldestBlocked, OldestAtWork time.Duration
 	// Encrypted and RemotePlain count connections: see state.Statements.
 	Encrypted, RemotePlain int
+	// PoolSize, PoolWaiting and Unaccepted are set for a gateway: see state.Gateway.
+	PoolSize, PoolWaiting, Unaccepted int32
 }
 
 // highest returns the maximum of each field.
@@ -143,6 +145,8 @@ func (g Gauges) highest(o Gauges) Gauges {
 		OldestTransaction: max(g.OldestTransaction, o.OldestTransaction),
 		Blocked:           max(g.Blocked, o.Blocked), OldestBlocked: max(g.OldestBlocked, o.OldestBlocked), OldestAtWork: max(g.OldestAtWork, o.OldestAtWork),
 		Encrypted: max(g.Encrypted, o.Encrypted), RemotePlain: max(g.RemotePlain, o.RemotePlain),
+		PoolSize: max(g.PoolSize, o.PoolSize), PoolWaiting: max(g.PoolWaiting, o.PoolWaiting),
+		Unaccepted: max(g.Unaccepted, o.Unaccepted),
 	}
 }
 
@@ -307,7 +311,12 @@ func gaugesOf(in *state.InstanceStatus) Gauges {
 	if st == nil {
 		return Gauges{}
 	}
+	var pool state.Gateway
+	if in.Gateway != nil {
+		pool = *in.Gateway
+	}
 	return Gauges{
+		PoolSize: int32(pool.Connections()), PoolWaiting: int32(pool.Waiting), Unaccepted: int32(pool.Unaccepted),
 		InFlight: st.InFlight, OldestInFlight: st.OldestInFlight, Connections: st.Connections,
 		OpenTransactions: st.OpenTransactions, OldestTransaction: st.OldestTransaction,
 		Blocked: st.Blocked, OldestBlocked: st.OldestBlocked, OldestAtWork: st.OldestAtWork,
