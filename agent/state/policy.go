@@ -23,6 +23,8 @@ type StatementsPolicy struct {
 	Slow time.Duration `json:"slow"`
 	// Audit selects the classes that are recorded regardless of duration.
 	Audit Audit `json:"audit,omitempty"`
+	// KeepAgentAudit makes the agent's audit settings a minimum. In the agent's defaults, it applies to all policies.
+	KeepAgentAudit bool `json:"keepAgentAudit,omitempty"`
 }
 
 // Audit is a set of classes of statements and sessions.

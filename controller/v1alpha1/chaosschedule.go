@@ -144,7 +144,7 @@ type Blackout struct {
 
 // ChaosScheduleStatus is the observed state of a schedule.
 type ChaosScheduleStatus struct {
-	// requestedBy is the user who created or last changed the schedule. Requires the admission webhook.
+	// requestedBy is the user who created or last changed the schedule. It is empty if the user is unknown.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	RequestedBy string `json:"requestedBy,omitempty"`

@@ -14,18 +14,21 @@ type ChaosExperimentStatus struct {
 	// fault is a one-line summary of the fault, such as "net-delay delay=300ms".
 	// +optional
 	Fault string `json:"fault,omitempty"`
-	// requestedBy identifies who created the experiment. It is the user, if the admission webhook is enabled, or
+	// requestedBy identifies who created the experiment. It is the user, if known, or
 	// the owning schedule or workflow and its requester.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	RequestedBy string `json:"requestedBy,omitempty"`
-	// approvedBy lists the users who approved earlier steps of the owning workflow. User names require the
-	// admission webhook.
+	// approvedBy lists the users who approved earlier steps of the owning workflow.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=32
 	// +kubebuilder:validation:items:MaxLength=1024
 	ApprovedBy []string `json:"approvedBy,omitempty"`
+	// abortedBy is the user who set spec.abort, "automatic" for the controller, or "unknown user".
+	// +optional
+	// +kubebuilder:validation:MaxLength=512
+	AbortedBy string `json:"abortedBy,omitempty"`
 	// startedAt is when the fault started on the first target.
 	// +optional
 	StartedAt *metav1.MicroTime `json:"startedAt,omitempty"`

@@ -88,6 +88,13 @@ type ChaosWorkflowSpec struct {
 	// +kubebuilder:validation:MaxItems=32
 	// +kubebuilder:validation:items:MaxLength=32
 	Approved []string `json:"approved,omitempty"`
+	// reapproved repeats approvals that did not satisfy a policy's fourEyes. Append a step from approved to approve
+	// it again as the current user.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	// +kubebuilder:validation:items:MaxLength=32
+	Reapproved []string `json:"reapproved,omitempty"`
 	// suspend prevents further steps from starting. It does not affect a step in progress.
 	// +optional
 	Suspend bool `json:"suspend,omitempty"`
@@ -306,7 +313,7 @@ type ChaosWorkflowStatus struct {
 	// phase is the lifecycle phase of the workflow.
 	// +optional
 	Phase WorkflowPhase `json:"phase,omitempty"`
-	// requestedBy is the user who created the workflow. Requires the admission webhook.
+	// requestedBy is the user who created the workflow. It is empty if the user is unknown.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	RequestedBy string `json:"requestedBy,omitempty"`
@@ -384,7 +391,7 @@ type WorkflowStepStatus struct {
 	// +listMapKey=name
 	// +kubebuilder:validation:MaxItems=8
 	Experiments []StepExperiment `json:"experiments,omitempty"`
-	// approvedBy is the user who approved the step. Requires the admission webhook.
+	// approvedBy is the user who approved the step. It is empty if the user is unknown.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	ApprovedBy string `json:"approvedBy,omitempty"`

@@ -211,6 +211,10 @@ type ResizeDefaults struct {
 	// approvals, but not fewer.
 	// +optional
 	Approval ResizeApproval `json:"approval,omitempty"`
+	// fourEyes counts an approval only if it comes from a user other than the requester. Both users must be known.
+	// Unless approval is Primary, each instance needs one. See docs/accountability.md.
+	// +optional
+	FourEyes bool `json:"fourEyes,omitempty"`
 	// reapply gives a recreated pod the size that a completed InstanceResize last verified, until the template of
 	// its owner changes. The controller creates an InstanceResize for one pod at a time, replicas first.
 	// +optional
@@ -289,6 +293,10 @@ type StatementsSpec struct {
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=5
 	Audit []AuditClass `json:"audit,omitempty"`
+	// keepAgentAudit keeps the agent's --audit and --no-digest-text in effect, so that this policy can only add to
+	// them. Otherwise the policy replaces them, unless the agent runs with --enforce-audit.
+	// +optional
+	KeepAgentAudit bool `json:"keepAgentAudit,omitempty"`
 }
 
 // RoleSource reads an instance's role from a pod label that the database operator maintains.
@@ -321,6 +329,10 @@ type ChaosLimits struct {
 	// instance of another policy.
 	// +optional
 	AllowNode bool `json:"allowNode,omitempty"`
+	// fourEyes permits experiments only in a workflow, after an approval step that a user other than the workflow's
+	// requester has approved. Both users must be known. See docs/accountability.md.
+	// +optional
+	FourEyes bool `json:"fourEyes,omitempty"`
 	// maxAffected is how many instances of one database cluster may be affected at the same time, across all
 	// experiments. It is a number, or a percentage that is rounded down. Defaults to fewer than half of the
 	// cluster and of its voters, and to one instance or zone of a sharded or multi-primary cluster.

@@ -129,6 +129,13 @@ type InstanceResizeSpec struct {
 	// +kubebuilder:validation:items:Pattern=`^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$`
 	// +kubebuilder:validation:items:MaxLength=253
 	Approved []string `json:"approved,omitempty"`
+	// reapproved repeats approvals that did not satisfy a policy's fourEyes. Append a pod from approved to approve
+	// it again as the current user.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=128
+	// +kubebuilder:validation:items:MaxLength=253
+	Reapproved []string `json:"reapproved,omitempty"`
 	// suspend pauses the resize before the next instance. The current instance and any rollback in progress still
 	// complete. It can be set and unset at any time.
 	// +optional
@@ -205,7 +212,7 @@ type InstanceResizeStatus struct {
 	// phase is the lifecycle phase of the resize.
 	// +optional
 	Phase ResizePhase `json:"phase,omitempty"`
-	// requestedBy is the user who created the resize. Requires the admission webhook.
+	// requestedBy is the user who created the resize. It is empty if the user is unknown.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	RequestedBy string `json:"requestedBy,omitempty"`
@@ -233,6 +240,9 @@ type InstanceResizeStatus struct {
 	// approval is the effective approval mode: the stricter of the spec's and the policy's.
 	// +optional
 	Approval ResizeApproval `json:"approval,omitempty"`
+	// fourEyes is true if the policy requires approvals from a user other than the requester.
+	// +optional
+	FourEyes bool `json:"fourEyes,omitempty"`
 	// conditions contains Accepted, Complete, Kept and OperatorConflict.
 	// +optional
 	// +listType=map
@@ -313,7 +323,7 @@ type ResizeTargetStatus struct {
 	// each such kind is observed for one minute before the next pod is resized.
 	// +optional
 	ObservedOwner string `json:"observedOwner,omitempty"`
-	// approvedBy is the user who added the pod to spec.approved. Requires the admission webhook.
+	// approvedBy is the user who added the pod to spec.approved. It is empty if the user is unknown.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	ApprovedBy string `json:"approvedBy,omitempty"`

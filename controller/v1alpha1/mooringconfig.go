@@ -121,6 +121,10 @@ type MooringConfigStatus struct {
 	// observedGeneration is the generation of the spec that this status describes.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
+	// haltedBy is the user who turned the kill switch on, or "unknown user". It is empty while the switch is off.
+	// +optional
+	// +kubebuilder:validation:MaxLength=512
+	HaltedBy string `json:"haltedBy,omitempty"`
 	// conditions contains the Halted condition.
 	// +optional
 	// +listType=map
