@@ -938,6 +938,8 @@ type Declared struct {
 	// statements says how its statements are watched; the agent's own defaults
 	// hold without it.
 	Statements *StatementsPolicy `protobuf:"bytes,10,opt,name=statements,proto3" json:"statements,omitempty"`
+	// Without sessions, the agent's defaults apply.
+	Sessions *SessionsPolicy `protobuf:"bytes,70,opt,name=sessions,proto3" json:"sessions,omitempty"`
 	// probe is how the instance may be asked by active probes; absent, not at all.
 	Probe *ActiveProbeSpec `protobuf:"bytes,11,opt,name=probe,proto3" json:"probe,omitempty"`
 	// directories are looked at beside those that follow from the engine.
@@ -945,8 +947,9 @@ type Declared struct {
 	// bursty says that its load comes in bursts, by which advice on its size goes.
 	Bursty bool `protobuf:"varint,13,opt,name=bursty,proto3" json:"bursty,omitempty"`
 	// cores is "own", "one-thread" or, for sharing them, empty.
-	Cores  string    `protobuf:"bytes,14,opt,name=cores,proto3" json:"cores,omitempty"`
-	Limits *IOLimits `protobuf:"bytes,15,opt,name=limits,proto3" json:"limits,omitempty"`
+	Cores    string    `protobuf:"bytes,14,opt,name=cores,proto3" json:"cores,omitempty"`
+	Limits   *IOLimits `protobuf:"bytes,15,opt,name=limits,proto3" json:"limits,omitempty"`
+	Alerting *Alerting `protobuf:"bytes,80,opt,name=alerting,proto3" json:"alerting,omitempty"`
 	// Unset unless the controller needs Instance.autoscale.
 	Autoscale     *AutoscalePolicy `protobuf:"bytes,18,opt,name=autoscale,proto3" json:"autoscale,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1053,6 +1056,13 @@ func (x *Declared) GetStatements() *StatementsPolicy {
 	return nil
 }
 
+func (x *Declared) GetSessions() *SessionsPolicy {
+	if x != nil {
+		return x.Sessions
+	}
+	return nil
+}
+
 func (x *Declared) GetProbe() *ActiveProbeSpec {
 	if x != nil {
 		return x.Probe
@@ -1084,6 +1094,13 @@ func (x *Declared) GetCores() string {
 func (x *Declared) GetLimits() *IOLimits {
 	if x != nil {
 		return x.Limits
+	}
+	return nil
+}
+
+func (x *Declared) GetAlerting() *Alerting {
+	if x != nil {
+		return x.Alerting
 	}
 	return nil
 }
@@ -1269,8 +1286,10 @@ type StatementsPolicy struct {
 	TlsText bool `protobuf:"varint,6,opt,name=tls_text,json=tlsText,proto3" json:"tls_text,omitempty"`
 	// fold_numbered_tables ignores the numbers at the end of table names in digests.
 	FoldNumberedTables bool `protobuf:"varint,7,opt,name=fold_numbered_tables,json=foldNumberedTables,proto3" json:"fold_numbered_tables,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// keep_agent_audit makes the agent's own audit settings a minimum.
+	KeepAgentAudit bool `protobuf:"varint,100,opt,name=keep_agent_audit,json=keepAgentAudit,proto3" json:"keep_agent_audit,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *StatementsPolicy) Reset() {
@@ -1348,6 +1367,13 @@ func (x *StatementsPolicy) GetTlsText() bool {
 func (x *StatementsPolicy) GetFoldNumberedTables() bool {
 	if x != nil {
 		return x.FoldNumberedTables
+	}
+	return false
+}
+
+func (x *StatementsPolicy) GetKeepAgentAudit() bool {
+	if x != nil {
+		return x.KeepAgentAudit
 	}
 	return false
 }
@@ -3427,8 +3453,14 @@ type Instance struct {
 	TlsText *TLSText `protobuf:"bytes,38,opt,name=tls_text,json=tlsText,proto3" json:"tls_text,omitempty"`
 	// fold_numbered_tables confirms that the agent has this setting of the policy.
 	FoldNumberedTables bool `protobuf:"varint,61,opt,name=fold_numbered_tables,json=foldNumberedTables,proto3" json:"fold_numbered_tables,omitempty"`
+	// sessions_policy confirms that the agent has Declared.sessions.
+	SessionsPolicy bool `protobuf:"varint,70,opt,name=sessions_policy,json=sessionsPolicy,proto3" json:"sessions_policy,omitempty"`
 	// load is absent before the first ten seconds are over.
 	Load *Load `protobuf:"bytes,39,opt,name=load,proto3" json:"load,omitempty"`
+	// recent is absent before the first ten seconds are over, and from older agents.
+	Recent *Recent `protobuf:"bytes,110,opt,name=recent,proto3" json:"recent,omitempty"`
+	// volumes has one entry for each directory with a current measurement.
+	Volumes []*Volume `protobuf:"bytes,111,rep,name=volumes,proto3" json:"volumes,omitempty"`
 	// moving says that its memory is on its way to another NUMA node.
 	Moving bool `protobuf:"varint,40,opt,name=moving,proto3" json:"moving,omitempty"`
 	// numa_nodes are the nodes that it is confined to where these are several, as a list
@@ -3450,6 +3482,10 @@ type Instance struct {
 	CoresError string `protobuf:"bytes,48,opt,name=cores_error,json=coresError,proto3" json:"cores_error,omitempty"`
 	// runtime_spec is absent if the container runtime does not report one.
 	RuntimeSpec *RuntimeSpec `protobuf:"bytes,60,opt,name=runtime_spec,json=runtimeSpec,proto3" json:"runtime_spec,omitempty"`
+	// diagnosis is absent from older agents, and until the instance has a history.
+	Diagnosis *Diagnosis `protobuf:"bytes,80,opt,name=diagnosis,proto3" json:"diagnosis,omitempty"`
+	// alerting confirms that the agent has these settings of the policy.
+	Alerting *Alerting `protobuf:"bytes,81,opt,name=alerting,proto3" json:"alerting,omitempty"`
 	// isolation is absent without limits, a grade or findings.
 	Isolation *Isolation `protobuf:"bytes,62,opt,name=isolation,proto3" json:"isolation,omitempty"`
 	// weekly_millicores is the p95 CPU usage in each hour of the week; empty with less than a week of data.
@@ -3742,9 +3778,30 @@ func (x *Instance) GetFoldNumberedTables() bool {
 	return false
 }
 
+func (x *Instance) GetSessionsPolicy() bool {
+	if x != nil {
+		return x.SessionsPolicy
+	}
+	return false
+}
+
 func (x *Instance) GetLoad() *Load {
 	if x != nil {
 		return x.Load
+	}
+	return nil
+}
+
+func (x *Instance) GetRecent() *Recent {
+	if x != nil {
+		return x.Recent
+	}
+	return nil
+}
+
+func (x *Instance) GetVolumes() []*Volume {
+	if x != nil {
+		return x.Volumes
 	}
 	return nil
 }
@@ -3815,6 +3872,20 @@ func (x *Instance) GetCoresError() string {
 func (x *Instance) GetRuntimeSpec() *RuntimeSpec {
 	if x != nil {
 		return x.RuntimeSpec
+	}
+	return nil
+}
+
+func (x *Instance) GetDiagnosis() *Diagnosis {
+	if x != nil {
+		return x.Diagnosis
+	}
+	return nil
+}
+
+func (x *Instance) GetAlerting() *Alerting {
+	if x != nil {
+		return x.Alerting
 	}
 	return nil
 }
@@ -4079,6 +4150,165 @@ func (x *Load) GetReplicationDelay() *durationpb.Duration {
 	return nil
 }
 
+// Recent summarizes at most the last ten minutes of an instance.
+type Recent struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Length *durationpb.Duration   `protobuf:"bytes,1,opt,name=length,proto3" json:"length,omitempty"`
+	// throttled_share is the share of CPU demand that the limit throttled; absent if it is not measured.
+	ThrottledShare *float64 `protobuf:"fixed64,2,opt,name=throttled_share,json=throttledShare,proto3,oneof" json:"throttled_share,omitempty"`
+	// unread and oldest_transaction are absent if statements are not timed. unread is a part of requests.
+	Requests          uint64               `protobuf:"varint,3,opt,name=requests,proto3" json:"requests,omitempty"`
+	Unread            *Unread              `protobuf:"bytes,4,opt,name=unread,proto3" json:"unread,omitempty"`
+	OldestTransaction *durationpb.Duration `protobuf:"bytes,5,opt,name=oldest_transaction,json=oldestTransaction,proto3" json:"oldest_transaction,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *Recent) Reset() {
+	*x = Recent{}
+	mi := &file_agent_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Recent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Recent) ProtoMessage() {}
+
+func (x *Recent) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Recent.ProtoReflect.Descriptor instead.
+func (*Recent) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *Recent) GetLength() *durationpb.Duration {
+	if x != nil {
+		return x.Length
+	}
+	return nil
+}
+
+func (x *Recent) GetThrottledShare() float64 {
+	if x != nil && x.ThrottledShare != nil {
+		return *x.ThrottledShare
+	}
+	return 0
+}
+
+func (x *Recent) GetRequests() uint64 {
+	if x != nil {
+		return x.Requests
+	}
+	return 0
+}
+
+func (x *Recent) GetUnread() *Unread {
+	if x != nil {
+		return x.Unread
+	}
+	return nil
+}
+
+func (x *Recent) GetOldestTransaction() *durationpb.Duration {
+	if x != nil {
+		return x.OldestTransaction
+	}
+	return nil
+}
+
+// Volume is the file system that holds one of an instance's directories.
+type Volume struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// directory is "data", "log" or a name from the policy.
+	Directory      string `protobuf:"bytes,1,opt,name=directory,proto3" json:"directory,omitempty"`
+	SizeBytes      int64  `protobuf:"varint,2,opt,name=size_bytes,json=sizeBytes,proto3" json:"size_bytes,omitempty"`
+	AvailableBytes int64  `protobuf:"varint,3,opt,name=available_bytes,json=availableBytes,proto3" json:"available_bytes,omitempty"`
+	// observed is the period that the forecast is based on.
+	Observed *durationpb.Duration `protobuf:"bytes,4,opt,name=observed,proto3" json:"observed,omitempty"`
+	// full_in is absent if usage does not grow, or the space lasts for more than a year.
+	FullIn        *durationpb.Duration `protobuf:"bytes,5,opt,name=full_in,json=fullIn,proto3" json:"full_in,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Volume) Reset() {
+	*x = Volume{}
+	mi := &file_agent_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Volume) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Volume) ProtoMessage() {}
+
+func (x *Volume) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Volume.ProtoReflect.Descriptor instead.
+func (*Volume) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *Volume) GetDirectory() string {
+	if x != nil {
+		return x.Directory
+	}
+	return ""
+}
+
+func (x *Volume) GetSizeBytes() int64 {
+	if x != nil {
+		return x.SizeBytes
+	}
+	return 0
+}
+
+func (x *Volume) GetAvailableBytes() int64 {
+	if x != nil {
+		return x.AvailableBytes
+	}
+	return 0
+}
+
+func (x *Volume) GetObserved() *durationpb.Duration {
+	if x != nil {
+		return x.Observed
+	}
+	return nil
+}
+
+func (x *Volume) GetFullIn() *durationpb.Duration {
+	if x != nil {
+		return x.FullIn
+	}
+	return nil
+}
+
 // TLSText says whether the text inside an instance's TLS is read.
 type TLSText struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4094,7 +4324,7 @@ type TLSText struct {
 
 func (x *TLSText) Reset() {
 	*x = TLSText{}
-	mi := &file_agent_proto_msgTypes[42]
+	mi := &file_agent_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4106,7 +4336,7 @@ func (x *TLSText) String() string {
 func (*TLSText) ProtoMessage() {}
 
 func (x *TLSText) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[42]
+	mi := &file_agent_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4119,7 +4349,7 @@ func (x *TLSText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TLSText.ProtoReflect.Descriptor instead.
 func (*TLSText) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{42}
+	return file_agent_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *TLSText) GetState() string {
@@ -4173,7 +4403,7 @@ type Active struct {
 
 func (x *Active) Reset() {
 	*x = Active{}
-	mi := &file_agent_proto_msgTypes[43]
+	mi := &file_agent_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4185,7 +4415,7 @@ func (x *Active) String() string {
 func (*Active) ProtoMessage() {}
 
 func (x *Active) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[43]
+	mi := &file_agent_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4198,7 +4428,7 @@ func (x *Active) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Active.ProtoReflect.Descriptor instead.
 func (*Active) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{43}
+	return file_agent_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Active) GetUp() bool {
@@ -4292,7 +4522,7 @@ type ActiveProbe struct {
 
 func (x *ActiveProbe) Reset() {
 	*x = ActiveProbe{}
-	mi := &file_agent_proto_msgTypes[44]
+	mi := &file_agent_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4304,7 +4534,7 @@ func (x *ActiveProbe) String() string {
 func (*ActiveProbe) ProtoMessage() {}
 
 func (x *ActiveProbe) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[44]
+	mi := &file_agent_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4317,7 +4547,7 @@ func (x *ActiveProbe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveProbe.ProtoReflect.Descriptor instead.
 func (*ActiveProbe) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{44}
+	return file_agent_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ActiveProbe) GetKind() string {
@@ -4383,7 +4613,7 @@ type Traffic struct {
 
 func (x *Traffic) Reset() {
 	*x = Traffic{}
-	mi := &file_agent_proto_msgTypes[45]
+	mi := &file_agent_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4395,7 +4625,7 @@ func (x *Traffic) String() string {
 func (*Traffic) ProtoMessage() {}
 
 func (x *Traffic) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[45]
+	mi := &file_agent_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4408,7 +4638,7 @@ func (x *Traffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Traffic.ProtoReflect.Descriptor instead.
 func (*Traffic) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{45}
+	return file_agent_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Traffic) GetRequests() uint64 {
@@ -4540,7 +4770,7 @@ type TimeSplit struct {
 
 func (x *TimeSplit) Reset() {
 	*x = TimeSplit{}
-	mi := &file_agent_proto_msgTypes[46]
+	mi := &file_agent_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4552,7 +4782,7 @@ func (x *TimeSplit) String() string {
 func (*TimeSplit) ProtoMessage() {}
 
 func (x *TimeSplit) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[46]
+	mi := &file_agent_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4565,7 +4795,7 @@ func (x *TimeSplit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimeSplit.ProtoReflect.Descriptor instead.
 func (*TimeSplit) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{46}
+	return file_agent_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *TimeSplit) GetCpu() *durationpb.Duration {
@@ -4640,7 +4870,7 @@ type RunningStatement struct {
 
 func (x *RunningStatement) Reset() {
 	*x = RunningStatement{}
-	mi := &file_agent_proto_msgTypes[47]
+	mi := &file_agent_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4652,7 +4882,7 @@ func (x *RunningStatement) String() string {
 func (*RunningStatement) ProtoMessage() {}
 
 func (x *RunningStatement) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[47]
+	mi := &file_agent_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4665,7 +4895,7 @@ func (x *RunningStatement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunningStatement.ProtoReflect.Descriptor instead.
 func (*RunningStatement) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{47}
+	return file_agent_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RunningStatement) GetDigest() string {
@@ -4716,7 +4946,7 @@ type Distribution struct {
 
 func (x *Distribution) Reset() {
 	*x = Distribution{}
-	mi := &file_agent_proto_msgTypes[48]
+	mi := &file_agent_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4728,7 +4958,7 @@ func (x *Distribution) String() string {
 func (*Distribution) ProtoMessage() {}
 
 func (x *Distribution) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[48]
+	mi := &file_agent_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4741,7 +4971,7 @@ func (x *Distribution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Distribution.ProtoReflect.Descriptor instead.
 func (*Distribution) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{48}
+	return file_agent_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Distribution) GetCount() uint64 {
@@ -4776,7 +5006,7 @@ type Transactions struct {
 
 func (x *Transactions) Reset() {
 	*x = Transactions{}
-	mi := &file_agent_proto_msgTypes[49]
+	mi := &file_agent_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4788,7 +5018,7 @@ func (x *Transactions) String() string {
 func (*Transactions) ProtoMessage() {}
 
 func (x *Transactions) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[49]
+	mi := &file_agent_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4801,7 +5031,7 @@ func (x *Transactions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transactions.ProtoReflect.Descriptor instead.
 func (*Transactions) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{49}
+	return file_agent_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Transactions) GetOutcome() string {
@@ -4834,7 +5064,7 @@ type OpenWork struct {
 
 func (x *OpenWork) Reset() {
 	*x = OpenWork{}
-	mi := &file_agent_proto_msgTypes[50]
+	mi := &file_agent_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4846,7 +5076,7 @@ func (x *OpenWork) String() string {
 func (*OpenWork) ProtoMessage() {}
 
 func (x *OpenWork) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[50]
+	mi := &file_agent_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4859,7 +5089,7 @@ func (x *OpenWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenWork.ProtoReflect.Descriptor instead.
 func (*OpenWork) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{50}
+	return file_agent_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *OpenWork) GetTransactions() int32 {
@@ -4914,7 +5144,7 @@ type ErrorCount struct {
 
 func (x *ErrorCount) Reset() {
 	*x = ErrorCount{}
-	mi := &file_agent_proto_msgTypes[51]
+	mi := &file_agent_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4926,7 +5156,7 @@ func (x *ErrorCount) String() string {
 func (*ErrorCount) ProtoMessage() {}
 
 func (x *ErrorCount) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[51]
+	mi := &file_agent_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4939,7 +5169,7 @@ func (x *ErrorCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorCount.ProtoReflect.Descriptor instead.
 func (*ErrorCount) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{51}
+	return file_agent_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ErrorCount) GetCode() string {
@@ -4981,7 +5211,7 @@ type Digest struct {
 
 func (x *Digest) Reset() {
 	*x = Digest{}
-	mi := &file_agent_proto_msgTypes[52]
+	mi := &file_agent_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4993,7 +5223,7 @@ func (x *Digest) String() string {
 func (*Digest) ProtoMessage() {}
 
 func (x *Digest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[52]
+	mi := &file_agent_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5006,7 +5236,7 @@ func (x *Digest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Digest.ProtoReflect.Descriptor instead.
 func (*Digest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{52}
+	return file_agent_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Digest) GetId() string {
@@ -5079,6 +5309,598 @@ func (x *Digest) GetTimeSplit() *TimeSplit {
 	return nil
 }
 
+// SessionsPolicy configures session monitoring.
+type SessionsPolicy struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// long_transaction is the age at which an open transaction gets a record; absent or 0, none does.
+	LongTransaction *durationpb.Duration `protobuf:"bytes,1,opt,name=long_transaction,json=longTransaction,proto3" json:"long_transaction,omitempty"`
+	// load_metrics lists the values of SessionLoad.dimension to export.
+	LoadMetrics []string `protobuf:"bytes,2,rep,name=load_metrics,json=loadMetrics,proto3" json:"load_metrics,omitempty"`
+	// check_access enables the reports of unexpected access. An empty list allows any user or network.
+	CheckAccess      bool     `protobuf:"varint,3,opt,name=check_access,json=checkAccess,proto3" json:"check_access,omitempty"`
+	ExpectedUsers    []string `protobuf:"bytes,4,rep,name=expected_users,json=expectedUsers,proto3" json:"expected_users,omitempty"`
+	ExpectedNetworks []string `protobuf:"bytes,5,rep,name=expected_networks,json=expectedNetworks,proto3" json:"expected_networks,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *SessionsPolicy) Reset() {
+	*x = SessionsPolicy{}
+	mi := &file_agent_proto_msgTypes[55]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SessionsPolicy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SessionsPolicy) ProtoMessage() {}
+
+func (x *SessionsPolicy) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SessionsPolicy.ProtoReflect.Descriptor instead.
+func (*SessionsPolicy) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{55}
+}
+
+func (x *SessionsPolicy) GetLongTransaction() *durationpb.Duration {
+	if x != nil {
+		return x.LongTransaction
+	}
+	return nil
+}
+
+func (x *SessionsPolicy) GetLoadMetrics() []string {
+	if x != nil {
+		return x.LoadMetrics
+	}
+	return nil
+}
+
+func (x *SessionsPolicy) GetCheckAccess() bool {
+	if x != nil {
+		return x.CheckAccess
+	}
+	return false
+}
+
+func (x *SessionsPolicy) GetExpectedUsers() []string {
+	if x != nil {
+		return x.ExpectedUsers
+	}
+	return nil
+}
+
+func (x *SessionsPolicy) GetExpectedNetworks() []string {
+	if x != nil {
+		return x.ExpectedNetworks
+	}
+	return nil
+}
+
+type SessionsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// instance is an instance's id, or its name where only one has it.
+	Instance      string `protobuf:"bytes,1,opt,name=instance,proto3" json:"instance,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SessionsRequest) Reset() {
+	*x = SessionsRequest{}
+	mi := &file_agent_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SessionsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SessionsRequest) ProtoMessage() {}
+
+func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SessionsRequest.ProtoReflect.Descriptor instead.
+func (*SessionsRequest) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{56}
+}
+
+func (x *SessionsRequest) GetInstance() string {
+	if x != nil {
+		return x.Instance
+	}
+	return ""
+}
+
+type SessionsReply struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Instance string                 `protobuf:"bytes,1,opt,name=instance,proto3" json:"instance,omitempty"`
+	Name     string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Engine   string                 `protobuf:"bytes,3,opt,name=engine,proto3" json:"engine,omitempty"`
+	Time     *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=time,proto3" json:"time,omitempty"`
+	// sessions are those not known to be idle, oldest first. omitted counts those that did not fit.
+	Sessions []*Session `protobuf:"bytes,5,rep,name=sessions,proto3" json:"sessions,omitempty"`
+	Omitted  int32      `protobuf:"varint,6,opt,name=omitted,proto3" json:"omitted,omitempty"`
+	// blocking is absent if no blocker is known.
+	Blocking *Blocking `protobuf:"bytes,7,opt,name=blocking,proto3" json:"blocking,omitempty"`
+	// load is ordered by dimension, and then by descending load. It covers the last load_period.
+	Load       []*SessionLoad       `protobuf:"bytes,8,rep,name=load,proto3" json:"load,omitempty"`
+	LoadPeriod *durationpb.Duration `protobuf:"bytes,9,opt,name=load_period,json=loadPeriod,proto3" json:"load_period,omitempty"`
+	// notes say what is unknown, and how to make it visible.
+	Notes         []string `protobuf:"bytes,10,rep,name=notes,proto3" json:"notes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SessionsReply) Reset() {
+	*x = SessionsReply{}
+	mi := &file_agent_proto_msgTypes[57]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SessionsReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SessionsReply) ProtoMessage() {}
+
+func (x *SessionsReply) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[57]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SessionsReply.ProtoReflect.Descriptor instead.
+func (*SessionsReply) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{57}
+}
+
+func (x *SessionsReply) GetInstance() string {
+	if x != nil {
+		return x.Instance
+	}
+	return ""
+}
+
+func (x *SessionsReply) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SessionsReply) GetEngine() string {
+	if x != nil {
+		return x.Engine
+	}
+	return ""
+}
+
+func (x *SessionsReply) GetTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
+func (x *SessionsReply) GetSessions() []*Session {
+	if x != nil {
+		return x.Sessions
+	}
+	return nil
+}
+
+func (x *SessionsReply) GetOmitted() int32 {
+	if x != nil {
+		return x.Omitted
+	}
+	return 0
+}
+
+func (x *SessionsReply) GetBlocking() *Blocking {
+	if x != nil {
+		return x.Blocking
+	}
+	return nil
+}
+
+func (x *SessionsReply) GetLoad() []*SessionLoad {
+	if x != nil {
+		return x.Load
+	}
+	return nil
+}
+
+func (x *SessionsReply) GetLoadPeriod() *durationpb.Duration {
+	if x != nil {
+		return x.LoadPeriod
+	}
+	return nil
+}
+
+func (x *SessionsReply) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+// Session is a client's connection. Empty fields are unknown, and the names are untrusted text.
+type Session struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// id is the server's number: a backend's PID, a connection ID or an operation ID.
+	Id uint64 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	// state is "running", "idle in transaction", "idle" or "unknown".
+	State       string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	User        string `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
+	Database    string `protobuf:"bytes,4,opt,name=database,proto3" json:"database,omitempty"`
+	Application string `protobuf:"bytes,5,opt,name=application,proto3" json:"application,omitempty"`
+	// client is host:port, or "local" for a Unix socket.
+	Client string `protobuf:"bytes,6,opt,name=client,proto3" json:"client,omitempty"`
+	// workload is that of the client. Only the controller sets it.
+	Workload string `protobuf:"bytes,7,opt,name=workload,proto3" json:"workload,omitempty"`
+	// age is the time in the current state.
+	Age            *durationpb.Duration `protobuf:"bytes,8,opt,name=age,proto3" json:"age,omitempty"`
+	TransactionAge *durationpb.Duration `protobuf:"bytes,9,opt,name=transaction_age,json=transactionAge,proto3" json:"transaction_age,omitempty"`
+	// digest and text describe the current statement, or else the last one. text has no literals.
+	Digest string `protobuf:"bytes,10,opt,name=digest,proto3" json:"digest,omitempty"`
+	Text   string `protobuf:"bytes,11,opt,name=text,proto3" json:"text,omitempty"`
+	// wait is the server's wait event, or else the wait class.
+	Wait          string `protobuf:"bytes,12,opt,name=wait,proto3" json:"wait,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Session) Reset() {
+	*x = Session{}
+	mi := &file_agent_proto_msgTypes[58]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Session) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Session) ProtoMessage() {}
+
+func (x *Session) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[58]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Session.ProtoReflect.Descriptor instead.
+func (*Session) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{58}
+}
+
+func (x *Session) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *Session) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *Session) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *Session) GetDatabase() string {
+	if x != nil {
+		return x.Database
+	}
+	return ""
+}
+
+func (x *Session) GetApplication() string {
+	if x != nil {
+		return x.Application
+	}
+	return ""
+}
+
+func (x *Session) GetClient() string {
+	if x != nil {
+		return x.Client
+	}
+	return ""
+}
+
+func (x *Session) GetWorkload() string {
+	if x != nil {
+		return x.Workload
+	}
+	return ""
+}
+
+func (x *Session) GetAge() *durationpb.Duration {
+	if x != nil {
+		return x.Age
+	}
+	return nil
+}
+
+func (x *Session) GetTransactionAge() *durationpb.Duration {
+	if x != nil {
+		return x.TransactionAge
+	}
+	return nil
+}
+
+func (x *Session) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *Session) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *Session) GetWait() string {
+	if x != nil {
+		return x.Wait
+	}
+	return ""
+}
+
+// Blocking describes who blocks whom.
+type Blocking struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Time  *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
+	// guess is true unless the server has named the blockers.
+	Guess bool `protobuf:"varint,2,opt,name=guess,proto3" json:"guess,omitempty"`
+	// chain lists the trees depth first, starting with the largest. It may be truncated.
+	Chain []*ChainLink `protobuf:"bytes,3,rep,name=chain,proto3" json:"chain,omitempty"`
+	// waiting counts all blocked sessions.
+	Waiting       int32 `protobuf:"varint,4,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Blocking) Reset() {
+	*x = Blocking{}
+	mi := &file_agent_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Blocking) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Blocking) ProtoMessage() {}
+
+func (x *Blocking) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Blocking.ProtoReflect.Descriptor instead.
+func (*Blocking) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{59}
+}
+
+func (x *Blocking) GetTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
+func (x *Blocking) GetGuess() bool {
+	if x != nil {
+		return x.Guess
+	}
+	return false
+}
+
+func (x *Blocking) GetChain() []*ChainLink {
+	if x != nil {
+		return x.Chain
+	}
+	return nil
+}
+
+func (x *Blocking) GetWaiting() int32 {
+	if x != nil {
+		return x.Waiting
+	}
+	return 0
+}
+
+type ChainLink struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Session *Session               `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	// depth is 0 for a root. Any other session waits for the nearest earlier one with a lower depth.
+	Depth int32 `protobuf:"varint,2,opt,name=depth,proto3" json:"depth,omitempty"`
+	// end_command would end a root's session. It is empty for a guess.
+	EndCommand    string `protobuf:"bytes,3,opt,name=end_command,json=endCommand,proto3" json:"end_command,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChainLink) Reset() {
+	*x = ChainLink{}
+	mi := &file_agent_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChainLink) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChainLink) ProtoMessage() {}
+
+func (x *ChainLink) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChainLink.ProtoReflect.Descriptor instead.
+func (*ChainLink) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *ChainLink) GetSession() *Session {
+	if x != nil {
+		return x.Session
+	}
+	return nil
+}
+
+func (x *ChainLink) GetDepth() int32 {
+	if x != nil {
+		return x.Depth
+	}
+	return 0
+}
+
+func (x *ChainLink) GetEndCommand() string {
+	if x != nil {
+		return x.EndCommand
+	}
+	return ""
+}
+
+// SessionLoad is the sampled load of the sessions that share a name.
+type SessionLoad struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// dimension is "user", "database", "application" or "client".
+	Dimension string `protobuf:"bytes,1,opt,name=dimension,proto3" json:"dimension,omitempty"`
+	// name can be "other" or "unknown". That of a client is an address without a port, or "local".
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// workload is that of a client. Only the controller sets it.
+	Workload string `protobuf:"bytes,3,opt,name=workload,proto3" json:"workload,omitempty"`
+	// sessions is the average number of running statements.
+	Sessions      float64 `protobuf:"fixed64,4,opt,name=sessions,proto3" json:"sessions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SessionLoad) Reset() {
+	*x = SessionLoad{}
+	mi := &file_agent_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SessionLoad) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SessionLoad) ProtoMessage() {}
+
+func (x *SessionLoad) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SessionLoad.ProtoReflect.Descriptor instead.
+func (*SessionLoad) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *SessionLoad) GetDimension() string {
+	if x != nil {
+		return x.Dimension
+	}
+	return ""
+}
+
+func (x *SessionLoad) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SessionLoad) GetWorkload() string {
+	if x != nil {
+		return x.Workload
+	}
+	return ""
+}
+
+func (x *SessionLoad) GetSessions() float64 {
+	if x != nil {
+		return x.Sessions
+	}
+	return 0
+}
+
 type RecordsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// instance is an id or a name; all instances when empty.
@@ -5097,7 +5919,7 @@ type RecordsRequest struct {
 
 func (x *RecordsRequest) Reset() {
 	*x = RecordsRequest{}
-	mi := &file_agent_proto_msgTypes[53]
+	mi := &file_agent_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5109,7 +5931,7 @@ func (x *RecordsRequest) String() string {
 func (*RecordsRequest) ProtoMessage() {}
 
 func (x *RecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[53]
+	mi := &file_agent_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5122,7 +5944,7 @@ func (x *RecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordsRequest.ProtoReflect.Descriptor instead.
 func (*RecordsRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{53}
+	return file_agent_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RecordsRequest) GetInstance() string {
@@ -5164,7 +5986,7 @@ type Record struct {
 	Instance  string                 `protobuf:"bytes,5,opt,name=instance,proto3" json:"instance,omitempty"`
 	Engine    string                 `protobuf:"bytes,6,opt,name=engine,proto3" json:"engine,omitempty"`
 	// kind is "slow", "failed", "read", "write", "ddl", "privilege", "login",
-	// "refused", "logout" or "statement" (audited, none of these).
+	// "refused", "logout", "transaction" (open for too long) or "statement" (audited, none of these).
 	Kind     string `protobuf:"bytes,7,opt,name=kind,proto3" json:"kind,omitempty"`
 	User     string `protobuf:"bytes,8,opt,name=user,proto3" json:"user,omitempty"`
 	Database string `protobuf:"bytes,9,opt,name=database,proto3" json:"database,omitempty"`
@@ -5218,7 +6040,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_agent_proto_msgTypes[54]
+	mi := &file_agent_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5230,7 +6052,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[54]
+	mi := &file_agent_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5243,7 +6065,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{54}
+	return file_agent_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Record) GetTime() *timestamppb.Timestamp {
@@ -5503,7 +6325,7 @@ type Resources struct {
 
 func (x *Resources) Reset() {
 	*x = Resources{}
-	mi := &file_agent_proto_msgTypes[55]
+	mi := &file_agent_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5515,7 +6337,7 @@ func (x *Resources) String() string {
 func (*Resources) ProtoMessage() {}
 
 func (x *Resources) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[55]
+	mi := &file_agent_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5528,7 +6350,7 @@ func (x *Resources) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resources.ProtoReflect.Descriptor instead.
 func (*Resources) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{55}
+	return file_agent_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Resources) GetCpuMillicores() int64 {
@@ -5620,7 +6442,7 @@ type Operation struct {
 
 func (x *Operation) Reset() {
 	*x = Operation{}
-	mi := &file_agent_proto_msgTypes[56]
+	mi := &file_agent_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5632,7 +6454,7 @@ func (x *Operation) String() string {
 func (*Operation) ProtoMessage() {}
 
 func (x *Operation) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[56]
+	mi := &file_agent_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5645,7 +6467,7 @@ func (x *Operation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Operation.ProtoReflect.Descriptor instead.
 func (*Operation) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{56}
+	return file_agent_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Operation) GetName() string {
@@ -5702,7 +6524,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_agent_proto_msgTypes[57]
+	mi := &file_agent_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5714,7 +6536,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[57]
+	mi := &file_agent_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5727,7 +6549,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{57}
+	return file_agent_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Fault) GetUid() string {
@@ -5839,7 +6661,7 @@ type Capability struct {
 
 func (x *Capability) Reset() {
 	*x = Capability{}
-	mi := &file_agent_proto_msgTypes[58]
+	mi := &file_agent_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5851,7 +6673,7 @@ func (x *Capability) String() string {
 func (*Capability) ProtoMessage() {}
 
 func (x *Capability) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[58]
+	mi := &file_agent_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5864,7 +6686,7 @@ func (x *Capability) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Capability.ProtoReflect.Descriptor instead.
 func (*Capability) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{58}
+	return file_agent_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Capability) GetName() string {
@@ -5899,7 +6721,7 @@ type Collector struct {
 
 func (x *Collector) Reset() {
 	*x = Collector{}
-	mi := &file_agent_proto_msgTypes[59]
+	mi := &file_agent_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5911,7 +6733,7 @@ func (x *Collector) String() string {
 func (*Collector) ProtoMessage() {}
 
 func (x *Collector) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[59]
+	mi := &file_agent_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5924,7 +6746,7 @@ func (x *Collector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Collector.ProtoReflect.Descriptor instead.
 func (*Collector) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{59}
+	return file_agent_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Collector) GetName() string {
@@ -5975,7 +6797,7 @@ type NumaNode struct {
 
 func (x *NumaNode) Reset() {
 	*x = NumaNode{}
-	mi := &file_agent_proto_msgTypes[60]
+	mi := &file_agent_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5987,7 +6809,7 @@ func (x *NumaNode) String() string {
 func (*NumaNode) ProtoMessage() {}
 
 func (x *NumaNode) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[60]
+	mi := &file_agent_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6000,7 +6822,7 @@ func (x *NumaNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumaNode.ProtoReflect.Descriptor instead.
 func (*NumaNode) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{60}
+	return file_agent_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *NumaNode) GetId() int32 {
@@ -6100,7 +6922,7 @@ type HugePages struct {
 
 func (x *HugePages) Reset() {
 	*x = HugePages{}
-	mi := &file_agent_proto_msgTypes[61]
+	mi := &file_agent_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6112,7 +6934,7 @@ func (x *HugePages) String() string {
 func (*HugePages) ProtoMessage() {}
 
 func (x *HugePages) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[61]
+	mi := &file_agent_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6125,7 +6947,7 @@ func (x *HugePages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HugePages.ProtoReflect.Descriptor instead.
 func (*HugePages) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{61}
+	return file_agent_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *HugePages) GetPageBytes() int64 {
@@ -6161,7 +6983,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_agent_proto_msgTypes[62]
+	mi := &file_agent_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6173,7 +6995,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[62]
+	mi := &file_agent_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6186,7 +7008,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{62}
+	return file_agent_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Probe) GetMode() string {
@@ -6222,7 +7044,7 @@ type CountersRequest struct {
 
 func (x *CountersRequest) Reset() {
 	*x = CountersRequest{}
-	mi := &file_agent_proto_msgTypes[63]
+	mi := &file_agent_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6234,7 +7056,7 @@ func (x *CountersRequest) String() string {
 func (*CountersRequest) ProtoMessage() {}
 
 func (x *CountersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[63]
+	mi := &file_agent_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6247,7 +7069,7 @@ func (x *CountersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersRequest.ProtoReflect.Descriptor instead.
 func (*CountersRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{63}
+	return file_agent_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *CountersRequest) GetInstance() string {
@@ -6278,7 +7100,7 @@ type CountersReply struct {
 
 func (x *CountersReply) Reset() {
 	*x = CountersReply{}
-	mi := &file_agent_proto_msgTypes[64]
+	mi := &file_agent_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6290,7 +7112,7 @@ func (x *CountersReply) String() string {
 func (*CountersReply) ProtoMessage() {}
 
 func (x *CountersReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[64]
+	mi := &file_agent_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6303,7 +7125,7 @@ func (x *CountersReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersReply.ProtoReflect.Descriptor instead.
 func (*CountersReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{64}
+	return file_agent_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *CountersReply) GetTime() *timestamppb.Timestamp {
@@ -6387,7 +7209,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_agent_proto_msgTypes[65]
+	mi := &file_agent_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6399,7 +7221,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[65]
+	mi := &file_agent_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6412,7 +7234,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{65}
+	return file_agent_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Counters) GetId() string {
@@ -6646,7 +7468,7 @@ type CountedLately struct {
 
 func (x *CountedLately) Reset() {
 	*x = CountedLately{}
-	mi := &file_agent_proto_msgTypes[66]
+	mi := &file_agent_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6658,7 +7480,7 @@ func (x *CountedLately) String() string {
 func (*CountedLately) ProtoMessage() {}
 
 func (x *CountedLately) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[66]
+	mi := &file_agent_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6671,7 +7493,7 @@ func (x *CountedLately) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedLately.ProtoReflect.Descriptor instead.
 func (*CountedLately) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{66}
+	return file_agent_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *CountedLately) GetLength() *durationpb.Duration {
@@ -6715,7 +7537,7 @@ type CountedCalls struct {
 
 func (x *CountedCalls) Reset() {
 	*x = CountedCalls{}
-	mi := &file_agent_proto_msgTypes[67]
+	mi := &file_agent_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6727,7 +7549,7 @@ func (x *CountedCalls) String() string {
 func (*CountedCalls) ProtoMessage() {}
 
 func (x *CountedCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[67]
+	mi := &file_agent_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6740,7 +7562,7 @@ func (x *CountedCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedCalls.ProtoReflect.Descriptor instead.
 func (*CountedCalls) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{67}
+	return file_agent_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *CountedCalls) GetCalls() uint64 {
@@ -6817,7 +7639,7 @@ type CountedHistogram struct {
 
 func (x *CountedHistogram) Reset() {
 	*x = CountedHistogram{}
-	mi := &file_agent_proto_msgTypes[68]
+	mi := &file_agent_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6829,7 +7651,7 @@ func (x *CountedHistogram) String() string {
 func (*CountedHistogram) ProtoMessage() {}
 
 func (x *CountedHistogram) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[68]
+	mi := &file_agent_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6842,7 +7664,7 @@ func (x *CountedHistogram) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedHistogram.ProtoReflect.Descriptor instead.
 func (*CountedHistogram) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{68}
+	return file_agent_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *CountedHistogram) GetSchema() int32 {
@@ -6871,7 +7693,7 @@ type CountedDigest struct {
 
 func (x *CountedDigest) Reset() {
 	*x = CountedDigest{}
-	mi := &file_agent_proto_msgTypes[69]
+	mi := &file_agent_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6883,7 +7705,7 @@ func (x *CountedDigest) String() string {
 func (*CountedDigest) ProtoMessage() {}
 
 func (x *CountedDigest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[69]
+	mi := &file_agent_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6896,7 +7718,7 @@ func (x *CountedDigest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedDigest.ProtoReflect.Descriptor instead.
 func (*CountedDigest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{69}
+	return file_agent_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *CountedDigest) GetId() string {
@@ -6938,7 +7760,7 @@ type CountedLatency struct {
 
 func (x *CountedLatency) Reset() {
 	*x = CountedLatency{}
-	mi := &file_agent_proto_msgTypes[70]
+	mi := &file_agent_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6950,7 +7772,7 @@ func (x *CountedLatency) String() string {
 func (*CountedLatency) ProtoMessage() {}
 
 func (x *CountedLatency) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[70]
+	mi := &file_agent_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6963,7 +7785,7 @@ func (x *CountedLatency) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedLatency.ProtoReflect.Descriptor instead.
 func (*CountedLatency) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{70}
+	return file_agent_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *CountedLatency) GetCount() uint64 {
@@ -6997,7 +7819,7 @@ type CountedReplication struct {
 
 func (x *CountedReplication) Reset() {
 	*x = CountedReplication{}
-	mi := &file_agent_proto_msgTypes[71]
+	mi := &file_agent_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7009,7 +7831,7 @@ func (x *CountedReplication) String() string {
 func (*CountedReplication) ProtoMessage() {}
 
 func (x *CountedReplication) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[71]
+	mi := &file_agent_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7022,7 +7844,7 @@ func (x *CountedReplication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedReplication.ProtoReflect.Descriptor instead.
 func (*CountedReplication) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{71}
+	return file_agent_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *CountedReplication) GetDelay() *durationpb.Duration {
@@ -7051,7 +7873,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_agent_proto_msgTypes[72]
+	mi := &file_agent_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7063,7 +7885,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[72]
+	mi := &file_agent_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7076,7 +7898,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{72}
+	return file_agent_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ExplainRequest) GetInstance() string {
@@ -7114,7 +7936,7 @@ type ExplainReply struct {
 
 func (x *ExplainReply) Reset() {
 	*x = ExplainReply{}
-	mi := &file_agent_proto_msgTypes[73]
+	mi := &file_agent_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7126,7 +7948,7 @@ func (x *ExplainReply) String() string {
 func (*ExplainReply) ProtoMessage() {}
 
 func (x *ExplainReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[73]
+	mi := &file_agent_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7139,7 +7961,7 @@ func (x *ExplainReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReply.ProtoReflect.Descriptor instead.
 func (*ExplainReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{73}
+	return file_agent_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ExplainReply) GetInstance() string {
@@ -7224,7 +8046,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_agent_proto_msgTypes[74]
+	mi := &file_agent_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7236,7 +8058,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[74]
+	mi := &file_agent_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7249,7 +8071,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{74}
+	return file_agent_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Finding) GetKind() string {
@@ -7308,6 +8130,359 @@ func (x *Finding) GetNext() string {
 	return ""
 }
 
+// Diagnosis is the result of the continuous diagnosis of an instance.
+type Diagnosis struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// findings are the warnings and critical findings that are active or ended in the last hour, at most one
+	// of each kind. They have no evidence and no next step.
+	Findings      []*Finding `protobuf:"bytes,1,rep,name=findings,proto3" json:"findings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Diagnosis) Reset() {
+	*x = Diagnosis{}
+	mi := &file_agent_proto_msgTypes[84]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Diagnosis) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Diagnosis) ProtoMessage() {}
+
+func (x *Diagnosis) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[84]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Diagnosis.ProtoReflect.Descriptor instead.
+func (*Diagnosis) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{84}
+}
+
+func (x *Diagnosis) GetFindings() []*Finding {
+	if x != nil {
+		return x.Findings
+	}
+	return nil
+}
+
+// Alerting has the settings of a policy that alerts read from the metrics.
+type Alerting struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Grade string                 `protobuf:"bytes,1,opt,name=grade,proto3" json:"grade,omitempty"`
+	// The share target, 0 to 1, of statements is to complete within latency. Both are unset without an objective.
+	Latency       *durationpb.Duration `protobuf:"bytes,2,opt,name=latency,proto3" json:"latency,omitempty"`
+	Target        float64              `protobuf:"fixed64,3,opt,name=target,proto3" json:"target,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Alerting) Reset() {
+	*x = Alerting{}
+	mi := &file_agent_proto_msgTypes[85]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Alerting) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Alerting) ProtoMessage() {}
+
+func (x *Alerting) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[85]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Alerting.ProtoReflect.Descriptor instead.
+func (*Alerting) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{85}
+}
+
+func (x *Alerting) GetGrade() string {
+	if x != nil {
+		return x.Grade
+	}
+	return ""
+}
+
+func (x *Alerting) GetLatency() *durationpb.Duration {
+	if x != nil {
+		return x.Latency
+	}
+	return nil
+}
+
+func (x *Alerting) GetTarget() float64 {
+	if x != nil {
+		return x.Target
+	}
+	return 0
+}
+
+type DiagnoseRequest struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Pod       string                 `protobuf:"bytes,2,opt,name=pod,proto3" json:"pod,omitempty"`
+	// instance is the id of one of the pod's instances. It defaults to the one that was seen last, which may be gone.
+	Instance string `protobuf:"bytes,3,opt,name=instance,proto3" json:"instance,omitempty"`
+	// The window has the length since and ends at until. The defaults are five minutes and now.
+	Since *durationpb.Duration   `protobuf:"bytes,4,opt,name=since,proto3" json:"since,omitempty"`
+	Until *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=until,proto3" json:"until,omitempty"`
+	// counters requests the current counters instead of a diagnosis.
+	Counters      bool `protobuf:"varint,6,opt,name=counters,proto3" json:"counters,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiagnoseRequest) Reset() {
+	*x = DiagnoseRequest{}
+	mi := &file_agent_proto_msgTypes[86]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiagnoseRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiagnoseRequest) ProtoMessage() {}
+
+func (x *DiagnoseRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[86]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiagnoseRequest.ProtoReflect.Descriptor instead.
+func (*DiagnoseRequest) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{86}
+}
+
+func (x *DiagnoseRequest) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *DiagnoseRequest) GetPod() string {
+	if x != nil {
+		return x.Pod
+	}
+	return ""
+}
+
+func (x *DiagnoseRequest) GetInstance() string {
+	if x != nil {
+		return x.Instance
+	}
+	return ""
+}
+
+func (x *DiagnoseRequest) GetSince() *durationpb.Duration {
+	if x != nil {
+		return x.Since
+	}
+	return nil
+}
+
+func (x *DiagnoseRequest) GetUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Until
+	}
+	return nil
+}
+
+func (x *DiagnoseRequest) GetCounters() bool {
+	if x != nil {
+		return x.Counters
+	}
+	return false
+}
+
+type DiagnoseReply struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Explain *ExplainReply          `protobuf:"bytes,1,opt,name=explain,proto3" json:"explain,omitempty"`
+	// steps cover the window.
+	Steps []*HistoryStep `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"`
+	// digests are those with the highest load in the window.
+	Digests       []*DigestLoad  `protobuf:"bytes,3,rep,name=digests,proto3" json:"digests,omitempty"`
+	Counters      *CountersReply `protobuf:"bytes,4,opt,name=counters,proto3" json:"counters,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiagnoseReply) Reset() {
+	*x = DiagnoseReply{}
+	mi := &file_agent_proto_msgTypes[87]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiagnoseReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiagnoseReply) ProtoMessage() {}
+
+func (x *DiagnoseReply) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[87]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiagnoseReply.ProtoReflect.Descriptor instead.
+func (*DiagnoseReply) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{87}
+}
+
+func (x *DiagnoseReply) GetExplain() *ExplainReply {
+	if x != nil {
+		return x.Explain
+	}
+	return nil
+}
+
+func (x *DiagnoseReply) GetSteps() []*HistoryStep {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+func (x *DiagnoseReply) GetDigests() []*DigestLoad {
+	if x != nil {
+		return x.Digests
+	}
+	return nil
+}
+
+func (x *DiagnoseReply) GetCounters() *CountersReply {
+	if x != nil {
+		return x.Counters
+	}
+	return nil
+}
+
+// DigestLoad is the activity of one digest in a window.
+type DigestLoad struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Text  string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	// load is the average number of active statements.
+	Load           float64 `protobuf:"fixed64,3,opt,name=load,proto3" json:"load,omitempty"`
+	CallsPerSecond float64 `protobuf:"fixed64,4,opt,name=calls_per_second,json=callsPerSecond,proto3" json:"calls_per_second,omitempty"`
+	// mean is absent if no call was timed.
+	Mean          *durationpb.Duration `protobuf:"bytes,5,opt,name=mean,proto3" json:"mean,omitempty"`
+	TimeSplit     *TimeSplit           `protobuf:"bytes,6,opt,name=time_split,json=timeSplit,proto3" json:"time_split,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DigestLoad) Reset() {
+	*x = DigestLoad{}
+	mi := &file_agent_proto_msgTypes[88]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DigestLoad) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DigestLoad) ProtoMessage() {}
+
+func (x *DigestLoad) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[88]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DigestLoad.ProtoReflect.Descriptor instead.
+func (*DigestLoad) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{88}
+}
+
+func (x *DigestLoad) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *DigestLoad) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *DigestLoad) GetLoad() float64 {
+	if x != nil {
+		return x.Load
+	}
+	return 0
+}
+
+func (x *DigestLoad) GetCallsPerSecond() float64 {
+	if x != nil {
+		return x.CallsPerSecond
+	}
+	return 0
+}
+
+func (x *DigestLoad) GetMean() *durationpb.Duration {
+	if x != nil {
+		return x.Mean
+	}
+	return nil
+}
+
+func (x *DigestLoad) GetTimeSplit() *TimeSplit {
+	if x != nil {
+		return x.TimeSplit
+	}
+	return nil
+}
+
 type ProfileRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// instance is an instance's id, or its name where only one has it.
@@ -7318,7 +8493,7 @@ type ProfileRequest struct {
 
 func (x *ProfileRequest) Reset() {
 	*x = ProfileRequest{}
-	mi := &file_agent_proto_msgTypes[75]
+	mi := &file_agent_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7330,7 +8505,7 @@ func (x *ProfileRequest) String() string {
 func (*ProfileRequest) ProtoMessage() {}
 
 func (x *ProfileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[75]
+	mi := &file_agent_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7343,7 +8518,7 @@ func (x *ProfileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileRequest.ProtoReflect.Descriptor instead.
 func (*ProfileRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{75}
+	return file_agent_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ProfileRequest) GetInstance() string {
@@ -7369,7 +8544,7 @@ type ProfileReply struct {
 
 func (x *ProfileReply) Reset() {
 	*x = ProfileReply{}
-	mi := &file_agent_proto_msgTypes[76]
+	mi := &file_agent_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7381,7 +8556,7 @@ func (x *ProfileReply) String() string {
 func (*ProfileReply) ProtoMessage() {}
 
 func (x *ProfileReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[76]
+	mi := &file_agent_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7394,7 +8569,7 @@ func (x *ProfileReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileReply.ProtoReflect.Descriptor instead.
 func (*ProfileReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{76}
+	return file_agent_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *ProfileReply) GetInstance() string {
@@ -7461,7 +8636,7 @@ type ProfiledResource struct {
 
 func (x *ProfiledResource) Reset() {
 	*x = ProfiledResource{}
-	mi := &file_agent_proto_msgTypes[77]
+	mi := &file_agent_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7473,7 +8648,7 @@ func (x *ProfiledResource) String() string {
 func (*ProfiledResource) ProtoMessage() {}
 
 func (x *ProfiledResource) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[77]
+	mi := &file_agent_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7486,7 +8661,7 @@ func (x *ProfiledResource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfiledResource.ProtoReflect.Descriptor instead.
 func (*ProfiledResource) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{77}
+	return file_agent_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *ProfiledResource) GetName() string {
@@ -7526,7 +8701,7 @@ type ProfiledHour struct {
 
 func (x *ProfiledHour) Reset() {
 	*x = ProfiledHour{}
-	mi := &file_agent_proto_msgTypes[78]
+	mi := &file_agent_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7538,7 +8713,7 @@ func (x *ProfiledHour) String() string {
 func (*ProfiledHour) ProtoMessage() {}
 
 func (x *ProfiledHour) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[78]
+	mi := &file_agent_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7551,7 +8726,7 @@ func (x *ProfiledHour) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfiledHour.ProtoReflect.Descriptor instead.
 func (*ProfiledHour) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{78}
+	return file_agent_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ProfiledHour) GetKnown() bool {
@@ -7597,7 +8772,7 @@ type PlanRequest struct {
 
 func (x *PlanRequest) Reset() {
 	*x = PlanRequest{}
-	mi := &file_agent_proto_msgTypes[79]
+	mi := &file_agent_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7609,7 +8784,7 @@ func (x *PlanRequest) String() string {
 func (*PlanRequest) ProtoMessage() {}
 
 func (x *PlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[79]
+	mi := &file_agent_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7622,7 +8797,7 @@ func (x *PlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRequest.ProtoReflect.Descriptor instead.
 func (*PlanRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{79}
+	return file_agent_proto_rawDescGZIP(), []int{93}
 }
 
 // PlanReply has moves that are to be made in their order, one at a time; whoever has made
@@ -7636,7 +8811,7 @@ type PlanReply struct {
 
 func (x *PlanReply) Reset() {
 	*x = PlanReply{}
-	mi := &file_agent_proto_msgTypes[80]
+	mi := &file_agent_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7648,7 +8823,7 @@ func (x *PlanReply) String() string {
 func (*PlanReply) ProtoMessage() {}
 
 func (x *PlanReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[80]
+	mi := &file_agent_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7661,7 +8836,7 @@ func (x *PlanReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReply.ProtoReflect.Descriptor instead.
 func (*PlanReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{80}
+	return file_agent_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *PlanReply) GetMoves() []*PlannedMove {
@@ -7700,7 +8875,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_agent_proto_msgTypes[81]
+	mi := &file_agent_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7712,7 +8887,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[81]
+	mi := &file_agent_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7725,7 +8900,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{81}
+	return file_agent_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *PlannedMove) GetInstance() string {
@@ -7810,7 +8985,7 @@ type AdviseRequest struct {
 
 func (x *AdviseRequest) Reset() {
 	*x = AdviseRequest{}
-	mi := &file_agent_proto_msgTypes[82]
+	mi := &file_agent_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7822,7 +8997,7 @@ func (x *AdviseRequest) String() string {
 func (*AdviseRequest) ProtoMessage() {}
 
 func (x *AdviseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[82]
+	mi := &file_agent_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7835,7 +9010,7 @@ func (x *AdviseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdviseRequest.ProtoReflect.Descriptor instead.
 func (*AdviseRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{82}
+	return file_agent_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *AdviseRequest) GetInstance() string {
@@ -7867,7 +9042,7 @@ type AdviseReply struct {
 
 func (x *AdviseReply) Reset() {
 	*x = AdviseReply{}
-	mi := &file_agent_proto_msgTypes[83]
+	mi := &file_agent_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7879,7 +9054,7 @@ func (x *AdviseReply) String() string {
 func (*AdviseReply) ProtoMessage() {}
 
 func (x *AdviseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[83]
+	mi := &file_agent_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7892,7 +9067,7 @@ func (x *AdviseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdviseReply.ProtoReflect.Descriptor instead.
 func (*AdviseReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{83}
+	return file_agent_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *AdviseReply) GetNodeName() string {
@@ -7945,7 +9120,7 @@ type NeedTogether struct {
 
 func (x *NeedTogether) Reset() {
 	*x = NeedTogether{}
-	mi := &file_agent_proto_msgTypes[84]
+	mi := &file_agent_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7957,7 +9132,7 @@ func (x *NeedTogether) String() string {
 func (*NeedTogether) ProtoMessage() {}
 
 func (x *NeedTogether) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[84]
+	mi := &file_agent_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7970,7 +9145,7 @@ func (x *NeedTogether) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NeedTogether.ProtoReflect.Descriptor instead.
 func (*NeedTogether) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{84}
+	return file_agent_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *NeedTogether) GetInstances() int32 {
@@ -8011,7 +9186,7 @@ type YoungProfile struct {
 
 func (x *YoungProfile) Reset() {
 	*x = YoungProfile{}
-	mi := &file_agent_proto_msgTypes[85]
+	mi := &file_agent_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8023,7 +9198,7 @@ func (x *YoungProfile) String() string {
 func (*YoungProfile) ProtoMessage() {}
 
 func (x *YoungProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[85]
+	mi := &file_agent_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8036,7 +9211,7 @@ func (x *YoungProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use YoungProfile.ProtoReflect.Descriptor instead.
 func (*YoungProfile) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{85}
+	return file_agent_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *YoungProfile) GetInstance() string {
@@ -8073,7 +9248,7 @@ type Advice struct {
 
 func (x *Advice) Reset() {
 	*x = Advice{}
-	mi := &file_agent_proto_msgTypes[86]
+	mi := &file_agent_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8085,7 +9260,7 @@ func (x *Advice) String() string {
 func (*Advice) ProtoMessage() {}
 
 func (x *Advice) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[86]
+	mi := &file_agent_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8098,7 +9273,7 @@ func (x *Advice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Advice.ProtoReflect.Descriptor instead.
 func (*Advice) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{86}
+	return file_agent_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *Advice) GetInstance() string {
@@ -8167,7 +9342,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_agent_proto_msgTypes[87]
+	mi := &file_agent_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8179,7 +9354,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[87]
+	mi := &file_agent_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8192,7 +9367,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{87}
+	return file_agent_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ReachRequest) GetAddress() string {
@@ -8213,7 +9388,7 @@ type ReachReply struct {
 
 func (x *ReachReply) Reset() {
 	*x = ReachReply{}
-	mi := &file_agent_proto_msgTypes[88]
+	mi := &file_agent_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8225,7 +9400,7 @@ func (x *ReachReply) String() string {
 func (*ReachReply) ProtoMessage() {}
 
 func (x *ReachReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[88]
+	mi := &file_agent_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8238,7 +9413,7 @@ func (x *ReachReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachReply.ProtoReflect.Descriptor instead.
 func (*ReachReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{88}
+	return file_agent_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *ReachReply) GetReached() bool {
@@ -8261,15 +9436,17 @@ type HistoryRequest struct {
 	// gone is remembered by its id for an hour.
 	Instance string `protobuf:"bytes,1,opt,name=instance,proto3" json:"instance,omitempty"`
 	// since and until bound the time, at most six hours.
-	Since         *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=since,proto3" json:"since,omitempty"`
-	Until         *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=until,proto3" json:"until,omitempty"`
+	Since *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=since,proto3" json:"since,omitempty"`
+	Until *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=until,proto3" json:"until,omitempty"`
+	// workload requests HistoryReply.workload, for which the agent lists the instance's sockets.
+	Workload      bool `protobuf:"varint,90,opt,name=workload,proto3" json:"workload,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_agent_proto_msgTypes[89]
+	mi := &file_agent_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8281,7 +9458,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[89]
+	mi := &file_agent_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8294,7 +9471,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{89}
+	return file_agent_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *HistoryRequest) GetInstance() string {
@@ -8318,6 +9495,340 @@ func (x *HistoryRequest) GetUntil() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *HistoryRequest) GetWorkload() bool {
+	if x != nil {
+		return x.Workload
+	}
+	return false
+}
+
+// Workload contains what is needed to compare an instance with its gateways and its peers.
+type Workload struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// length is the time in which statements were measured. It is zero if they were not.
+	Length *durationpb.Duration `protobuf:"bytes,1,opt,name=length,proto3" json:"length,omitempty"`
+	// total and digests have only calls, batched and busy. Digests have no text.
+	Total   *CountedCalls    `protobuf:"bytes,2,opt,name=total,proto3" json:"total,omitempty"`
+	Digests []*CountedDigest `protobuf:"bytes,3,rep,name=digests,proto3" json:"digests,omitempty"`
+	// endpoints are hashes of the ends of the connections that the instance has accepted and that are open now.
+	Endpoints []uint64 `protobuf:"fixed64,4,rep,packed,name=endpoints,proto3" json:"endpoints,omitempty"`
+	// backends is set for a gateway.
+	Backends []*Backend `protobuf:"bytes,5,rep,name=backends,proto3" json:"backends,omitempty"`
+	// error is why the connections are unknown.
+	Error         string `protobuf:"bytes,6,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Workload) Reset() {
+	*x = Workload{}
+	mi := &file_agent_proto_msgTypes[104]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Workload) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Workload) ProtoMessage() {}
+
+func (x *Workload) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[104]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Workload.ProtoReflect.Descriptor instead.
+func (*Workload) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{104}
+}
+
+func (x *Workload) GetLength() *durationpb.Duration {
+	if x != nil {
+		return x.Length
+	}
+	return nil
+}
+
+func (x *Workload) GetTotal() *CountedCalls {
+	if x != nil {
+		return x.Total
+	}
+	return nil
+}
+
+func (x *Workload) GetDigests() []*CountedDigest {
+	if x != nil {
+		return x.Digests
+	}
+	return nil
+}
+
+func (x *Workload) GetEndpoints() []uint64 {
+	if x != nil {
+		return x.Endpoints
+	}
+	return nil
+}
+
+func (x *Workload) GetBackends() []*Backend {
+	if x != nil {
+		return x.Backends
+	}
+	return nil
+}
+
+func (x *Workload) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+// Backend is an address to which a gateway has connections.
+type Backend struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Address     string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
+	Connections int32                  `protobuf:"varint,2,opt,name=connections,proto3" json:"connections,omitempty"`
+	// The instance behind the address has one of these in Workload.endpoints.
+	Endpoints     []uint64 `protobuf:"fixed64,3,rep,packed,name=endpoints,proto3" json:"endpoints,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Backend) Reset() {
+	*x = Backend{}
+	mi := &file_agent_proto_msgTypes[105]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Backend) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Backend) ProtoMessage() {}
+
+func (x *Backend) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[105]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Backend.ProtoReflect.Descriptor instead.
+func (*Backend) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{105}
+}
+
+func (x *Backend) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Backend) GetConnections() int32 {
+	if x != nil {
+		return x.Connections
+	}
+	return 0
+}
+
+func (x *Backend) GetEndpoints() []uint64 {
+	if x != nil {
+		return x.Endpoints
+	}
+	return nil
+}
+
+// Layers compares the gateways of a database with its data nodes.
+type Layers struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Gateways  []*LayerMember         `protobuf:"bytes,1,rep,name=gateways,proto3" json:"gateways,omitempty"`
+	DataNodes []*LayerMember         `protobuf:"bytes,2,rep,name=data_nodes,json=dataNodes,proto3" json:"data_nodes,omitempty"`
+	// gateway_mean and data_mean are the mean statement durations. Each is absent if it is unknown.
+	GatewayMean *durationpb.Duration `protobuf:"bytes,3,opt,name=gateway_mean,json=gatewayMean,proto3" json:"gateway_mean,omitempty"`
+	DataMean    *durationpb.Duration `protobuf:"bytes,4,opt,name=data_mean,json=dataMean,proto3" json:"data_mean,omitempty"`
+	// slowest_shard is the name of the data node that loses the most time against its peers on the same statements.
+	// It is empty if no two data nodes run the same statements.
+	SlowestShard  string     `protobuf:"bytes,5,opt,name=slowest_shard,json=slowestShard,proto3" json:"slowest_shard,omitempty"`
+	Findings      []*Finding `protobuf:"bytes,6,rep,name=findings,proto3" json:"findings,omitempty"`
+	NotMeasured   []string   `protobuf:"bytes,7,rep,name=not_measured,json=notMeasured,proto3" json:"not_measured,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Layers) Reset() {
+	*x = Layers{}
+	mi := &file_agent_proto_msgTypes[106]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Layers) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Layers) ProtoMessage() {}
+
+func (x *Layers) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[106]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Layers.ProtoReflect.Descriptor instead.
+func (*Layers) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{106}
+}
+
+func (x *Layers) GetGateways() []*LayerMember {
+	if x != nil {
+		return x.Gateways
+	}
+	return nil
+}
+
+func (x *Layers) GetDataNodes() []*LayerMember {
+	if x != nil {
+		return x.DataNodes
+	}
+	return nil
+}
+
+func (x *Layers) GetGatewayMean() *durationpb.Duration {
+	if x != nil {
+		return x.GatewayMean
+	}
+	return nil
+}
+
+func (x *Layers) GetDataMean() *durationpb.Duration {
+	if x != nil {
+		return x.DataMean
+	}
+	return nil
+}
+
+func (x *Layers) GetSlowestShard() string {
+	if x != nil {
+		return x.SlowestShard
+	}
+	return ""
+}
+
+func (x *Layers) GetFindings() []*Finding {
+	if x != nil {
+		return x.Findings
+	}
+	return nil
+}
+
+func (x *Layers) GetNotMeasured() []string {
+	if x != nil {
+		return x.NotMeasured
+	}
+	return nil
+}
+
+// LayerMember is a gateway or a data node.
+type LayerMember struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Name   string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Engine string                 `protobuf:"bytes,2,opt,name=engine,proto3" json:"engine,omitempty"`
+	// statements_per_second and mean are absent if they are unknown.
+	StatementsPerSecond *float64             `protobuf:"fixed64,3,opt,name=statements_per_second,json=statementsPerSecond,proto3,oneof" json:"statements_per_second,omitempty"`
+	Mean                *durationpb.Duration `protobuf:"bytes,4,opt,name=mean,proto3" json:"mean,omitempty"`
+	// backends names the instances to which a gateway is connected.
+	Backends      []string `protobuf:"bytes,5,rep,name=backends,proto3" json:"backends,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LayerMember) Reset() {
+	*x = LayerMember{}
+	mi := &file_agent_proto_msgTypes[107]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LayerMember) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LayerMember) ProtoMessage() {}
+
+func (x *LayerMember) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[107]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LayerMember.ProtoReflect.Descriptor instead.
+func (*LayerMember) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{107}
+}
+
+func (x *LayerMember) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *LayerMember) GetEngine() string {
+	if x != nil {
+		return x.Engine
+	}
+	return ""
+}
+
+func (x *LayerMember) GetStatementsPerSecond() float64 {
+	if x != nil && x.StatementsPerSecond != nil {
+		return *x.StatementsPerSecond
+	}
+	return 0
+}
+
+func (x *LayerMember) GetMean() *durationpb.Duration {
+	if x != nil {
+		return x.Mean
+	}
+	return nil
+}
+
+func (x *LayerMember) GetBackends() []string {
+	if x != nil {
+		return x.Backends
+	}
+	return nil
+}
+
 type HistoryReply struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Instance string                 `protobuf:"bytes,1,opt,name=instance,proto3" json:"instance,omitempty"`
@@ -8333,14 +9844,16 @@ type HistoryReply struct {
 	// where none has told anything.
 	Roles []*RoleStep `protobuf:"bytes,6,rep,name=roles,proto3" json:"roles,omitempty"`
 	// probe is the current state of the active probe; absent if there is none, or the instance is gone.
-	Probe         *Active `protobuf:"bytes,7,opt,name=probe,proto3" json:"probe,omitempty"`
+	Probe *Active `protobuf:"bytes,7,opt,name=probe,proto3" json:"probe,omitempty"`
+	// workload is absent unless it was requested, and from older agents.
+	Workload      *Workload `protobuf:"bytes,90,opt,name=workload,proto3" json:"workload,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HistoryReply) Reset() {
 	*x = HistoryReply{}
-	mi := &file_agent_proto_msgTypes[90]
+	mi := &file_agent_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8352,7 +9865,7 @@ func (x *HistoryReply) String() string {
 func (*HistoryReply) ProtoMessage() {}
 
 func (x *HistoryReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[90]
+	mi := &file_agent_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8365,7 +9878,7 @@ func (x *HistoryReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryReply.ProtoReflect.Descriptor instead.
 func (*HistoryReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{90}
+	return file_agent_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *HistoryReply) GetInstance() string {
@@ -8417,6 +9930,13 @@ func (x *HistoryReply) GetProbe() *Active {
 	return nil
 }
 
+func (x *HistoryReply) GetWorkload() *Workload {
+	if x != nil {
+		return x.Workload
+	}
+	return nil
+}
+
 // RoleStep is what active probes found of a server from one moment on, until the next.
 type RoleStep struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -8434,7 +9954,7 @@ type RoleStep struct {
 
 func (x *RoleStep) Reset() {
 	*x = RoleStep{}
-	mi := &file_agent_proto_msgTypes[91]
+	mi := &file_agent_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8446,7 +9966,7 @@ func (x *RoleStep) String() string {
 func (*RoleStep) ProtoMessage() {}
 
 func (x *RoleStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[91]
+	mi := &file_agent_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8459,7 +9979,7 @@ func (x *RoleStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleStep.ProtoReflect.Descriptor instead.
 func (*RoleStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{91}
+	return file_agent_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *RoleStep) GetSince() *timestamppb.Timestamp {
@@ -8520,6 +10040,8 @@ type HistoryStep struct {
 	PeerTraffic *PeerTraffic `protobuf:"bytes,17,opt,name=peer_traffic,json=peerTraffic,proto3" json:"peer_traffic,omitempty"`
 	// oldest_running is the highest age of an unfinished statement that was not waiting for its client.
 	OldestRunning *durationpb.Duration `protobuf:"bytes,18,opt,name=oldest_running,json=oldestRunning,proto3" json:"oldest_running,omitempty"`
+	// load is like time_split, but includes statements in progress. Only Diagnose sets it.
+	Load *TimeSplit `protobuf:"bytes,80,opt,name=load,proto3" json:"load,omitempty"`
 	// time_split is that of the statements that finished. It is absent from older agents, and so is abandoned.
 	TimeSplit     *TimeSplit `protobuf:"bytes,19,opt,name=time_split,json=timeSplit,proto3" json:"time_split,omitempty"`
 	Abandoned     uint64     `protobuf:"varint,20,opt,name=abandoned,proto3" json:"abandoned,omitempty"`
@@ -8529,7 +10051,7 @@ type HistoryStep struct {
 
 func (x *HistoryStep) Reset() {
 	*x = HistoryStep{}
-	mi := &file_agent_proto_msgTypes[92]
+	mi := &file_agent_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8541,7 +10063,7 @@ func (x *HistoryStep) String() string {
 func (*HistoryStep) ProtoMessage() {}
 
 func (x *HistoryStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[92]
+	mi := &file_agent_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8554,7 +10076,7 @@ func (x *HistoryStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryStep.ProtoReflect.Descriptor instead.
 func (*HistoryStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{92}
+	return file_agent_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *HistoryStep) GetStart() *timestamppb.Timestamp {
@@ -8683,6 +10205,13 @@ func (x *HistoryStep) GetOldestRunning() *durationpb.Duration {
 	return nil
 }
 
+func (x *HistoryStep) GetLoad() *TimeSplit {
+	if x != nil {
+		return x.Load
+	}
+	return nil
+}
+
 func (x *HistoryStep) GetTimeSplit() *TimeSplit {
 	if x != nil {
 		return x.TimeSplit
@@ -8713,7 +10242,7 @@ type PeerTraffic struct {
 
 func (x *PeerTraffic) Reset() {
 	*x = PeerTraffic{}
-	mi := &file_agent_proto_msgTypes[93]
+	mi := &file_agent_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8725,7 +10254,7 @@ func (x *PeerTraffic) String() string {
 func (*PeerTraffic) ProtoMessage() {}
 
 func (x *PeerTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[93]
+	mi := &file_agent_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8738,7 +10267,7 @@ func (x *PeerTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerTraffic.ProtoReflect.Descriptor instead.
 func (*PeerTraffic) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{93}
+	return file_agent_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *PeerTraffic) GetPolled() *durationpb.Duration {
@@ -8784,7 +10313,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_agent_proto_msgTypes[94]
+	mi := &file_agent_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8796,7 +10325,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[94]
+	mi := &file_agent_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8809,7 +10338,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{94}
+	return file_agent_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *Peer) GetAddress() string {
@@ -8850,7 +10379,7 @@ type WhereRequest struct {
 
 func (x *WhereRequest) Reset() {
 	*x = WhereRequest{}
-	mi := &file_agent_proto_msgTypes[95]
+	mi := &file_agent_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8862,7 +10391,7 @@ func (x *WhereRequest) String() string {
 func (*WhereRequest) ProtoMessage() {}
 
 func (x *WhereRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[95]
+	mi := &file_agent_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8875,7 +10404,7 @@ func (x *WhereRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhereRequest.ProtoReflect.Descriptor instead.
 func (*WhereRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{95}
+	return file_agent_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *WhereRequest) GetInstance() string {
@@ -8902,7 +10431,7 @@ type WhereReply struct {
 
 func (x *WhereReply) Reset() {
 	*x = WhereReply{}
-	mi := &file_agent_proto_msgTypes[96]
+	mi := &file_agent_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8914,7 +10443,7 @@ func (x *WhereReply) String() string {
 func (*WhereReply) ProtoMessage() {}
 
 func (x *WhereReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[96]
+	mi := &file_agent_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8927,7 +10456,7 @@ func (x *WhereReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhereReply.ProtoReflect.Descriptor instead.
 func (*WhereReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{96}
+	return file_agent_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *WhereReply) GetInstance() string {
@@ -8972,7 +10501,7 @@ type Unread struct {
 
 func (x *Unread) Reset() {
 	*x = Unread{}
-	mi := &file_agent_proto_msgTypes[97]
+	mi := &file_agent_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8984,7 +10513,7 @@ func (x *Unread) String() string {
 func (*Unread) ProtoMessage() {}
 
 func (x *Unread) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[97]
+	mi := &file_agent_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8997,7 +10526,7 @@ func (x *Unread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unread.ProtoReflect.Descriptor instead.
 func (*Unread) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{97}
+	return file_agent_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *Unread) GetEncrypted() uint64 {
@@ -9101,7 +10630,7 @@ const file_agent_proto_rawDesc = "" +
 	"\x0ecpu_overcommit\x18\x03 \x01(\x01R\rcpuOvercommit\x12\x10\n" +
 	"\x03cpu\x18\x04 \x03(\x01R\x03cpu\x12\x16\n" +
 	"\x06memory\x18\x05 \x03(\x01R\x06memory\x12\x1c\n" +
-	"\trebalance\x18\x06 \x01(\bR\trebalance\"\xc2\x04\n" +
+	"\trebalance\x18\x06 \x01(\bR\trebalance\"\xb8\x05\n" +
 	"\bDeclared\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x10\n" +
 	"\x03pod\x18\x02 \x01(\tR\x03pod\x12\x17\n" +
@@ -9115,12 +10644,14 @@ const file_agent_proto_rawDesc = "" +
 	"\n" +
 	"statements\x18\n" +
 	" \x01(\v2\".mooring.agent.v1.StatementsPolicyR\n" +
-	"statements\x127\n" +
+	"statements\x12<\n" +
+	"\bsessions\x18F \x01(\v2 .mooring.agent.v1.SessionsPolicyR\bsessions\x127\n" +
 	"\x05probe\x18\v \x01(\v2!.mooring.agent.v1.ActiveProbeSpecR\x05probe\x12=\n" +
 	"\vdirectories\x18\f \x03(\v2\x1b.mooring.agent.v1.DirectoryR\vdirectories\x12\x16\n" +
 	"\x06bursty\x18\r \x01(\bR\x06bursty\x12\x14\n" +
 	"\x05cores\x18\x0e \x01(\tR\x05cores\x122\n" +
-	"\x06limits\x18\x0f \x01(\v2\x1a.mooring.agent.v1.IOLimitsR\x06limits\x12?\n" +
+	"\x06limits\x18\x0f \x01(\v2\x1a.mooring.agent.v1.IOLimitsR\x06limits\x126\n" +
+	"\balerting\x18P \x01(\v2\x1a.mooring.agent.v1.AlertingR\balerting\x12?\n" +
 	"\tautoscale\x18\x12 \x01(\v2!.mooring.agent.v1.AutoscalePolicyR\tautoscale\"3\n" +
 	"\tDirectory\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
@@ -9133,7 +10664,7 @@ const file_agent_proto_rawDesc = "" +
 	"\bdatabase\x18\x05 \x01(\tR\bdatabase\x12\x10\n" +
 	"\x03tls\x18\x06 \x01(\tR\x03tls\x12\x1f\n" +
 	"\vsocket_user\x18\a \x01(\tR\n" +
-	"socketUser\"\xf0\x01\n" +
+	"socketUser\"\x9a\x02\n" +
 	"\x10StatementsPolicy\x12\x1f\n" +
 	"\vdigests_off\x18\x01 \x01(\bR\n" +
 	"digestsOff\x12\x10\n" +
@@ -9142,7 +10673,8 @@ const file_agent_proto_rawDesc = "" +
 	"\x04slow\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x04slow\x12\x14\n" +
 	"\x05audit\x18\x05 \x03(\tR\x05audit\x12\x19\n" +
 	"\btls_text\x18\x06 \x01(\bR\atlsText\x120\n" +
-	"\x14fold_numbered_tables\x18\a \x01(\bR\x12foldNumberedTables\"\xec\x02\n" +
+	"\x14fold_numbered_tables\x18\a \x01(\bR\x12foldNumberedTables\x12(\n" +
+	"\x10keep_agent_audit\x18d \x01(\bR\x0ekeepAgentAudit\"\xec\x02\n" +
 	"\n" +
 	"ApplyReply\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x18\n" +
@@ -9312,7 +10844,7 @@ const file_agent_proto_rawDesc = "" +
 	"\x05after\x18\x06 \x01(\v2 .mooring.agent.v1.StatementTimesR\x05after\"j\n" +
 	"\x0eStatementTimes\x12+\n" +
 	"\x03p50\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x03p50\x12+\n" +
-	"\x03p99\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x03p99\"\xcf\x0e\n" +
+	"\x03p99\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x03p99\"\xd1\x10\n" +
 	"\bInstance\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1c\n" +
@@ -9354,8 +10886,11 @@ const file_agent_proto_rawDesc = "" +
 	"\adigests\x18! \x03(\v2\x18.mooring.agent.v1.DigestR\adigests\x120\n" +
 	"\x06active\x18% \x01(\v2\x18.mooring.agent.v1.ActiveR\x06active\x124\n" +
 	"\btls_text\x18& \x01(\v2\x19.mooring.agent.v1.TLSTextR\atlsText\x120\n" +
-	"\x14fold_numbered_tables\x18= \x01(\bR\x12foldNumberedTables\x12*\n" +
-	"\x04load\x18' \x01(\v2\x16.mooring.agent.v1.LoadR\x04load\x12\x16\n" +
+	"\x14fold_numbered_tables\x18= \x01(\bR\x12foldNumberedTables\x12'\n" +
+	"\x0fsessions_policy\x18F \x01(\bR\x0esessionsPolicy\x12*\n" +
+	"\x04load\x18' \x01(\v2\x16.mooring.agent.v1.LoadR\x04load\x120\n" +
+	"\x06recent\x18n \x01(\v2\x18.mooring.agent.v1.RecentR\x06recent\x122\n" +
+	"\avolumes\x18o \x03(\v2\x18.mooring.agent.v1.VolumeR\avolumes\x12\x16\n" +
 	"\x06moving\x18( \x01(\bR\x06moving\x12\x1d\n" +
 	"\n" +
 	"numa_nodes\x18) \x01(\tR\tnumaNodes\x12\x12\n" +
@@ -9369,6 +10904,8 @@ const file_agent_proto_rawDesc = "" +
 	"\vcores_error\x180 \x01(\tR\n" +
 	"coresError\x12@\n" +
 	"\fruntime_spec\x18< \x01(\v2\x1d.mooring.agent.v1.RuntimeSpecR\vruntimeSpec\x129\n" +
+	"\tdiagnosis\x18P \x01(\v2\x1b.mooring.agent.v1.DiagnosisR\tdiagnosis\x126\n" +
+	"\balerting\x18Q \x01(\v2\x1a.mooring.agent.v1.AlertingR\balerting\x129\n" +
 	"\tisolation\x18> \x01(\v2\x1b.mooring.agent.v1.IsolationR\tisolation\x12+\n" +
 	"\x11weekly_millicores\x18? \x03(\rR\x10weeklyMillicores\x129\n" +
 	"\tautoscale\x18A \x01(\v2\x1b.mooring.agent.v1.AutoscaleR\tautoscaleB\f\n" +
@@ -9397,7 +10934,21 @@ const file_agent_proto_rawDesc = "" +
 	"\x16_statements_per_secondB\x14\n" +
 	"\x12_errors_per_secondB\f\n" +
 	"\n" +
-	"_cpu_cores\"M\n" +
+	"_cpu_cores\"\x95\x02\n" +
+	"\x06Recent\x121\n" +
+	"\x06length\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x06length\x12,\n" +
+	"\x0fthrottled_share\x18\x02 \x01(\x01H\x00R\x0ethrottledShare\x88\x01\x01\x12\x1a\n" +
+	"\brequests\x18\x03 \x01(\x04R\brequests\x120\n" +
+	"\x06unread\x18\x04 \x01(\v2\x18.mooring.agent.v1.UnreadR\x06unread\x12H\n" +
+	"\x12oldest_transaction\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11oldestTransactionB\x12\n" +
+	"\x10_throttled_share\"\xd9\x01\n" +
+	"\x06Volume\x12\x1c\n" +
+	"\tdirectory\x18\x01 \x01(\tR\tdirectory\x12\x1d\n" +
+	"\n" +
+	"size_bytes\x18\x02 \x01(\x03R\tsizeBytes\x12'\n" +
+	"\x0favailable_bytes\x18\x03 \x01(\x03R\x0eavailableBytes\x125\n" +
+	"\bobserved\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\bobserved\x122\n" +
+	"\afull_in\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x06fullIn\"M\n" +
 	"\aTLSText\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\tR\x05state\x12\x16\n" +
 	"\x06detail\x18\x02 \x01(\tR\x06detail\x12\x14\n" +
@@ -9499,7 +11050,57 @@ const file_agent_proto_rawDesc = "" +
 	"\tabandoned\x18\t \x01(\x04R\tabandoned\x12:\n" +
 	"\n" +
 	"time_split\x18\n" +
-	" \x01(\v2\x1b.mooring.agent.v1.TimeSplitR\ttimeSplit\"j\n" +
+	" \x01(\v2\x1b.mooring.agent.v1.TimeSplitR\ttimeSplit\"\xf0\x01\n" +
+	"\x0eSessionsPolicy\x12D\n" +
+	"\x10long_transaction\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x0flongTransaction\x12!\n" +
+	"\fload_metrics\x18\x02 \x03(\tR\vloadMetrics\x12!\n" +
+	"\fcheck_access\x18\x03 \x01(\bR\vcheckAccess\x12%\n" +
+	"\x0eexpected_users\x18\x04 \x03(\tR\rexpectedUsers\x12+\n" +
+	"\x11expected_networks\x18\x05 \x03(\tR\x10expectedNetworks\"-\n" +
+	"\x0fSessionsRequest\x12\x1a\n" +
+	"\binstance\x18\x01 \x01(\tR\binstance\"\x95\x03\n" +
+	"\rSessionsReply\x12\x1a\n" +
+	"\binstance\x18\x01 \x01(\tR\binstance\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
+	"\x06engine\x18\x03 \x01(\tR\x06engine\x12.\n" +
+	"\x04time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x125\n" +
+	"\bsessions\x18\x05 \x03(\v2\x19.mooring.agent.v1.SessionR\bsessions\x12\x18\n" +
+	"\aomitted\x18\x06 \x01(\x05R\aomitted\x126\n" +
+	"\bblocking\x18\a \x01(\v2\x1a.mooring.agent.v1.BlockingR\bblocking\x121\n" +
+	"\x04load\x18\b \x03(\v2\x1d.mooring.agent.v1.SessionLoadR\x04load\x12:\n" +
+	"\vload_period\x18\t \x01(\v2\x19.google.protobuf.DurationR\n" +
+	"loadPeriod\x12\x14\n" +
+	"\x05notes\x18\n" +
+	" \x03(\tR\x05notes\"\xe6\x02\n" +
+	"\aSession\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
+	"\x05state\x18\x02 \x01(\tR\x05state\x12\x12\n" +
+	"\x04user\x18\x03 \x01(\tR\x04user\x12\x1a\n" +
+	"\bdatabase\x18\x04 \x01(\tR\bdatabase\x12 \n" +
+	"\vapplication\x18\x05 \x01(\tR\vapplication\x12\x16\n" +
+	"\x06client\x18\x06 \x01(\tR\x06client\x12\x1a\n" +
+	"\bworkload\x18\a \x01(\tR\bworkload\x12+\n" +
+	"\x03age\x18\b \x01(\v2\x19.google.protobuf.DurationR\x03age\x12B\n" +
+	"\x0ftransaction_age\x18\t \x01(\v2\x19.google.protobuf.DurationR\x0etransactionAge\x12\x16\n" +
+	"\x06digest\x18\n" +
+	" \x01(\tR\x06digest\x12\x12\n" +
+	"\x04text\x18\v \x01(\tR\x04text\x12\x12\n" +
+	"\x04wait\x18\f \x01(\tR\x04wait\"\x9d\x01\n" +
+	"\bBlocking\x12.\n" +
+	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x14\n" +
+	"\x05guess\x18\x02 \x01(\bR\x05guess\x121\n" +
+	"\x05chain\x18\x03 \x03(\v2\x1b.mooring.agent.v1.ChainLinkR\x05chain\x12\x18\n" +
+	"\awaiting\x18\x04 \x01(\x05R\awaiting\"w\n" +
+	"\tChainLink\x123\n" +
+	"\asession\x18\x01 \x01(\v2\x19.mooring.agent.v1.SessionR\asession\x12\x14\n" +
+	"\x05depth\x18\x02 \x01(\x05R\x05depth\x12\x1f\n" +
+	"\vend_command\x18\x03 \x01(\tR\n" +
+	"endCommand\"w\n" +
+	"\vSessionLoad\x12\x1c\n" +
+	"\tdimension\x18\x01 \x01(\tR\tdimension\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
+	"\bworkload\x18\x03 \x01(\tR\bworkload\x12\x1a\n" +
+	"\bsessions\x18\x04 \x01(\x01R\bsessions\"j\n" +
 	"\x0eRecordsRequest\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x14\n" +
 	"\x05kinds\x18\x02 \x03(\tR\x05kinds\x12\x14\n" +
@@ -9744,7 +11345,34 @@ const file_agent_proto_rawDesc = "" +
 	"\x0esince_at_least\x18\x05 \x01(\bR\fsinceAtLeast\x120\n" +
 	"\x05until\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x1a\n" +
 	"\bevidence\x18\a \x03(\tR\bevidence\x12\x12\n" +
-	"\x04next\x18\b \x01(\tR\x04next\",\n" +
+	"\x04next\x18\b \x01(\tR\x04next\"B\n" +
+	"\tDiagnosis\x125\n" +
+	"\bfindings\x18\x01 \x03(\v2\x19.mooring.agent.v1.FindingR\bfindings\"m\n" +
+	"\bAlerting\x12\x14\n" +
+	"\x05grade\x18\x01 \x01(\tR\x05grade\x123\n" +
+	"\alatency\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\alatency\x12\x16\n" +
+	"\x06target\x18\x03 \x01(\x01R\x06target\"\xdc\x01\n" +
+	"\x0fDiagnoseRequest\x12\x1c\n" +
+	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x10\n" +
+	"\x03pod\x18\x02 \x01(\tR\x03pod\x12\x1a\n" +
+	"\binstance\x18\x03 \x01(\tR\binstance\x12/\n" +
+	"\x05since\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x05since\x120\n" +
+	"\x05until\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x1a\n" +
+	"\bcounters\x18\x06 \x01(\bR\bcounters\"\xf3\x01\n" +
+	"\rDiagnoseReply\x128\n" +
+	"\aexplain\x18\x01 \x01(\v2\x1e.mooring.agent.v1.ExplainReplyR\aexplain\x123\n" +
+	"\x05steps\x18\x02 \x03(\v2\x1d.mooring.agent.v1.HistoryStepR\x05steps\x126\n" +
+	"\adigests\x18\x03 \x03(\v2\x1c.mooring.agent.v1.DigestLoadR\adigests\x12;\n" +
+	"\bcounters\x18\x04 \x01(\v2\x1f.mooring.agent.v1.CountersReplyR\bcounters\"\xd9\x01\n" +
+	"\n" +
+	"DigestLoad\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x12\x12\n" +
+	"\x04load\x18\x03 \x01(\x01R\x04load\x12(\n" +
+	"\x10calls_per_second\x18\x04 \x01(\x01R\x0ecallsPerSecond\x12-\n" +
+	"\x04mean\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x04mean\x12:\n" +
+	"\n" +
+	"time_split\x18\x06 \x01(\v2\x1b.mooring.agent.v1.TimeSplitR\ttimeSplit\",\n" +
 	"\x0eProfileRequest\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\"\x9d\x02\n" +
 	"\fProfileReply\x12\x1a\n" +
@@ -9816,11 +11444,39 @@ const file_agent_proto_rawDesc = "" +
 	"\n" +
 	"ReachReply\x12\x18\n" +
 	"\areached\x18\x01 \x01(\bR\areached\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error\"\x90\x01\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\"\xac\x01\n" +
 	"\x0eHistoryRequest\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x120\n" +
 	"\x05since\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
-	"\x05until\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xcc\x02\n" +
+	"\x05until\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x1a\n" +
+	"\bworkload\x18Z \x01(\bR\bworkload\"\x99\x02\n" +
+	"\bWorkload\x121\n" +
+	"\x06length\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x06length\x124\n" +
+	"\x05total\x18\x02 \x01(\v2\x1e.mooring.agent.v1.CountedCallsR\x05total\x129\n" +
+	"\adigests\x18\x03 \x03(\v2\x1f.mooring.agent.v1.CountedDigestR\adigests\x12\x1c\n" +
+	"\tendpoints\x18\x04 \x03(\x06R\tendpoints\x125\n" +
+	"\bbackends\x18\x05 \x03(\v2\x19.mooring.agent.v1.BackendR\bbackends\x12\x14\n" +
+	"\x05error\x18\x06 \x01(\tR\x05error\"c\n" +
+	"\aBackend\x12\x18\n" +
+	"\aaddress\x18\x01 \x01(\tR\aaddress\x12 \n" +
+	"\vconnections\x18\x02 \x01(\x05R\vconnections\x12\x1c\n" +
+	"\tendpoints\x18\x03 \x03(\x06R\tendpoints\"\xf6\x02\n" +
+	"\x06Layers\x129\n" +
+	"\bgateways\x18\x01 \x03(\v2\x1d.mooring.agent.v1.LayerMemberR\bgateways\x12<\n" +
+	"\n" +
+	"data_nodes\x18\x02 \x03(\v2\x1d.mooring.agent.v1.LayerMemberR\tdataNodes\x12<\n" +
+	"\fgateway_mean\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\vgatewayMean\x126\n" +
+	"\tdata_mean\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\bdataMean\x12#\n" +
+	"\rslowest_shard\x18\x05 \x01(\tR\fslowestShard\x125\n" +
+	"\bfindings\x18\x06 \x03(\v2\x19.mooring.agent.v1.FindingR\bfindings\x12!\n" +
+	"\fnot_measured\x18\a \x03(\tR\vnotMeasured\"\xd7\x01\n" +
+	"\vLayerMember\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
+	"\x06engine\x18\x02 \x01(\tR\x06engine\x127\n" +
+	"\x15statements_per_second\x18\x03 \x01(\x01H\x00R\x13statementsPerSecond\x88\x01\x01\x12-\n" +
+	"\x04mean\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x04mean\x12\x1a\n" +
+	"\bbackends\x18\x05 \x03(\tR\bbackendsB\x18\n" +
+	"\x16_statements_per_second\"\x84\x03\n" +
 	"\fHistoryReply\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x16\n" +
 	"\x06engine\x18\x02 \x01(\tR\x06engine\x12:\n" +
@@ -9830,13 +11486,14 @@ const file_agent_proto_rawDesc = "" +
 	"\x05steps\x18\x04 \x03(\v2\x1d.mooring.agent.v1.HistoryStepR\x05steps\x125\n" +
 	"\bfindings\x18\x05 \x03(\v2\x19.mooring.agent.v1.FindingR\bfindings\x120\n" +
 	"\x05roles\x18\x06 \x03(\v2\x1a.mooring.agent.v1.RoleStepR\x05roles\x12.\n" +
-	"\x05probe\x18\a \x01(\v2\x18.mooring.agent.v1.ActiveR\x05probe\"\x9e\x01\n" +
+	"\x05probe\x18\a \x01(\v2\x18.mooring.agent.v1.ActiveR\x05probe\x126\n" +
+	"\bworkload\x18Z \x01(\v2\x1a.mooring.agent.v1.WorkloadR\bworkload\"\x9e\x01\n" +
 	"\bRoleStep\x120\n" +
 	"\x05since\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
 	"\x05after\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05after\x12\x13\n" +
 	"\x02up\x18\x03 \x01(\bH\x00R\x02up\x88\x01\x01\x12\x12\n" +
 	"\x04role\x18\x04 \x01(\tR\x04roleB\x05\n" +
-	"\x03_up\"\xf3\b\n" +
+	"\x03_up\"\xa4\t\n" +
 	"\vHistoryStep\x120\n" +
 	"\x05start\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05start\x121\n" +
 	"\x06length\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x06length\x12\x1e\n" +
@@ -9859,7 +11516,8 @@ const file_agent_proto_rawDesc = "" +
 	"\vreplication\x18\x0f \x01(\v2$.mooring.agent.v1.CountedReplicationR\vreplication\x120\n" +
 	"\x06unread\x18\x10 \x01(\v2\x18.mooring.agent.v1.UnreadR\x06unread\x12@\n" +
 	"\fpeer_traffic\x18\x11 \x01(\v2\x1d.mooring.agent.v1.PeerTrafficR\vpeerTraffic\x12@\n" +
-	"\x0eoldest_running\x18\x12 \x01(\v2\x19.google.protobuf.DurationR\roldestRunning\x12:\n" +
+	"\x0eoldest_running\x18\x12 \x01(\v2\x19.google.protobuf.DurationR\roldestRunning\x12/\n" +
+	"\x04load\x18P \x01(\v2\x1b.mooring.agent.v1.TimeSplitR\x04load\x12:\n" +
 	"\n" +
 	"time_split\x18\x13 \x01(\v2\x1b.mooring.agent.v1.TimeSplitR\ttimeSplit\x12\x1c\n" +
 	"\tabandoned\x18\x14 \x01(\x04R\tabandoned\x1a=\n" +
@@ -9902,18 +11560,20 @@ const file_agent_proto_rawDesc = "" +
 	"\n" +
 	"compressed\x18\x02 \x01(\x04R\n" +
 	"compressed\x12\x1a\n" +
-	"\btextless\x18\x03 \x01(\x04R\btextless2\xda\a\n" +
+	"\btextless\x18\x03 \x01(\x04R\btextless2\xfa\b\n" +
 	"\x05Agent\x12E\n" +
 	"\x05Apply\x12\x1e.mooring.agent.v1.ApplyRequest\x1a\x1c.mooring.agent.v1.ApplyReply\x12H\n" +
 	"\x06Status\x12\x1f.mooring.agent.v1.StatusRequest\x1a\x1d.mooring.agent.v1.StatusReply\x12H\n" +
 	"\x05Watch\x12\x1e.mooring.agent.v1.WatchRequest\x1a\x1d.mooring.agent.v1.StatusReply0\x01\x12Z\n" +
 	"\fCapabilities\x12%.mooring.agent.v1.CapabilitiesRequest\x1a#.mooring.agent.v1.CapabilitiesReply\x12N\n" +
 	"\bCounters\x12!.mooring.agent.v1.CountersRequest\x1a\x1f.mooring.agent.v1.CountersReply\x12K\n" +
-	"\aExplain\x12 .mooring.agent.v1.ExplainRequest\x1a\x1e.mooring.agent.v1.ExplainReply\x12K\n" +
+	"\aExplain\x12 .mooring.agent.v1.ExplainRequest\x1a\x1e.mooring.agent.v1.ExplainReply\x12N\n" +
+	"\bSessions\x12!.mooring.agent.v1.SessionsRequest\x1a\x1f.mooring.agent.v1.SessionsReply\x12K\n" +
 	"\aProfile\x12 .mooring.agent.v1.ProfileRequest\x1a\x1e.mooring.agent.v1.ProfileReply\x12B\n" +
 	"\x04Plan\x12\x1d.mooring.agent.v1.PlanRequest\x1a\x1b.mooring.agent.v1.PlanReply\x12H\n" +
 	"\x06Advise\x12\x1f.mooring.agent.v1.AdviseRequest\x1a\x1d.mooring.agent.v1.AdviseReply\x12K\n" +
-	"\aHistory\x12 .mooring.agent.v1.HistoryRequest\x1a\x1e.mooring.agent.v1.HistoryReply\x12G\n" +
+	"\aHistory\x12 .mooring.agent.v1.HistoryRequest\x1a\x1e.mooring.agent.v1.HistoryReply\x12N\n" +
+	"\bDiagnose\x12!.mooring.agent.v1.DiagnoseRequest\x1a\x1f.mooring.agent.v1.DiagnoseReply\x12G\n" +
 	"\aRecords\x12 .mooring.agent.v1.RecordsRequest\x1a\x18.mooring.agent.v1.Record0\x01\x12E\n" +
 	"\x05Reach\x12\x1e.mooring.agent.v1.ReachRequest\x1a\x1c.mooring.agent.v1.ReachReply\x12E\n" +
 	"\x05Where\x12\x1e.mooring.agent.v1.WhereRequest\x1a\x1c.mooring.agent.v1.WhereReplyB.Z,github.com/mooring-dev/mooring/agent/agentpbb\x06proto3"
@@ -9930,7 +11590,7 @@ func file_agent_proto_rawDescGZIP() []byte {
 	return file_agent_proto_rawDescData
 }
 
-var file_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 112)
+var file_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 130)
 var file_agent_proto_goTypes = []any{
 	(*ApplyRequest)(nil),          // 0: mooring.agent.v1.ApplyRequest
 	(*Policy)(nil),                // 1: mooring.agent.v1.Policy
@@ -9974,78 +11634,96 @@ var file_agent_proto_goTypes = []any{
 	(*RuntimeSpec)(nil),           // 39: mooring.agent.v1.RuntimeSpec
 	(*Drift)(nil),                 // 40: mooring.agent.v1.Drift
 	(*Load)(nil),                  // 41: mooring.agent.v1.Load
-	(*TLSText)(nil),               // 42: mooring.agent.v1.TLSText
-	(*Active)(nil),                // 43: mooring.agent.v1.Active
-	(*ActiveProbe)(nil),           // 44: mooring.agent.v1.ActiveProbe
-	(*Traffic)(nil),               // 45: mooring.agent.v1.Traffic
-	(*TimeSplit)(nil),             // 46: mooring.agent.v1.TimeSplit
-	(*RunningStatement)(nil),      // 47: mooring.agent.v1.RunningStatement
-	(*Distribution)(nil),          // 48: mooring.agent.v1.Distribution
-	(*Transactions)(nil),          // 49: mooring.agent.v1.Transactions
-	(*OpenWork)(nil),              // 50: mooring.agent.v1.OpenWork
-	(*ErrorCount)(nil),            // 51: mooring.agent.v1.ErrorCount
-	(*Digest)(nil),                // 52: mooring.agent.v1.Digest
-	(*RecordsRequest)(nil),        // 53: mooring.agent.v1.RecordsRequest
-	(*Record)(nil),                // 54: mooring.agent.v1.Record
-	(*Resources)(nil),             // 55: mooring.agent.v1.Resources
-	(*Operation)(nil),             // 56: mooring.agent.v1.Operation
-	(*Fault)(nil),                 // 57: mooring.agent.v1.Fault
-	(*Capability)(nil),            // 58: mooring.agent.v1.Capability
-	(*Collector)(nil),             // 59: mooring.agent.v1.Collector
-	(*NumaNode)(nil),              // 60: mooring.agent.v1.NumaNode
-	(*HugePages)(nil),             // 61: mooring.agent.v1.HugePages
-	(*Probe)(nil),                 // 62: mooring.agent.v1.Probe
-	(*CountersRequest)(nil),       // 63: mooring.agent.v1.CountersRequest
-	(*CountersReply)(nil),         // 64: mooring.agent.v1.CountersReply
-	(*Counters)(nil),              // 65: mooring.agent.v1.Counters
-	(*CountedLately)(nil),         // 66: mooring.agent.v1.CountedLately
-	(*CountedCalls)(nil),          // 67: mooring.agent.v1.CountedCalls
-	(*CountedHistogram)(nil),      // 68: mooring.agent.v1.CountedHistogram
-	(*CountedDigest)(nil),         // 69: mooring.agent.v1.CountedDigest
-	(*CountedLatency)(nil),        // 70: mooring.agent.v1.CountedLatency
-	(*CountedReplication)(nil),    // 71: mooring.agent.v1.CountedReplication
-	(*ExplainRequest)(nil),        // 72: mooring.agent.v1.ExplainRequest
-	(*ExplainReply)(nil),          // 73: mooring.agent.v1.ExplainReply
-	(*Finding)(nil),               // 74: mooring.agent.v1.Finding
-	(*ProfileRequest)(nil),        // 75: mooring.agent.v1.ProfileRequest
-	(*ProfileReply)(nil),          // 76: mooring.agent.v1.ProfileReply
-	(*ProfiledResource)(nil),      // 77: mooring.agent.v1.ProfiledResource
-	(*ProfiledHour)(nil),          // 78: mooring.agent.v1.ProfiledHour
-	(*PlanRequest)(nil),           // 79: mooring.agent.v1.PlanRequest
-	(*PlanReply)(nil),             // 80: mooring.agent.v1.PlanReply
-	(*PlannedMove)(nil),           // 81: mooring.agent.v1.PlannedMove
-	(*AdviseRequest)(nil),         // 82: mooring.agent.v1.AdviseRequest
-	(*AdviseReply)(nil),           // 83: mooring.agent.v1.AdviseReply
-	(*NeedTogether)(nil),          // 84: mooring.agent.v1.NeedTogether
-	(*YoungProfile)(nil),          // 85: mooring.agent.v1.YoungProfile
-	(*Advice)(nil),                // 86: mooring.agent.v1.Advice
-	(*ReachRequest)(nil),          // 87: mooring.agent.v1.ReachRequest
-	(*ReachReply)(nil),            // 88: mooring.agent.v1.ReachReply
-	(*HistoryRequest)(nil),        // 89: mooring.agent.v1.HistoryRequest
-	(*HistoryReply)(nil),          // 90: mooring.agent.v1.HistoryReply
-	(*RoleStep)(nil),              // 91: mooring.agent.v1.RoleStep
-	(*HistoryStep)(nil),           // 92: mooring.agent.v1.HistoryStep
-	(*PeerTraffic)(nil),           // 93: mooring.agent.v1.PeerTraffic
-	(*Peer)(nil),                  // 94: mooring.agent.v1.Peer
-	(*WhereRequest)(nil),          // 95: mooring.agent.v1.WhereRequest
-	(*WhereReply)(nil),            // 96: mooring.agent.v1.WhereReply
-	(*Unread)(nil),                // 97: mooring.agent.v1.Unread
-	nil,                           // 98: mooring.agent.v1.IsolationRules.GradesEntry
-	nil,                           // 99: mooring.agent.v1.FaultSpec.ParamsEntry
-	nil,                           // 100: mooring.agent.v1.ActiveProbe.FailuresEntry
-	nil,                           // 101: mooring.agent.v1.Distribution.NativeEntry
-	nil,                           // 102: mooring.agent.v1.Resources.NodeBytesEntry
-	nil,                           // 103: mooring.agent.v1.Fault.ParamsEntry
-	nil,                           // 104: mooring.agent.v1.Probe.LostEntry
-	nil,                           // 105: mooring.agent.v1.Counters.ErrorCodesEntry
-	nil,                           // 106: mooring.agent.v1.Counters.WaitsEntry
-	nil,                           // 107: mooring.agent.v1.CountedLately.WaitsEntry
-	nil,                           // 108: mooring.agent.v1.CountedHistogram.BucketsEntry
-	nil,                           // 109: mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	nil,                           // 110: mooring.agent.v1.HistoryStep.WaitsEntry
-	nil,                           // 111: mooring.agent.v1.WhereReply.SharesEntry
-	(*durationpb.Duration)(nil),   // 112: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 113: google.protobuf.Timestamp
+	(*Recent)(nil),                // 42: mooring.agent.v1.Recent
+	(*Volume)(nil),                // 43: mooring.agent.v1.Volume
+	(*TLSText)(nil),               // 44: mooring.agent.v1.TLSText
+	(*Active)(nil),                // 45: mooring.agent.v1.Active
+	(*ActiveProbe)(nil),           // 46: mooring.agent.v1.ActiveProbe
+	(*Traffic)(nil),               // 47: mooring.agent.v1.Traffic
+	(*TimeSplit)(nil),             // 48: mooring.agent.v1.TimeSplit
+	(*RunningStatement)(nil),      // 49: mooring.agent.v1.RunningStatement
+	(*Distribution)(nil),          // 50: mooring.agent.v1.Distribution
+	(*Transactions)(nil),          // 51: mooring.agent.v1.Transactions
+	(*OpenWork)(nil),              // 52: mooring.agent.v1.OpenWork
+	(*ErrorCount)(nil),            // 53: mooring.agent.v1.ErrorCount
+	(*Digest)(nil),                // 54: mooring.agent.v1.Digest
+	(*SessionsPolicy)(nil),        // 55: mooring.agent.v1.SessionsPolicy
+	(*SessionsRequest)(nil),       // 56: mooring.agent.v1.SessionsRequest
+	(*SessionsReply)(nil),         // 57: mooring.agent.v1.SessionsReply
+	(*Session)(nil),               // 58: mooring.agent.v1.Session
+	(*Blocking)(nil),              // 59: mooring.agent.v1.Blocking
+	(*ChainLink)(nil),             // 60: mooring.agent.v1.ChainLink
+	(*SessionLoad)(nil),           // 61: mooring.agent.v1.SessionLoad
+	(*RecordsRequest)(nil),        // 62: mooring.agent.v1.RecordsRequest
+	(*Record)(nil),                // 63: mooring.agent.v1.Record
+	(*Resources)(nil),             // 64: mooring.agent.v1.Resources
+	(*Operation)(nil),             // 65: mooring.agent.v1.Operation
+	(*Fault)(nil),                 // 66: mooring.agent.v1.Fault
+	(*Capability)(nil),            // 67: mooring.agent.v1.Capability
+	(*Collector)(nil),             // 68: mooring.agent.v1.Collector
+	(*NumaNode)(nil),              // 69: mooring.agent.v1.NumaNode
+	(*HugePages)(nil),             // 70: mooring.agent.v1.HugePages
+	(*Probe)(nil),                 // 71: mooring.agent.v1.Probe
+	(*CountersRequest)(nil),       // 72: mooring.agent.v1.CountersRequest
+	(*CountersReply)(nil),         // 73: mooring.agent.v1.CountersReply
+	(*Counters)(nil),              // 74: mooring.agent.v1.Counters
+	(*CountedLately)(nil),         // 75: mooring.agent.v1.CountedLately
+	(*CountedCalls)(nil),          // 76: mooring.agent.v1.CountedCalls
+	(*CountedHistogram)(nil),      // 77: mooring.agent.v1.CountedHistogram
+	(*CountedDigest)(nil),         // 78: mooring.agent.v1.CountedDigest
+	(*CountedLatency)(nil),        // 79: mooring.agent.v1.CountedLatency
+	(*CountedReplication)(nil),    // 80: mooring.agent.v1.CountedReplication
+	(*ExplainRequest)(nil),        // 81: mooring.agent.v1.ExplainRequest
+	(*ExplainReply)(nil),          // 82: mooring.agent.v1.ExplainReply
+	(*Finding)(nil),               // 83: mooring.agent.v1.Finding
+	(*Diagnosis)(nil),             // 84: mooring.agent.v1.Diagnosis
+	(*Alerting)(nil),              // 85: mooring.agent.v1.Alerting
+	(*DiagnoseRequest)(nil),       // 86: mooring.agent.v1.DiagnoseRequest
+	(*DiagnoseReply)(nil),         // 87: mooring.agent.v1.DiagnoseReply
+	(*DigestLoad)(nil),            // 88: mooring.agent.v1.DigestLoad
+	(*ProfileRequest)(nil),        // 89: mooring.agent.v1.ProfileRequest
+	(*ProfileReply)(nil),          // 90: mooring.agent.v1.ProfileReply
+	(*ProfiledResource)(nil),      // 91: mooring.agent.v1.ProfiledResource
+	(*ProfiledHour)(nil),          // 92: mooring.agent.v1.ProfiledHour
+	(*PlanRequest)(nil),           // 93: mooring.agent.v1.PlanRequest
+	(*PlanReply)(nil),             // 94: mooring.agent.v1.PlanReply
+	(*PlannedMove)(nil),           // 95: mooring.agent.v1.PlannedMove
+	(*AdviseRequest)(nil),         // 96: mooring.agent.v1.AdviseRequest
+	(*AdviseReply)(nil),           // 97: mooring.agent.v1.AdviseReply
+	(*NeedTogether)(nil),          // 98: mooring.agent.v1.NeedTogether
+	(*YoungProfile)(nil),          // 99: mooring.agent.v1.YoungProfile
+	(*Advice)(nil),                // 100: mooring.agent.v1.Advice
+	(*ReachRequest)(nil),          // 101: mooring.agent.v1.ReachRequest
+	(*ReachReply)(nil),            // 102: mooring.agent.v1.ReachReply
+	(*HistoryRequest)(nil),        // 103: mooring.agent.v1.HistoryRequest
+	(*Workload)(nil),              // 104: mooring.agent.v1.Workload
+	(*Backend)(nil),               // 105: mooring.agent.v1.Backend
+	(*Layers)(nil),                // 106: mooring.agent.v1.Layers
+	(*LayerMember)(nil),           // 107: mooring.agent.v1.LayerMember
+	(*HistoryReply)(nil),          // 108: mooring.agent.v1.HistoryReply
+	(*RoleStep)(nil),              // 109: mooring.agent.v1.RoleStep
+	(*HistoryStep)(nil),           // 110: mooring.agent.v1.HistoryStep
+	(*PeerTraffic)(nil),           // 111: mooring.agent.v1.PeerTraffic
+	(*Peer)(nil),                  // 112: mooring.agent.v1.Peer
+	(*WhereRequest)(nil),          // 113: mooring.agent.v1.WhereRequest
+	(*WhereReply)(nil),            // 114: mooring.agent.v1.WhereReply
+	(*Unread)(nil),                // 115: mooring.agent.v1.Unread
+	nil,                           // 116: mooring.agent.v1.IsolationRules.GradesEntry
+	nil,                           // 117: mooring.agent.v1.FaultSpec.ParamsEntry
+	nil,                           // 118: mooring.agent.v1.ActiveProbe.FailuresEntry
+	nil,                           // 119: mooring.agent.v1.Distribution.NativeEntry
+	nil,                           // 120: mooring.agent.v1.Resources.NodeBytesEntry
+	nil,                           // 121: mooring.agent.v1.Fault.ParamsEntry
+	nil,                           // 122: mooring.agent.v1.Probe.LostEntry
+	nil,                           // 123: mooring.agent.v1.Counters.ErrorCodesEntry
+	nil,                           // 124: mooring.agent.v1.Counters.WaitsEntry
+	nil,                           // 125: mooring.agent.v1.CountedLately.WaitsEntry
+	nil,                           // 126: mooring.agent.v1.CountedHistogram.BucketsEntry
+	nil,                           // 127: mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	nil,                           // 128: mooring.agent.v1.HistoryStep.WaitsEntry
+	nil,                           // 129: mooring.agent.v1.WhereReply.SharesEntry
+	(*durationpb.Duration)(nil),   // 130: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 131: google.protobuf.Timestamp
 }
 var file_agent_proto_depIdxs = []int32{
 	21,  // 0: mooring.agent.v1.ApplyRequest.placement:type_name -> mooring.agent.v1.Placement
@@ -10060,233 +11738,281 @@ var file_agent_proto_depIdxs = []int32{
 	8,   // 9: mooring.agent.v1.Policy.instances:type_name -> mooring.agent.v1.Declared
 	7,   // 10: mooring.agent.v1.Policy.lines:type_name -> mooring.agent.v1.Lines
 	2,   // 11: mooring.agent.v1.Policy.isolation:type_name -> mooring.agent.v1.IsolationRules
-	98,  // 12: mooring.agent.v1.IsolationRules.grades:type_name -> mooring.agent.v1.IsolationRules.GradesEntry
+	116, // 12: mooring.agent.v1.IsolationRules.grades:type_name -> mooring.agent.v1.IsolationRules.GradesEntry
 	5,   // 13: mooring.agent.v1.Isolation.limits:type_name -> mooring.agent.v1.LimitStatus
 	6,   // 14: mooring.agent.v1.Isolation.neighbors:type_name -> mooring.agent.v1.NoisyNeighbor
-	112, // 15: mooring.agent.v1.LimitStatus.at_limit:type_name -> google.protobuf.Duration
-	113, // 16: mooring.agent.v1.NoisyNeighbor.since:type_name -> google.protobuf.Timestamp
-	113, // 17: mooring.agent.v1.NoisyNeighbor.until:type_name -> google.protobuf.Timestamp
+	130, // 15: mooring.agent.v1.LimitStatus.at_limit:type_name -> google.protobuf.Duration
+	131, // 16: mooring.agent.v1.NoisyNeighbor.since:type_name -> google.protobuf.Timestamp
+	131, // 17: mooring.agent.v1.NoisyNeighbor.until:type_name -> google.protobuf.Timestamp
 	11,  // 18: mooring.agent.v1.Declared.statements:type_name -> mooring.agent.v1.StatementsPolicy
-	10,  // 19: mooring.agent.v1.Declared.probe:type_name -> mooring.agent.v1.ActiveProbeSpec
-	9,   // 20: mooring.agent.v1.Declared.directories:type_name -> mooring.agent.v1.Directory
-	3,   // 21: mooring.agent.v1.Declared.limits:type_name -> mooring.agent.v1.IOLimits
-	23,  // 22: mooring.agent.v1.Declared.autoscale:type_name -> mooring.agent.v1.AutoscalePolicy
-	112, // 23: mooring.agent.v1.ActiveProbeSpec.read:type_name -> google.protobuf.Duration
-	112, // 24: mooring.agent.v1.ActiveProbeSpec.write_period:type_name -> google.protobuf.Duration
-	112, // 25: mooring.agent.v1.StatementsPolicy.slow:type_name -> google.protobuf.Duration
-	57,  // 26: mooring.agent.v1.ApplyReply.fault:type_name -> mooring.agent.v1.Fault
-	55,  // 27: mooring.agent.v1.ApplyReply.resources:type_name -> mooring.agent.v1.Resources
-	20,  // 28: mooring.agent.v1.ApplyReply.fitting:type_name -> mooring.agent.v1.Fitting
-	36,  // 29: mooring.agent.v1.ApplyReply.last_move:type_name -> mooring.agent.v1.LastMove
-	15,  // 30: mooring.agent.v1.ApplyReply.resizing:type_name -> mooring.agent.v1.Resizing
-	22,  // 31: mooring.agent.v1.Resize.size:type_name -> mooring.agent.v1.Size
-	112, // 32: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
-	14,  // 33: mooring.agent.v1.Resize.limits:type_name -> mooring.agent.v1.GuardLimit
-	112, // 34: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
-	22,  // 35: mooring.agent.v1.Resizing.from:type_name -> mooring.agent.v1.Size
-	22,  // 36: mooring.agent.v1.Resizing.to:type_name -> mooring.agent.v1.Size
-	113, // 37: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
-	113, // 38: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
-	22,  // 39: mooring.agent.v1.Reserve.size:type_name -> mooring.agent.v1.Size
-	112, // 40: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
-	112, // 41: mooring.agent.v1.AutoscalePolicy.shrink_after:type_name -> google.protobuf.Duration
-	25,  // 42: mooring.agent.v1.Autoscale.cpu:type_name -> mooring.agent.v1.Demand
-	25,  // 43: mooring.agent.v1.Autoscale.memory:type_name -> mooring.agent.v1.Demand
-	25,  // 44: mooring.agent.v1.Autoscale.volume:type_name -> mooring.agent.v1.Demand
-	113, // 45: mooring.agent.v1.Autoscale.volume_full_at:type_name -> google.protobuf.Timestamp
-	99,  // 46: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
-	112, // 47: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
-	113, // 48: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
-	112, // 49: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
-	112, // 50: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
-	58,  // 51: mooring.agent.v1.CapabilitiesReply.capabilities:type_name -> mooring.agent.v1.Capability
-	113, // 52: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
-	38,  // 53: mooring.agent.v1.StatusReply.instances:type_name -> mooring.agent.v1.Instance
-	57,  // 54: mooring.agent.v1.StatusReply.faults:type_name -> mooring.agent.v1.Fault
-	58,  // 55: mooring.agent.v1.StatusReply.capabilities:type_name -> mooring.agent.v1.Capability
-	59,  // 56: mooring.agent.v1.StatusReply.collectors:type_name -> mooring.agent.v1.Collector
-	60,  // 57: mooring.agent.v1.StatusReply.nodes:type_name -> mooring.agent.v1.NumaNode
-	62,  // 58: mooring.agent.v1.StatusReply.probe:type_name -> mooring.agent.v1.Probe
-	32,  // 59: mooring.agent.v1.StatusReply.pool:type_name -> mooring.agent.v1.Pool
-	33,  // 60: mooring.agent.v1.Pool.places:type_name -> mooring.agent.v1.PoolPlace
-	34,  // 61: mooring.agent.v1.Pool.moves:type_name -> mooring.agent.v1.PoolMove
-	35,  // 62: mooring.agent.v1.Pool.last:type_name -> mooring.agent.v1.PoolMoved
-	113, // 63: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
-	113, // 64: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
-	36,  // 65: mooring.agent.v1.PoolMoved.clients:type_name -> mooring.agent.v1.LastMove
-	113, // 66: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
-	113, // 67: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
-	37,  // 68: mooring.agent.v1.LastMove.before:type_name -> mooring.agent.v1.StatementTimes
-	37,  // 69: mooring.agent.v1.LastMove.during:type_name -> mooring.agent.v1.StatementTimes
-	37,  // 70: mooring.agent.v1.LastMove.after:type_name -> mooring.agent.v1.StatementTimes
-	112, // 71: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
-	112, // 72: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
-	55,  // 73: mooring.agent.v1.Instance.resources:type_name -> mooring.agent.v1.Resources
-	56,  // 74: mooring.agent.v1.Instance.operations:type_name -> mooring.agent.v1.Operation
-	45,  // 75: mooring.agent.v1.Instance.traffic:type_name -> mooring.agent.v1.Traffic
-	49,  // 76: mooring.agent.v1.Instance.transactions:type_name -> mooring.agent.v1.Transactions
-	50,  // 77: mooring.agent.v1.Instance.open:type_name -> mooring.agent.v1.OpenWork
-	51,  // 78: mooring.agent.v1.Instance.errors:type_name -> mooring.agent.v1.ErrorCount
-	52,  // 79: mooring.agent.v1.Instance.digests:type_name -> mooring.agent.v1.Digest
-	43,  // 80: mooring.agent.v1.Instance.active:type_name -> mooring.agent.v1.Active
-	42,  // 81: mooring.agent.v1.Instance.tls_text:type_name -> mooring.agent.v1.TLSText
-	41,  // 82: mooring.agent.v1.Instance.load:type_name -> mooring.agent.v1.Load
-	36,  // 83: mooring.agent.v1.Instance.last_move:type_name -> mooring.agent.v1.LastMove
-	15,  // 84: mooring.agent.v1.Instance.resizing:type_name -> mooring.agent.v1.Resizing
-	39,  // 85: mooring.agent.v1.Instance.runtime_spec:type_name -> mooring.agent.v1.RuntimeSpec
-	4,   // 86: mooring.agent.v1.Instance.isolation:type_name -> mooring.agent.v1.Isolation
-	24,  // 87: mooring.agent.v1.Instance.autoscale:type_name -> mooring.agent.v1.Autoscale
-	40,  // 88: mooring.agent.v1.RuntimeSpec.drift:type_name -> mooring.agent.v1.Drift
-	112, // 89: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
-	112, // 90: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
-	112, // 91: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
-	112, // 92: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
-	44,  // 93: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
-	113, // 94: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
-	112, // 95: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
-	100, // 96: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
-	112, // 97: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
-	112, // 98: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
-	97,  // 99: mooring.agent.v1.Traffic.unread:type_name -> mooring.agent.v1.Unread
-	46,  // 100: mooring.agent.v1.Traffic.time_split:type_name -> mooring.agent.v1.TimeSplit
-	112, // 101: mooring.agent.v1.TimeSplit.cpu:type_name -> google.protobuf.Duration
-	112, // 102: mooring.agent.v1.TimeSplit.run_queue:type_name -> google.protobuf.Duration
-	112, // 103: mooring.agent.v1.TimeSplit.disk:type_name -> google.protobuf.Duration
-	112, // 104: mooring.agent.v1.TimeSplit.client:type_name -> google.protobuf.Duration
-	112, // 105: mooring.agent.v1.TimeSplit.asleep:type_name -> google.protobuf.Duration
-	112, // 106: mooring.agent.v1.TimeSplit.unattributed:type_name -> google.protobuf.Duration
-	112, // 107: mooring.agent.v1.TimeSplit.queued:type_name -> google.protobuf.Duration
-	112, // 108: mooring.agent.v1.RunningStatement.age:type_name -> google.protobuf.Duration
-	112, // 109: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
-	101, // 110: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
-	48,  // 111: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
-	112, // 112: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
-	112, // 113: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
-	47,  // 114: mooring.agent.v1.OpenWork.running:type_name -> mooring.agent.v1.RunningStatement
-	113, // 115: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
-	48,  // 116: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
-	46,  // 117: mooring.agent.v1.Digest.time_split:type_name -> mooring.agent.v1.TimeSplit
-	113, // 118: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
-	112, // 119: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
-	112, // 120: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
-	112, // 121: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
-	46,  // 122: mooring.agent.v1.Record.time_split:type_name -> mooring.agent.v1.TimeSplit
-	113, // 123: mooring.agent.v1.Record.since:type_name -> google.protobuf.Timestamp
-	112, // 124: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
-	112, // 125: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
-	102, // 126: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
-	112, // 127: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
-	103, // 128: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
-	113, // 129: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
-	113, // 130: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
-	113, // 131: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
-	113, // 132: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
-	112, // 133: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
-	61,  // 134: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
-	104, // 135: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
-	113, // 136: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
-	62,  // 137: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
-	65,  // 138: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
-	67,  // 139: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
-	112, // 140: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
-	112, // 141: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
-	69,  // 142: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
-	105, // 143: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
-	112, // 144: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
-	106, // 145: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
-	70,  // 146: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
-	70,  // 147: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
-	71,  // 148: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
-	66,  // 149: mooring.agent.v1.Counters.lately:type_name -> mooring.agent.v1.CountedLately
-	97,  // 150: mooring.agent.v1.Counters.unread:type_name -> mooring.agent.v1.Unread
-	47,  // 151: mooring.agent.v1.Counters.running:type_name -> mooring.agent.v1.RunningStatement
-	112, // 152: mooring.agent.v1.CountedLately.length:type_name -> google.protobuf.Duration
-	107, // 153: mooring.agent.v1.CountedLately.waits:type_name -> mooring.agent.v1.CountedLately.WaitsEntry
-	112, // 154: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
-	68,  // 155: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	46,  // 156: mooring.agent.v1.CountedCalls.time_split:type_name -> mooring.agent.v1.TimeSplit
-	46,  // 157: mooring.agent.v1.CountedCalls.load:type_name -> mooring.agent.v1.TimeSplit
-	108, // 158: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
-	67,  // 159: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
-	112, // 160: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
-	68,  // 161: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	112, // 162: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
-	112, // 163: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
-	113, // 164: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
-	113, // 165: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
-	112, // 166: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
-	74,  // 167: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
-	113, // 168: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
-	113, // 169: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
-	113, // 170: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
-	77,  // 171: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
-	78,  // 172: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
-	81,  // 173: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
-	112, // 174: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
-	113, // 175: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
-	113, // 176: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
-	86,  // 177: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
-	85,  // 178: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
-	84,  // 179: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
-	113, // 180: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	113, // 181: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	113, // 182: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
-	92,  // 183: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	74,  // 184: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
-	91,  // 185: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
-	43,  // 186: mooring.agent.v1.HistoryReply.probe:type_name -> mooring.agent.v1.Active
-	113, // 187: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
-	113, // 188: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
-	113, // 189: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
-	112, // 190: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
-	112, // 191: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
-	112, // 192: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
-	109, // 193: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	112, // 194: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
-	110, // 195: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
-	71,  // 196: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
-	97,  // 197: mooring.agent.v1.HistoryStep.unread:type_name -> mooring.agent.v1.Unread
-	93,  // 198: mooring.agent.v1.HistoryStep.peer_traffic:type_name -> mooring.agent.v1.PeerTraffic
-	112, // 199: mooring.agent.v1.HistoryStep.oldest_running:type_name -> google.protobuf.Duration
-	46,  // 200: mooring.agent.v1.HistoryStep.time_split:type_name -> mooring.agent.v1.TimeSplit
-	112, // 201: mooring.agent.v1.PeerTraffic.polled:type_name -> google.protobuf.Duration
-	94,  // 202: mooring.agent.v1.PeerTraffic.peers:type_name -> mooring.agent.v1.Peer
-	112, // 203: mooring.agent.v1.Peer.round_trip:type_name -> google.protobuf.Duration
-	111, // 204: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
-	112, // 205: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
-	112, // 206: mooring.agent.v1.CountedLately.WaitsEntry.value:type_name -> google.protobuf.Duration
-	112, // 207: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
-	0,   // 208: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
-	27,  // 209: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
-	28,  // 210: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
-	29,  // 211: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
-	63,  // 212: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
-	72,  // 213: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
-	75,  // 214: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
-	79,  // 215: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
-	82,  // 216: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
-	89,  // 217: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
-	53,  // 218: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
-	87,  // 219: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
-	95,  // 220: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
-	12,  // 221: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
-	31,  // 222: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
-	31,  // 223: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
-	30,  // 224: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
-	64,  // 225: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
-	73,  // 226: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
-	76,  // 227: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
-	80,  // 228: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
-	83,  // 229: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
-	90,  // 230: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
-	54,  // 231: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
-	88,  // 232: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
-	96,  // 233: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
-	221, // [221:234] is the sub-list for method output_type
-	208, // [208:221] is the sub-list for method input_type
-	208, // [208:208] is the sub-list for extension type_name
-	208, // [208:208] is the sub-list for extension extendee
-	0,   // [0:208] is the sub-list for field type_name
+	55,  // 19: mooring.agent.v1.Declared.sessions:type_name -> mooring.agent.v1.SessionsPolicy
+	10,  // 20: mooring.agent.v1.Declared.probe:type_name -> mooring.agent.v1.ActiveProbeSpec
+	9,   // 21: mooring.agent.v1.Declared.directories:type_name -> mooring.agent.v1.Directory
+	3,   // 22: mooring.agent.v1.Declared.limits:type_name -> mooring.agent.v1.IOLimits
+	85,  // 23: mooring.agent.v1.Declared.alerting:type_name -> mooring.agent.v1.Alerting
+	23,  // 24: mooring.agent.v1.Declared.autoscale:type_name -> mooring.agent.v1.AutoscalePolicy
+	130, // 25: mooring.agent.v1.ActiveProbeSpec.read:type_name -> google.protobuf.Duration
+	130, // 26: mooring.agent.v1.ActiveProbeSpec.write_period:type_name -> google.protobuf.Duration
+	130, // 27: mooring.agent.v1.StatementsPolicy.slow:type_name -> google.protobuf.Duration
+	66,  // 28: mooring.agent.v1.ApplyReply.fault:type_name -> mooring.agent.v1.Fault
+	64,  // 29: mooring.agent.v1.ApplyReply.resources:type_name -> mooring.agent.v1.Resources
+	20,  // 30: mooring.agent.v1.ApplyReply.fitting:type_name -> mooring.agent.v1.Fitting
+	36,  // 31: mooring.agent.v1.ApplyReply.last_move:type_name -> mooring.agent.v1.LastMove
+	15,  // 32: mooring.agent.v1.ApplyReply.resizing:type_name -> mooring.agent.v1.Resizing
+	22,  // 33: mooring.agent.v1.Resize.size:type_name -> mooring.agent.v1.Size
+	130, // 34: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
+	14,  // 35: mooring.agent.v1.Resize.limits:type_name -> mooring.agent.v1.GuardLimit
+	130, // 36: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
+	22,  // 37: mooring.agent.v1.Resizing.from:type_name -> mooring.agent.v1.Size
+	22,  // 38: mooring.agent.v1.Resizing.to:type_name -> mooring.agent.v1.Size
+	131, // 39: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
+	131, // 40: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
+	22,  // 41: mooring.agent.v1.Reserve.size:type_name -> mooring.agent.v1.Size
+	130, // 42: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
+	130, // 43: mooring.agent.v1.AutoscalePolicy.shrink_after:type_name -> google.protobuf.Duration
+	25,  // 44: mooring.agent.v1.Autoscale.cpu:type_name -> mooring.agent.v1.Demand
+	25,  // 45: mooring.agent.v1.Autoscale.memory:type_name -> mooring.agent.v1.Demand
+	25,  // 46: mooring.agent.v1.Autoscale.volume:type_name -> mooring.agent.v1.Demand
+	131, // 47: mooring.agent.v1.Autoscale.volume_full_at:type_name -> google.protobuf.Timestamp
+	117, // 48: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
+	130, // 49: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
+	131, // 50: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
+	130, // 51: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
+	130, // 52: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
+	67,  // 53: mooring.agent.v1.CapabilitiesReply.capabilities:type_name -> mooring.agent.v1.Capability
+	131, // 54: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
+	38,  // 55: mooring.agent.v1.StatusReply.instances:type_name -> mooring.agent.v1.Instance
+	66,  // 56: mooring.agent.v1.StatusReply.faults:type_name -> mooring.agent.v1.Fault
+	67,  // 57: mooring.agent.v1.StatusReply.capabilities:type_name -> mooring.agent.v1.Capability
+	68,  // 58: mooring.agent.v1.StatusReply.collectors:type_name -> mooring.agent.v1.Collector
+	69,  // 59: mooring.agent.v1.StatusReply.nodes:type_name -> mooring.agent.v1.NumaNode
+	71,  // 60: mooring.agent.v1.StatusReply.probe:type_name -> mooring.agent.v1.Probe
+	32,  // 61: mooring.agent.v1.StatusReply.pool:type_name -> mooring.agent.v1.Pool
+	33,  // 62: mooring.agent.v1.Pool.places:type_name -> mooring.agent.v1.PoolPlace
+	34,  // 63: mooring.agent.v1.Pool.moves:type_name -> mooring.agent.v1.PoolMove
+	35,  // 64: mooring.agent.v1.Pool.last:type_name -> mooring.agent.v1.PoolMoved
+	131, // 65: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
+	131, // 66: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
+	36,  // 67: mooring.agent.v1.PoolMoved.clients:type_name -> mooring.agent.v1.LastMove
+	131, // 68: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
+	131, // 69: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
+	37,  // 70: mooring.agent.v1.LastMove.before:type_name -> mooring.agent.v1.StatementTimes
+	37,  // 71: mooring.agent.v1.LastMove.during:type_name -> mooring.agent.v1.StatementTimes
+	37,  // 72: mooring.agent.v1.LastMove.after:type_name -> mooring.agent.v1.StatementTimes
+	130, // 73: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
+	130, // 74: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
+	64,  // 75: mooring.agent.v1.Instance.resources:type_name -> mooring.agent.v1.Resources
+	65,  // 76: mooring.agent.v1.Instance.operations:type_name -> mooring.agent.v1.Operation
+	47,  // 77: mooring.agent.v1.Instance.traffic:type_name -> mooring.agent.v1.Traffic
+	51,  // 78: mooring.agent.v1.Instance.transactions:type_name -> mooring.agent.v1.Transactions
+	52,  // 79: mooring.agent.v1.Instance.open:type_name -> mooring.agent.v1.OpenWork
+	53,  // 80: mooring.agent.v1.Instance.errors:type_name -> mooring.agent.v1.ErrorCount
+	54,  // 81: mooring.agent.v1.Instance.digests:type_name -> mooring.agent.v1.Digest
+	45,  // 82: mooring.agent.v1.Instance.active:type_name -> mooring.agent.v1.Active
+	44,  // 83: mooring.agent.v1.Instance.tls_text:type_name -> mooring.agent.v1.TLSText
+	41,  // 84: mooring.agent.v1.Instance.load:type_name -> mooring.agent.v1.Load
+	42,  // 85: mooring.agent.v1.Instance.recent:type_name -> mooring.agent.v1.Recent
+	43,  // 86: mooring.agent.v1.Instance.volumes:type_name -> mooring.agent.v1.Volume
+	36,  // 87: mooring.agent.v1.Instance.last_move:type_name -> mooring.agent.v1.LastMove
+	15,  // 88: mooring.agent.v1.Instance.resizing:type_name -> mooring.agent.v1.Resizing
+	39,  // 89: mooring.agent.v1.Instance.runtime_spec:type_name -> mooring.agent.v1.RuntimeSpec
+	84,  // 90: mooring.agent.v1.Instance.diagnosis:type_name -> mooring.agent.v1.Diagnosis
+	85,  // 91: mooring.agent.v1.Instance.alerting:type_name -> mooring.agent.v1.Alerting
+	4,   // 92: mooring.agent.v1.Instance.isolation:type_name -> mooring.agent.v1.Isolation
+	24,  // 93: mooring.agent.v1.Instance.autoscale:type_name -> mooring.agent.v1.Autoscale
+	40,  // 94: mooring.agent.v1.RuntimeSpec.drift:type_name -> mooring.agent.v1.Drift
+	130, // 95: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
+	130, // 96: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
+	130, // 97: mooring.agent.v1.Recent.length:type_name -> google.protobuf.Duration
+	115, // 98: mooring.agent.v1.Recent.unread:type_name -> mooring.agent.v1.Unread
+	130, // 99: mooring.agent.v1.Recent.oldest_transaction:type_name -> google.protobuf.Duration
+	130, // 100: mooring.agent.v1.Volume.observed:type_name -> google.protobuf.Duration
+	130, // 101: mooring.agent.v1.Volume.full_in:type_name -> google.protobuf.Duration
+	130, // 102: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
+	130, // 103: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
+	46,  // 104: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
+	131, // 105: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
+	130, // 106: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
+	118, // 107: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
+	130, // 108: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
+	130, // 109: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
+	115, // 110: mooring.agent.v1.Traffic.unread:type_name -> mooring.agent.v1.Unread
+	48,  // 111: mooring.agent.v1.Traffic.time_split:type_name -> mooring.agent.v1.TimeSplit
+	130, // 112: mooring.agent.v1.TimeSplit.cpu:type_name -> google.protobuf.Duration
+	130, // 113: mooring.agent.v1.TimeSplit.run_queue:type_name -> google.protobuf.Duration
+	130, // 114: mooring.agent.v1.TimeSplit.disk:type_name -> google.protobuf.Duration
+	130, // 115: mooring.agent.v1.TimeSplit.client:type_name -> google.protobuf.Duration
+	130, // 116: mooring.agent.v1.TimeSplit.asleep:type_name -> google.protobuf.Duration
+	130, // 117: mooring.agent.v1.TimeSplit.unattributed:type_name -> google.protobuf.Duration
+	130, // 118: mooring.agent.v1.TimeSplit.queued:type_name -> google.protobuf.Duration
+	130, // 119: mooring.agent.v1.RunningStatement.age:type_name -> google.protobuf.Duration
+	130, // 120: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
+	119, // 121: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
+	50,  // 122: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
+	130, // 123: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
+	130, // 124: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
+	49,  // 125: mooring.agent.v1.OpenWork.running:type_name -> mooring.agent.v1.RunningStatement
+	131, // 126: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
+	50,  // 127: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
+	48,  // 128: mooring.agent.v1.Digest.time_split:type_name -> mooring.agent.v1.TimeSplit
+	130, // 129: mooring.agent.v1.SessionsPolicy.long_transaction:type_name -> google.protobuf.Duration
+	131, // 130: mooring.agent.v1.SessionsReply.time:type_name -> google.protobuf.Timestamp
+	58,  // 131: mooring.agent.v1.SessionsReply.sessions:type_name -> mooring.agent.v1.Session
+	59,  // 132: mooring.agent.v1.SessionsReply.blocking:type_name -> mooring.agent.v1.Blocking
+	61,  // 133: mooring.agent.v1.SessionsReply.load:type_name -> mooring.agent.v1.SessionLoad
+	130, // 134: mooring.agent.v1.SessionsReply.load_period:type_name -> google.protobuf.Duration
+	130, // 135: mooring.agent.v1.Session.age:type_name -> google.protobuf.Duration
+	130, // 136: mooring.agent.v1.Session.transaction_age:type_name -> google.protobuf.Duration
+	131, // 137: mooring.agent.v1.Blocking.time:type_name -> google.protobuf.Timestamp
+	60,  // 138: mooring.agent.v1.Blocking.chain:type_name -> mooring.agent.v1.ChainLink
+	58,  // 139: mooring.agent.v1.ChainLink.session:type_name -> mooring.agent.v1.Session
+	131, // 140: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
+	130, // 141: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
+	130, // 142: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
+	130, // 143: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
+	48,  // 144: mooring.agent.v1.Record.time_split:type_name -> mooring.agent.v1.TimeSplit
+	131, // 145: mooring.agent.v1.Record.since:type_name -> google.protobuf.Timestamp
+	130, // 146: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
+	130, // 147: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
+	120, // 148: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
+	130, // 149: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
+	121, // 150: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
+	131, // 151: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
+	131, // 152: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
+	131, // 153: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
+	131, // 154: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
+	130, // 155: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
+	70,  // 156: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
+	122, // 157: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
+	131, // 158: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
+	71,  // 159: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
+	74,  // 160: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
+	76,  // 161: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
+	130, // 162: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
+	130, // 163: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
+	78,  // 164: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
+	123, // 165: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
+	130, // 166: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
+	124, // 167: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
+	79,  // 168: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
+	79,  // 169: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
+	80,  // 170: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
+	75,  // 171: mooring.agent.v1.Counters.lately:type_name -> mooring.agent.v1.CountedLately
+	115, // 172: mooring.agent.v1.Counters.unread:type_name -> mooring.agent.v1.Unread
+	49,  // 173: mooring.agent.v1.Counters.running:type_name -> mooring.agent.v1.RunningStatement
+	130, // 174: mooring.agent.v1.CountedLately.length:type_name -> google.protobuf.Duration
+	125, // 175: mooring.agent.v1.CountedLately.waits:type_name -> mooring.agent.v1.CountedLately.WaitsEntry
+	130, // 176: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
+	77,  // 177: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	48,  // 178: mooring.agent.v1.CountedCalls.time_split:type_name -> mooring.agent.v1.TimeSplit
+	48,  // 179: mooring.agent.v1.CountedCalls.load:type_name -> mooring.agent.v1.TimeSplit
+	126, // 180: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
+	76,  // 181: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
+	130, // 182: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
+	77,  // 183: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	130, // 184: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
+	130, // 185: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
+	131, // 186: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
+	131, // 187: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
+	130, // 188: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
+	83,  // 189: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
+	131, // 190: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
+	131, // 191: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
+	83,  // 192: mooring.agent.v1.Diagnosis.findings:type_name -> mooring.agent.v1.Finding
+	130, // 193: mooring.agent.v1.Alerting.latency:type_name -> google.protobuf.Duration
+	130, // 194: mooring.agent.v1.DiagnoseRequest.since:type_name -> google.protobuf.Duration
+	131, // 195: mooring.agent.v1.DiagnoseRequest.until:type_name -> google.protobuf.Timestamp
+	82,  // 196: mooring.agent.v1.DiagnoseReply.explain:type_name -> mooring.agent.v1.ExplainReply
+	110, // 197: mooring.agent.v1.DiagnoseReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	88,  // 198: mooring.agent.v1.DiagnoseReply.digests:type_name -> mooring.agent.v1.DigestLoad
+	73,  // 199: mooring.agent.v1.DiagnoseReply.counters:type_name -> mooring.agent.v1.CountersReply
+	130, // 200: mooring.agent.v1.DigestLoad.mean:type_name -> google.protobuf.Duration
+	48,  // 201: mooring.agent.v1.DigestLoad.time_split:type_name -> mooring.agent.v1.TimeSplit
+	131, // 202: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
+	91,  // 203: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
+	92,  // 204: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
+	95,  // 205: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
+	130, // 206: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
+	131, // 207: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
+	131, // 208: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
+	100, // 209: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
+	99,  // 210: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
+	98,  // 211: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
+	131, // 212: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	131, // 213: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	130, // 214: mooring.agent.v1.Workload.length:type_name -> google.protobuf.Duration
+	76,  // 215: mooring.agent.v1.Workload.total:type_name -> mooring.agent.v1.CountedCalls
+	78,  // 216: mooring.agent.v1.Workload.digests:type_name -> mooring.agent.v1.CountedDigest
+	105, // 217: mooring.agent.v1.Workload.backends:type_name -> mooring.agent.v1.Backend
+	107, // 218: mooring.agent.v1.Layers.gateways:type_name -> mooring.agent.v1.LayerMember
+	107, // 219: mooring.agent.v1.Layers.data_nodes:type_name -> mooring.agent.v1.LayerMember
+	130, // 220: mooring.agent.v1.Layers.gateway_mean:type_name -> google.protobuf.Duration
+	130, // 221: mooring.agent.v1.Layers.data_mean:type_name -> google.protobuf.Duration
+	83,  // 222: mooring.agent.v1.Layers.findings:type_name -> mooring.agent.v1.Finding
+	130, // 223: mooring.agent.v1.LayerMember.mean:type_name -> google.protobuf.Duration
+	131, // 224: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
+	110, // 225: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	83,  // 226: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
+	109, // 227: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
+	45,  // 228: mooring.agent.v1.HistoryReply.probe:type_name -> mooring.agent.v1.Active
+	104, // 229: mooring.agent.v1.HistoryReply.workload:type_name -> mooring.agent.v1.Workload
+	131, // 230: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
+	131, // 231: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
+	131, // 232: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
+	130, // 233: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
+	130, // 234: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
+	130, // 235: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
+	127, // 236: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	130, // 237: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
+	128, // 238: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
+	80,  // 239: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
+	115, // 240: mooring.agent.v1.HistoryStep.unread:type_name -> mooring.agent.v1.Unread
+	111, // 241: mooring.agent.v1.HistoryStep.peer_traffic:type_name -> mooring.agent.v1.PeerTraffic
+	130, // 242: mooring.agent.v1.HistoryStep.oldest_running:type_name -> google.protobuf.Duration
+	48,  // 243: mooring.agent.v1.HistoryStep.load:type_name -> mooring.agent.v1.TimeSplit
+	48,  // 244: mooring.agent.v1.HistoryStep.time_split:type_name -> mooring.agent.v1.TimeSplit
+	130, // 245: mooring.agent.v1.PeerTraffic.polled:type_name -> google.protobuf.Duration
+	112, // 246: mooring.agent.v1.PeerTraffic.peers:type_name -> mooring.agent.v1.Peer
+	130, // 247: mooring.agent.v1.Peer.round_trip:type_name -> google.protobuf.Duration
+	129, // 248: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
+	130, // 249: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
+	130, // 250: mooring.agent.v1.CountedLately.WaitsEntry.value:type_name -> google.protobuf.Duration
+	130, // 251: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
+	0,   // 252: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
+	27,  // 253: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
+	28,  // 254: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
+	29,  // 255: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
+	72,  // 256: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
+	81,  // 257: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
+	56,  // 258: mooring.agent.v1.Agent.Sessions:input_type -> mooring.agent.v1.SessionsRequest
+	89,  // 259: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
+	93,  // 260: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
+	96,  // 261: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
+	103, // 262: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
+	86,  // 263: mooring.agent.v1.Agent.Diagnose:input_type -> mooring.agent.v1.DiagnoseRequest
+	62,  // 264: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
+	101, // 265: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
+	113, // 266: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
+	12,  // 267: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
+	31,  // 268: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
+	31,  // 269: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
+	30,  // 270: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
+	73,  // 271: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
+	82,  // 272: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
+	57,  // 273: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
+	90,  // 274: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
+	94,  // 275: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
+	97,  // 276: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
+	108, // 277: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
+	87,  // 278: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
+	63,  // 279: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
+	102, // 280: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
+	114, // 281: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
+	267, // [267:282] is the sub-list for method output_type
+	252, // [252:267] is the sub-list for method input_type
+	252, // [252:252] is the sub-list for extension type_name
+	252, // [252:252] is the sub-list for extension extendee
+	0,   // [0:252] is the sub-list for field type_name
 }
 
 func init() { file_agent_proto_init() }
@@ -10311,19 +12037,21 @@ func file_agent_proto_init() {
 	file_agent_proto_msgTypes[33].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[38].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[41].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[43].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[65].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[91].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[92].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[93].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[96].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[42].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[45].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[74].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[107].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[109].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[110].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[111].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[114].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_proto_rawDesc), len(file_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   112,
+			NumMessages:   130,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -35,10 +35,12 @@ const (
 	Agent_Capabilities_FullMethodName = "/mooring.agent.v1.Agent/Capabilities"
 	Agent_Counters_FullMethodName     = "/mooring.agent.v1.Agent/Counters"
 	Agent_Explain_FullMethodName      = "/mooring.agent.v1.Agent/Explain"
+	Agent_Sessions_FullMethodName     = "/mooring.agent.v1.Agent/Sessions"
 	Agent_Profile_FullMethodName      = "/mooring.agent.v1.Agent/Profile"
 	Agent_Plan_FullMethodName         = "/mooring.agent.v1.Agent/Plan"
 	Agent_Advise_FullMethodName       = "/mooring.agent.v1.Agent/Advise"
 	Agent_History_FullMethodName      = "/mooring.agent.v1.Agent/History"
+	Agent_Diagnose_FullMethodName     = "/mooring.agent.v1.Agent/Diagnose"
 	Agent_Records_FullMethodName      = "/mooring.agent.v1.Agent/Records"
 	Agent_Reach_FullMethodName        = "/mooring.agent.v1.Agent/Reach"
 	Agent_Where_FullMethodName        = "/mooring.agent.v1.Agent/Where"
@@ -63,6 +65,8 @@ type AgentClient interface {
 	Counters(ctx context.Context, in *CountersRequest, opts ...grpc.CallOption) (*CountersReply, error)
 	// Explain returns what is wrong with one instance, with the evidence.
 	Explain(ctx context.Context, in *ExplainRequest, opts ...grpc.CallOption) (*ExplainReply, error)
+	// Sessions returns who uses one instance, and who blocks whom. It identifies users and clients.
+	Sessions(ctx context.Context, in *SessionsRequest, opts ...grpc.CallOption) (*SessionsReply, error)
 	// Profile returns what one instance needs at each hour of the week.
 	Profile(ctx context.Context, in *ProfileRequest, opts ...grpc.CallOption) (*ProfileReply, error)
 	// Plan proposes moves of instances between the node's NUMA nodes. Nothing acts upon
@@ -75,6 +79,9 @@ type AgentClient interface {
 	// hours, and what was wrong then. It is refused for an instance of which nothing
 	// is remembered.
 	History(ctx context.Context, in *HistoryRequest, opts ...grpc.CallOption) (*HistoryReply, error)
+	// Diagnose is Explain or Counters for the users of one namespace. Neither its reply nor its errors
+	// name anything in another namespace.
+	Diagnose(ctx context.Context, in *DiagnoseRequest, opts ...grpc.CallOption) (*DiagnoseReply, error)
 	// Records streams slow, failed and audited statements and sessions, from the
 	// call on, until the caller goes away. A caller that is too slow loses some
 	// and is told how many. It is refused while the statement probe is off. It is for the
@@ -166,6 +173,16 @@ func (c *agentClient) Explain(ctx context.Context, in *ExplainRequest, opts ...g
 	return out, nil
 }
 
+func (c *agentClient) Sessions(ctx context.Context, in *SessionsRequest, opts ...grpc.CallOption) (*SessionsReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SessionsReply)
+	err := c.cc.Invoke(ctx, Agent_Sessions_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *agentClient) Profile(ctx context.Context, in *ProfileRequest, opts ...grpc.CallOption) (*ProfileReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ProfileReply)
@@ -200,6 +217,16 @@ func (c *agentClient) History(ctx context.Context, in *HistoryRequest, opts ...g
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(HistoryReply)
 	err := c.cc.Invoke(ctx, Agent_History_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *agentClient) Diagnose(ctx context.Context, in *DiagnoseRequest, opts ...grpc.CallOption) (*DiagnoseReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DiagnoseReply)
+	err := c.cc.Invoke(ctx, Agent_Diagnose_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -264,6 +291,8 @@ type AgentServer interface {
 	Counters(context.Context, *CountersRequest) (*CountersReply, error)
 	// Explain returns what is wrong with one instance, with the evidence.
 	Explain(context.Context, *ExplainRequest) (*ExplainReply, error)
+	// Sessions returns who uses one instance, and who blocks whom. It identifies users and clients.
+	Sessions(context.Context, *SessionsRequest) (*SessionsReply, error)
 	// Profile returns what one instance needs at each hour of the week.
 	Profile(context.Context, *ProfileRequest) (*ProfileReply, error)
 	// Plan proposes moves of instances between the node's NUMA nodes. Nothing acts upon
@@ -276,6 +305,9 @@ type AgentServer interface {
 	// hours, and what was wrong then. It is refused for an instance of which nothing
 	// is remembered.
 	History(context.Context, *HistoryRequest) (*HistoryReply, error)
+	// Diagnose is Explain or Counters for the users of one namespace. Neither its reply nor its errors
+	// name anything in another namespace.
+	Diagnose(context.Context, *DiagnoseRequest) (*DiagnoseReply, error)
 	// Records streams slow, failed and audited statements and sessions, from the
 	// call on, until the caller goes away. A caller that is too slow loses some
 	// and is told how many. It is refused while the statement probe is off. It is for the
@@ -316,6 +348,9 @@ func (UnimplementedAgentServer) Counters(context.Context, *CountersRequest) (*Co
 func (UnimplementedAgentServer) Explain(context.Context, *ExplainRequest) (*ExplainReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Explain not implemented")
 }
+func (UnimplementedAgentServer) Sessions(context.Context, *SessionsRequest) (*SessionsReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method Sessions not implemented")
+}
 func (UnimplementedAgentServer) Profile(context.Context, *ProfileRequest) (*ProfileReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Profile not implemented")
 }
@@ -327,6 +362,9 @@ func (UnimplementedAgentServer) Advise(context.Context, *AdviseRequest) (*Advise
 }
 func (UnimplementedAgentServer) History(context.Context, *HistoryRequest) (*HistoryReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method History not implemented")
+}
+func (UnimplementedAgentServer) Diagnose(context.Context, *DiagnoseRequest) (*DiagnoseReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method Diagnose not implemented")
 }
 func (UnimplementedAgentServer) Records(*RecordsRequest, grpc.ServerStreamingServer[Record]) error {
 	return status.Error(codes.Unimplemented, "method Records not implemented")
@@ -459,6 +497,24 @@ func _Agent_Explain_Handler(srv interface{}, ctx context.Context, dec func(inter
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Agent_Sessions_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SessionsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AgentServer).Sessions(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Agent_Sessions_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AgentServer).Sessions(ctx, req.(*SessionsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Agent_Profile_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ProfileRequest)
 	if err := dec(in); err != nil {
@@ -527,6 +583,24 @@ func _Agent_History_Handler(srv interface{}, ctx context.Context, dec func(inter
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(AgentServer).History(ctx, req.(*HistoryRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Agent_Diagnose_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DiagnoseRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AgentServer).Diagnose(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Agent_Diagnose_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AgentServer).Diagnose(ctx, req.(*DiagnoseRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -606,6 +680,10 @@ var Agent_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _Agent_Explain_Handler,
 		},
 		{
+			MethodName: "Sessions",
+			Handler:    _Agent_Sessions_Handler,
+		},
+		{
 			MethodName: "Profile",
 			Handler:    _Agent_Profile_Handler,
 		},
@@ -620,6 +698,10 @@ var Agent_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "History",
 			Handler:    _Agent_History_Handler,
+		},
+		{
+			MethodName: "Diagnose",
+			Handler:    _Agent_Diagnose_Handler,
 		},
 		{
 			MethodName: "Reach",

@@ -3158,6 +3158,11 @@ spec:
           status:
             description: status is the observed state of the experiment.
             properties:
+              abortedBy:
+                description: abortedBy is the user who set spec.abort, "automatic"
+                  for the controller, or "unknown user".
+                maxLength: 512
+                type: string
               admitted:
                 description: admitted is the last spec that the controller admitted.
                   It is set only on Kubernetes before 1.30.
@@ -3181,9 +3186,8 @@ spec:
                 - spec
                 type: object
               approvedBy:
-                description: |-
-                  approvedBy lists the users who approved earlier steps of the owning workflow. User names require the
-                  admission webhook.
+                description: approvedBy lists the users who approved earlier steps
+                  of the owning workflow.
                 items:
                   maxLength: 1024
                   type: string
@@ -3765,7 +3769,7 @@ spec:
                 type: string
               requestedBy:
                 description: |-
-                  requestedBy identifies who created the experiment. It is the user, if the admission webhook is enabled, or
+                  requestedBy identifies who created the experiment. It is the user, if known, or
                   the owning schedule or workflow and its requester.
                 maxLength: 512
                 type: string

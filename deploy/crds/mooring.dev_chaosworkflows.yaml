@@ -311,6 +311,16 @@ spec:
                 - Stop
                 - Continue
                 type: string
+              reapproved:
+                description: |-
+                  reapproved repeats approvals that did not satisfy a policy's fourEyes. Append a step from approved to approve
+                  it again as the current user.
+                items:
+                  maxLength: 32
+                  type: string
+                maxItems: 64
+                type: array
+                x-kubernetes-list-type: atomic
               rights:
                 description: |-
                   rights declares the permissions that the templates need in addition to creating experiments. The API server
@@ -697,8 +707,8 @@ spec:
                 maxLength: 2048
                 type: string
               requestedBy:
-                description: requestedBy is the user who created the workflow. Requires
-                  the admission webhook.
+                description: requestedBy is the user who created the workflow. It
+                  is empty if the user is unknown.
                 maxLength: 512
                 type: string
               steps:
@@ -708,8 +718,8 @@ spec:
                   description: WorkflowStepStatus is the observed state of one step.
                   properties:
                     approvedBy:
-                      description: approvedBy is the user who approved the step. Requires
-                        the admission webhook.
+                      description: approvedBy is the user who approved the step. It
+                        is empty if the user is unknown.
                       maxLength: 512
                       type: string
                     endedAt:

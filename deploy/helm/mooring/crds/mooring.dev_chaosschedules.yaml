@@ -3564,6 +3564,16 @@ spec:
                     - Stop
                     - Continue
                     type: string
+                  reapproved:
+                    description: |-
+                      reapproved repeats approvals that did not satisfy a policy's fourEyes. Append a step from approved to approve
+                      it again as the current user.
+                    items:
+                      maxLength: 32
+                      type: string
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: atomic
                   rights:
                     description: |-
                       rights declares the permissions that the templates need in addition to creating experiments. The API server
@@ -3939,7 +3949,7 @@ spec:
                 type: string
               requestedBy:
                 description: requestedBy is the user who created or last changed the
-                  schedule. Requires the admission webhook.
+                  schedule. It is empty if the user is unknown.
                 maxLength: 512
                 type: string
             type: object

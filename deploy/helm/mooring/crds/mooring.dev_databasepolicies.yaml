@@ -310,6 +310,11 @@ spec:
                       allowNode permits node faults on nodes that run instances of this policy, including faults that target an
                       instance of another policy.
                     type: boolean
+                  fourEyes:
+                    description: |-
+                      fourEyes permits experiments only in a workflow, after an approval step that a user other than the workflow's
+                      requester has approved. Both users must be known. See docs/accountability.md.
+                    type: boolean
                   maxAffected:
                     anyOf:
                     - type: integer
@@ -404,6 +409,12 @@ spec:
                 - mongodb
                 - ferretdb
                 - tikv
+                - pgbouncer
+                - pgpool
+                - proxysql
+                - mysql-router
+                - obproxy
+                - mongos
                 type: string
               grade:
                 description: |-
@@ -467,6 +478,23 @@ spec:
                 - Apart
                 - MinimalNodes
                 type: string
+              objective:
+                description: objective is the latency objective that the alerts use.
+                  Defaults to 99.9% of statements within 100ms.
+                properties:
+                  latency:
+                    description: latency is a whole number of us, ms or s, such as
+                      20ms, from 100us to 59s.
+                    pattern: ^([1-9][0-9]{2,3}us|[1-9][0-9]{0,3}ms|([1-9]|[1-5][0-9])s)$
+                    type: string
+                  target:
+                    default: 99.9%
+                    description: target is a percentage from 95% to 99.999%.
+                    pattern: ^9[5-9](\.[0-9]{1,3})?%$
+                    type: string
+                required:
+                - latency
+                type: object
               probe:
                 description: |-
                   probe allows agents to log in to the instances and query their role and replication lag. If omitted, agents
@@ -635,6 +663,11 @@ spec:
                     required:
                     - weekly
                     type: object
+                  fourEyes:
+                    description: |-
+                      fourEyes counts an approval only if it comes from a user other than the requester. Both users must be known.
+                      Unless approval is Primary, each instance needs one. See docs/accountability.md.
+                    type: boolean
                   reapply:
                     description: |-
                       reapply gives a recreated pod the size that a completed InstanceResize last verified, until the template of
@@ -858,6 +891,63 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-map-type: atomic
+              sessions:
+                description: sessions configures long transactions, load metrics and
+                  unexpected access. If omitted, the agent's flags apply.
+                properties:
+                  expected:
+                    description: |-
+                      expected enables findings for each login outside its lists, each DROP or TRUNCATE, and each privilege change.
+                      Mooring blocks nothing.
+                    properties:
+                      networks:
+                        description: |-
+                          networks are the expected client networks, such as 10.2.0.0/16. If empty, any address is expected. They do not
+                          apply to Unix sockets.
+                        items:
+                          format: cidr
+                          maxLength: 49
+                          type: string
+                        maxItems: 64
+                        type: array
+                        x-kubernetes-list-type: set
+                      users:
+                        description: users are the expected login names, including
+                          the account of the probe. If empty, any user is expected.
+                        items:
+                          maxLength: 63
+                          pattern: ^[^\x00-\x1f]+$
+                          type: string
+                        maxItems: 64
+                        type: array
+                        x-kubernetes-list-type: set
+                    type: object
+                  loadMetrics:
+                    description: |-
+                      loadMetrics lists the dimensions by which load is exported as metrics. Anyone who can read the metrics then
+                      sees these names or addresses. Empty by default.
+                    items:
+                      description: LoadDimension is a property of a session by which
+                        load is broken down.
+                      enum:
+                      - user
+                      - database
+                      - application
+                      - client
+                      type: string
+                    maxItems: 4
+                    type: array
+                    x-kubernetes-list-type: set
+                  longTransaction:
+                    default: 30s
+                    description: longTransaction is the age at which an open transaction
+                      gets a record. 0s disables these records.
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be from 0s to 24h
+                      rule: duration(self) >= duration('0s') && duration(self) <=
+                        duration('24h')
+                type: object
               statements:
                 description: statements configures statement monitoring. If omitted,
                   the agent's flags apply.
@@ -886,6 +976,11 @@ spec:
                     description: |-
                       foldNumberedTables ignores the numbers at the end of table and schema names in SQL digests, so that a statement
                       on ledger_0001 to ledger_1024 has one digest. Records also show the folded name, except for DDL.
+                    type: boolean
+                  keepAgentAudit:
+                    description: |-
+                      keepAgentAudit keeps the agent's --audit and --no-digest-text in effect, so that this policy can only add to
+                      them. Otherwise the policy replaces them, unless the agent runs with --enforce-audit.
                     type: boolean
                   slowThreshold:
                     default: 100ms
@@ -947,8 +1042,10 @@ spec:
               rule: '!has(self.probe) || !has(self.probe.write) || self.probe.write.mode
                 != ''Replicated'' || !(self.engine in [''redis'', ''valkey'', ''mongodb'',
                 ''goldendb''])'
-            - message: probe is not supported for ferretdb
-              rule: '!has(self.probe) || self.engine != ''ferretdb'''
+            - message: probe is not supported for ferretdb, pgbouncer, pgpool, proxysql,
+                mysql-router, obproxy and mongos
+              rule: '!has(self.probe) || !(self.engine in [''ferretdb'', ''pgbouncer'',
+                ''pgpool'', ''proxysql'', ''mysql-router'', ''obproxy'', ''mongos''])'
             - message: 'probe and statements are not supported for tikv: the agent
                 does not implement its protocol'
               rule: self.engine != 'tikv' || !has(self.probe) && !has(self.statements)
@@ -956,10 +1053,15 @@ spec:
                 and percona
               rule: '!has(self.probe) || !has(self.probe.socketUser) || self.engine
                 in [''postgresql'', ''mysql'', ''mariadb'', ''percona'']'
-            - message: 'statements.tlsText is not supported for mongodb, ferretdb
-                and tidb: they do not use a libssl that the agent can trace'
+            - message: 'sessions is not supported for tikv: the agent does not implement
+                its protocol'
+              rule: self.engine != 'tikv' || !has(self.sessions)
+            - message: 'statements.tlsText is not supported for mongodb, ferretdb,
+                tidb, proxysql, mysql-router, obproxy and mongos: they do not use
+                a libssl that the agent can trace'
               rule: '!has(self.statements) || !has(self.statements.tlsText) || !self.statements.tlsText
-                || !(self.engine in [''mongodb'', ''ferretdb'', ''tidb''])'
+                || !(self.engine in [''mongodb'', ''ferretdb'', ''tidb'', ''proxysql'',
+                ''mysql-router'', ''obproxy'', ''mongos''])'
             - message: 'dedicated cores require placement on one NUMA node: numa must
                 be SingleNode, Pack, Spread or Apart'
               rule: '!has(self.cores) || self.cores == ''Shared'' || (has(self.numa)

@@ -125,6 +125,16 @@ spec:
                   ignoreWindows lets the resize run outside the policy's change windows, for emergencies. It can also be set
                   while the resize waits.
                 type: boolean
+              reapproved:
+                description: |-
+                  reapproved repeats approvals that did not satisfy a policy's fourEyes. Append a pod from approved to approve
+                  it again as the current user.
+                items:
+                  maxLength: 253
+                  type: string
+                maxItems: 128
+                type: array
+                x-kubernetes-list-type: atomic
               resources:
                 description: |-
                   resources is the new size. Requests that equal their limits change with them, so the pod keeps its QoS
@@ -451,6 +461,10 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              fourEyes:
+                description: fourEyes is true if the policy requires approvals from
+                  a user other than the requester.
+                type: boolean
               next:
                 description: next is the pod that is waiting for approval.
                 maxLength: 253
@@ -483,8 +497,8 @@ spec:
                   total.
                 type: string
               requestedBy:
-                description: requestedBy is the user who created the resize. Requires
-                  the admission webhook.
+                description: requestedBy is the user who created the resize. It is
+                  empty if the user is unknown.
                 maxLength: 512
                 type: string
               soak:
@@ -624,7 +638,7 @@ spec:
                   properties:
                     approvedBy:
                       description: approvedBy is the user who added the pod to spec.approved.
-                        Requires the admission webhook.
+                        It is empty if the user is unknown.
                       maxLength: 512
                       type: string
                     asked:

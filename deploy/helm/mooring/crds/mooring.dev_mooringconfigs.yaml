@@ -222,6 +222,11 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              haltedBy:
+                description: haltedBy is the user who turned the kill switch on, or
+                  "unknown user". It is empty while the switch is off.
+                maxLength: 512
+                type: string
               observedGeneration:
                 description: observedGeneration is the generation of the spec that
                   this status describes.

@@ -101,6 +101,12 @@ spec:
                       - mongodb
                       - ferretdb
                       - tikv
+                      - pgbouncer
+                      - pgpool
+                      - proxysql
+                      - mysql-router
+                      - obproxy
+                      - mongos
                       type: string
                     maxItems: 32
                     minItems: 1
