@@ -63,6 +63,7 @@ type Agent struct {
 	placement  *placement.Manager
 	resizes    *resize.Manager
 	autoscale  autoscale.Monitor
+	volumes    autoscale.Volumes
 	faults     *fault.Manager
 	isolation  *isolation.Manager
 	handlers   *fault.Handlers

@@ -113,6 +113,9 @@ func roleToPB(x trend.RoleStep) *agentpb.RoleStep {
 func (a *Agent) statusToPB(snap *state.Snapshot) *agentpb.StatusReply {
 	r := snapshotToPB(snap)
 	for i := range snap.Instances {
+		in := &snap.Instances[i]
+		r.Instances[i].Recent = recentToPB(in, a.trends.Since(in.ID, snap.Time.Add(-recentPeriod)))
+		r.Instances[i].Volumes = a.volumes.Of(in)
 		if p, ok := a.trends.Last(snap.Instances[i].ID); ok {
 			r.Instances[i].Load = loadToPB(&p)
 		}

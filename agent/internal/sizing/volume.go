@@ -57,6 +57,9 @@ func (f *Forecast) Add(now time.Time, d state.Directory) (_ state.Demand, fullAt
 	return keep(state.DemandSteady, evidence), fullAt
 }
 
+// Start returns the time of the oldest measurement. Add must have been called.
+func (f *Forecast) Start() time.Time { return f.used[0].at }
+
 // regression fits a line by least squares, as Prometheus's predict_linear does.
 func (f *Forecast) regression(now time.Time) (usedNow, perSecond float64) {
 	var sumX, sumY, sumXX, sumXY float64

@@ -14,6 +14,9 @@ import (
 // Report adds the kernel's statement counters to a snapshot.
 func (mo *Monitor) Report(next *state.Snapshot) error {
 	mo.checkAudit(next.Instances)
+	if mo.probe.status.Detail == switchedOff {
+		return nil
+	}
 	if mo.probe.timer == nil {
 		return errors.New("statement probe is off: " + mo.probe.status.Detail)
 	}

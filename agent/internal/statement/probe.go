@@ -60,12 +60,14 @@ func (pr *Probe) Close() error {
 	return pr.timer.Close()
 }
 
+const switchedOff = "switched off by --probe=off"
+
 // Open attaches the best probe that mode allows and that produces events. It returns a capability for each attempt.
 func (pr *Probe) Open(ctx context.Context, mode string) []state.Capability {
 	modes := []bpf.Mode{bpf.ModeFentry, bpf.ModeTracepoint}
 	switch mode {
 	case "off":
-		pr.status = state.Probe{Mode: "off", Detail: "switched off by --probe=off"}
+		pr.status = state.Probe{Mode: "off", Detail: switchedOff}
 		return []state.Capability{{Name: "statements", Detail: pr.status.Detail}}
 	case "fentry", "tracepoint":
 		modes = []bpf.Mode{bpf.Mode(mode)}

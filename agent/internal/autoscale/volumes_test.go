@@ -1,0 +1,37 @@
+package autoscale
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+func TestVolumesAreForecastWithoutAutoscalingAndIgnoreFaults(t *testing.T) {
+	var v Volumes
+	snap := &state.Snapshot{Time: time.Unix(1e9, 0), Instances: make([]state.InstanceStatus, 1)}
+	in := &snap.Instances[0]
+	in.ID, in.Declared = "db", &state.Declared{}
+	for minute := range int64(61) {
+		used := minute << 20
+		snap.Time, snap.Faults = snap.Time.Add(time.Minute), nil
+		if minute == 50 {
+			used, snap.Faults = 660<<20, []state.Fault{{Instance: "db", Phase: state.FaultActive}}
+		}
+		in.Usage = &state.Usage{Survey: &state.Survey{Time: snap.Time, Directories: []state.Directory{
+			{Name: "data", SizeBytes: 1 << 30, AvailableBytes: 1 << 30},
+			{Name: "log", SizeBytes: 660 << 20, UsedBytes: used, AvailableBytes: 660<<20 - used},
+		}}}
+		v.Add(snap)
+	}
+	got := v.Of(in)
+	require.Nil(t, got[0].FullIn)
+	require.Equal(t, time.Hour, got[1].Observed.AsDuration())
+	require.InDelta(t, 10, got[1].FullIn.AsDuration().Hours(), 0.01)
+
+	snap.Time = snap.Time.Add(time.Hour)
+	v.Add(snap)
+	require.Empty(t, v.Of(in), "an old survey is not reported")
+}

@@ -1,0 +1,43 @@
+package agent
+
+import (
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/trend"
+)
+
+// recentPeriod is how far back agentpb.Recent reaches.
+const recentPeriod = 10 * time.Minute
+
+// recentToPB summarizes an instance's last steps. It runs for every status, so it avoids the cost of trend.Merge.
+func recentToPB(in *state.InstanceStatus, steps []trend.Summary) *agentpb.Recent {
+	if len(steps) == 0 {
+		return nil
+	}
+	r := &agentpb.Recent{}
+	var length, throttled, demand, oldest time.Duration
+	var unread state.Unread
+	for i := range steps {
+		s := &steps[i]
+		length, oldest = length+s.Length, max(oldest, s.OldestTransaction)
+		throttled += s.Waits[trend.Throttled].Total
+		demand += s.Waits[trend.Throttled].Total + s.CPU.Total
+		r.Requests, unread = r.Requests+s.Total.Calls, unread.Plus(s.Unread)
+	}
+	r.Length = durationpb.New(length)
+	last := &steps[len(steps)-1]
+	if last.CPU.Known && last.Waits[trend.Throttled].Known {
+		r.ThrottledShare = new(float64(throttled) / float64(max(1, demand)))
+	}
+	if last.Statements {
+		r.Unread = unreadToPB(unread)
+		if in.Sessions == nil || in.Sessions.Silent == 0 { // a silent session can have an older transaction
+			r.OldestTransaction = durationpb.New(oldest)
+		}
+	}
+	return r
+}
