@@ -23,6 +23,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/archive"
 	"github.com/mooring-dev/mooring/controller/fleet"
 	"github.com/mooring-dev/mooring/controller/internal/admission"
+	"github.com/mooring-dev/mooring/controller/internal/crdcheck"
 	"github.com/mooring-dev/mooring/controller/internal/experiment"
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
@@ -259,6 +260,7 @@ func (c *Controller) Run(ctx context.Context, l net.Listener) error {
 		return exitError(ctx)
 	}
 	c.wait("")
+	wg.Go(func() { crdcheck.New(c.r.kube.Live, c.registry, c.log).Run(ctx) })
 	c.log.Info("controller ready", "component", "controller", "identity", c.opts.Identity, "namespace", c.opts.Namespace)
 	if err := c.elect(ctx); err != nil {
 		return err

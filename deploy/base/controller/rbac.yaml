@@ -59,6 +59,20 @@ rules:
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list, watch]
+# To report CRDs that are older than the controller. Optional.
+- apiGroups: [apiextensions.k8s.io]
+  resources: [customresourcedefinitions]
+  resourceNames:
+  - chaosexperiments.mooring.dev
+  - chaosschedules.mooring.dev
+  - chaostemplates.mooring.dev
+  - chaosworkflows.mooring.dev
+  - databasepolicies.mooring.dev
+  - diagnosticqueries.mooring.dev
+  - instanceresizes.mooring.dev
+  - mooringconfigs.mooring.dev
+  - nodepools.mooring.dev
+  verbs: [get]
 # To warn when a fault would violate one. Optional.
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
