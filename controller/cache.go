@@ -59,7 +59,7 @@ func strip(o any) (any, error) {
 		Spec: corev1.PodSpec{NodeName: pod.Spec.NodeName, HostNetwork: pod.Spec.HostNetwork},
 		Status: corev1.PodStatus{
 			Phase: pod.Status.Phase, PodIP: pod.Status.PodIP, PodIPs: pod.Status.PodIPs, StartTime: pod.Status.StartTime,
-			NominatedNodeName: pod.Status.NominatedNodeName,
+			NominatedNodeName: pod.Status.NominatedNodeName, QOSClass: pod.Status.QOSClass,
 		},
 	}
 	if networks, ok := pod.Annotations[kube.NetworkStatusAnnotation]; ok {

@@ -23,7 +23,7 @@ func TestEveryFieldChangesTheFingerprint(t *testing.T) {
 		"Instances.Autoscale.Memory": "Reason Evidence",
 
 		"Faults": "Kind Params Started LeaseUntil",
-		"Instances": "Name Namespace Pod Engine Source Cgroup CgroupVersion MainPid Processes Ports DataDir DataDevice " +
+		"Instances": "Recent Volumes Name Namespace Pod Engine Source Cgroup CgroupVersion MainPid Processes Ports DataDir DataDevice " +
 			"HostNetwork LocalShare Operations ContainerId Traffic Transactions Open Errors Digests TlsText FoldNumberedTables Load Moving " +
 			"Disk DiskNodes LastMove Resizing OwnCpus RuntimeSpec WeeklyMillicores",
 		"Instances.Isolation":           "Capped",

@@ -247,14 +247,14 @@ func (n *node) follow(p *agentpb.Policy) {
 		if !slices.ContainsFunc(n.pods, func(p *corev1.Pod) bool { return p.Namespace == d.GetNamespace() && p.Name == d.GetPod() }) {
 			continue
 		}
-		n.instances = append(n.instances, &agentpb.Instance{
+		n.instances = append(n.instances, withMeasurements(&agentpb.Instance{
 			Id: d.GetNamespace() + "/" + d.GetPod() + "/server", Name: d.GetPod(), Namespace: d.GetNamespace(), Pod: d.GetPod(), PodUid: d.GetPodUid(),
 			Container: "server", Engine: d.GetEngine(), Cluster: d.GetCluster(), Role: d.GetRole(), Policy: d.GetPolicy(), Numa: d.GetNuma(),
 			Cgroup: "/kubepods.slice/kubepods-pod" + d.GetPodUid() + ".slice", CgroupVersion: 2, MainPid: 4242, Processes: 12, Ports: []uint32{5432},
 			DataDir: "/var/lib/postgresql/data", DataDevice: "259:3",
 			Load:      load(),
 			Resources: &agentpb.Resources{CpuMillicores: n.size(d.GetPodUid()), MemoryLimitBytes: 16 << 30, MemoryUsageBytes: 9 << 30, MemoryInUseBytes: 7 << 30, Cpus: "0-63", MemoryNodes: "0-1"},
-		})
+		}))
 	}
 	n.changed()
 }

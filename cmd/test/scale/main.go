@@ -83,7 +83,7 @@ func parse(args []string, w io.Writer) (options, error) {
 	f.DurationVar(&o.quiet, "quiet", time.Minute, "for how long the controller is watched while nothing happens")
 	f.IntVar(&o.events, "events", 100000, "how many events a storm has, in which databases fail and return; 0 for none")
 	f.IntVar(&o.kills, "kills", 0, "kill the controller so many times while databases are broken and resized, instead of measuring its costs")
-	f.StringVar(&o.bin, "bin", "bin", "folder of mooring-controller")
+	f.StringVar(&o.bin, "bin", "bin", "folder of mooring-controller and mooringctl")
 	f.StringVar(&o.crds, "crds", "deploy/crds", "folder of the custom resource definitions")
 	f.BoolVar(&o.keep, "keep", false, "keep logs and data, and say where they are")
 	if err := f.Parse(args); err != nil {

@@ -71,6 +71,9 @@ func (m *measurement) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := m.inspect(ctx, first); err != nil {
+		return err
+	}
 	if err := m.nothingHappens(ctx, first); err != nil {
 		return err
 	}

@@ -52,3 +52,11 @@ func installedNamespace(ctx context.Context, s *Session, usual string) string {
 	}
 	return ""
 }
+
+// NamespaceHint returns a suffix for errors if FindSystemNamespace has failed, or "".
+func (c *Client) NamespaceHint() string {
+	if !c.namespaceAssumed {
+		return ""
+	}
+	return "; if Mooring does not run in " + c.SystemNamespace + ", set --system-namespace"
+}

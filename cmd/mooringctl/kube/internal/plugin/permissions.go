@@ -32,10 +32,7 @@ func (c *Client) permissionHint(err error) string {
 	}
 	switch {
 	case is("pods", "daemonsets", "leases") && (namespace == "" || namespace == c.SystemNamespace):
-		role, where = "mooring-doctor", "a RoleBinding in "+c.SystemNamespace
-		if c.namespaceAssumed {
-			where += ", or set --system-namespace if Mooring runs in another namespace"
-		}
+		role, where = "mooring-doctor", "a RoleBinding in "+c.SystemNamespace+c.NamespaceHint()
 	case is("pods", "events", "configmaps"):
 		role = "view"
 	case d.Group != v1alpha1.GroupName:

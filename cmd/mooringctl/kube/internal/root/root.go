@@ -13,6 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/chaos"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/explain"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/get"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/inspect"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/install"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/resize"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/status"
@@ -64,6 +65,7 @@ func New(c *plugin.Client, version string) *cobra.Command {
 		resize.NewCommand(c),
 		advise.NewCommand(c),
 		status.NewDoctorCommand(c),
+		inspect.NewCommand(c),
 		install.NewCommand(c, version),
 		install.NewUninstallCommand(c, version),
 	)
@@ -81,6 +83,9 @@ For pipelines, chaos run, chaos rerun, chaos report and wait experiment also sup
 
 // selectOutput validates -o. With a machine-readable format, it redirects all other output to standard error.
 func selectOutput(c *plugin.Client, cmd *cobra.Command, args []string) error {
+	if c.Format == "html" && cmd.Name() == "inspect" {
+		return nil
+	}
 	switch c.Format {
 	case "", "wide":
 	case "json", "yaml", "name":

@@ -1,0 +1,63 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/controller/report"
+)
+
+// withMeasurements adds what an inspection reads. The values vary, so that the reply compresses as a real one would.
+func withMeasurements(in *agentpb.Instance) *agentpb.Instance {
+	in.LocalShare, in.Diagnosis = new(1-rand.Float64()/4), &agentpb.Diagnosis{}
+	in.Recent = &agentpb.Recent{
+		Length: durationpb.New(10 * time.Minute), ThrottledShare: new(rand.Float64() / 9),
+		Requests: rand.Uint64N(1e7), Unread: &agentpb.Unread{}, OldestTransaction: durationpb.New(rand.N(time.Minute)),
+	}
+	in.Volumes = []*agentpb.Volume{{
+		Directory: "data", SizeBytes: 1 << 40, AvailableBytes: rand.Int64N(1 << 40),
+		Observed: durationpb.New(6 * time.Hour), FullIn: durationpb.New(rand.N(8000 * time.Hour)),
+	}}
+	return in
+}
+
+// inspect times the plugin's inspection of all clusters, and a scrape that has to compute their scores.
+func (m *measurement) inspect(ctx context.Context, leader *instance) error {
+	start := time.Now()
+	out, err := m.launcher.Run(exec.CommandContext(ctx, filepath.Join(m.bin, "mooringctl"),
+		"kube", "inspect", "-A", "-o", "json", "--kubeconfig", m.kubeconfig()))
+	if err != nil {
+		return err
+	}
+	m.most("kubectl mooring inspect -A", time.Since(start).Seconds(), "s", 10)
+	var result report.Inspection
+	if err := json.Unmarshal([]byte(out), &result); err != nil {
+		return fmt.Errorf("decode the inspection: %w", err)
+	}
+	measured := 0
+	for _, c := range result.Clusters {
+		if strings.Contains(c.ChecksWith(report.CheckPassed), "limits") {
+			measured++
+		}
+	}
+	start = time.Now()
+	metrics, err := scrape(ctx, leader.metrics)
+	if err != nil {
+		return err
+	}
+	m.most("a scrape that computes all scores", time.Since(start).Seconds(), "s", 5)
+	exported := strings.Count(metrics, "\nmooring_controller_inspection_score{")
+	if want := len(m.databases) / clusterSize; measured != want || exported != want {
+		return fmt.Errorf("of %d clusters, %d were inspected with measurements and %d have a metric", want, measured, exported)
+	}
+	return nil
+}

@@ -1,0 +1,171 @@
+// Package inspect checks and scores database clusters. It reads only the cache and the agents' last status, so an
+// inspection of the whole fleet sends no request.
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/controller/internal/inventory"
+	"github.com/mooring-dev/mooring/controller/internal/kube"
+	"github.com/mooring-dev/mooring/controller/report"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+// Inspector is safe for concurrent use.
+type Inspector struct {
+	Cache     client.Reader
+	Agents    inventory.Agents
+	Inventory *inventory.Inventory
+	Now       func() time.Time
+}
+
+// scope is what the clusters of one inspection have in common.
+type scope struct {
+	now time.Time
+	// zones has an entry for every node.
+	zones map[string]string
+	// policies is by namespace, and experiments by policy.
+	policies    map[string][]v1alpha1.DatabasePolicy
+	experiments map[client.ObjectKey][]*v1alpha1.ChaosExperiment
+}
+
+// cluster is the input of the checks.
+type cluster struct {
+	*scope
+	inventory *inventory.Inventory
+	policy    *v1alpha1.DatabasePolicy
+	name      string
+	members   []inventory.Member
+	// obstacle is why nothing can be checked, or "".
+	obstacle string
+}
+
+// Answer serves a query. An empty namespace selects all.
+func (x *Inspector) Answer(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+	return x.inspect(ctx, namespace, spec.Policy)
+}
+
+func (x *Inspector) inspect(ctx context.Context, namespace, policy string) (*report.Inspection, error) {
+	s, err := x.readScope(ctx, namespace)
+	if err != nil {
+		return nil, err
+	}
+	out := &report.Inspection{Time: s.now, Clusters: []report.InspectedCluster{}}
+	for _, policies := range s.policies {
+		for i := range policies {
+			if policy != "" && policies[i].Name != policy {
+				continue
+			}
+			clusters, err := x.clustersOf(ctx, s, &policies[i])
+			if err != nil {
+				return nil, err
+			}
+			for _, c := range clusters {
+				out.Clusters = append(out.Clusters, c.score())
+			}
+		}
+	}
+	slices.SortFunc(out.Clusters, func(a, b report.InspectedCluster) int {
+		return cmp.Or(cmp.Compare(a.Score, b.Score), cmp.Compare(a.Title(), b.Title()))
+	})
+	if policy == "" {
+		out.Undeclared = x.undeclared(s, namespace)
+	} else if len(out.Clusters) == 0 {
+		return nil, fmt.Errorf("DatabasePolicy %q not found: check the namespace, or omit --policy", policy)
+	}
+	return out, nil
+}
+
+func (x *Inspector) readScope(ctx context.Context, namespace string) (*scope, error) {
+	s := &scope{
+		now: x.Now(), zones: map[string]string{}, policies: map[string][]v1alpha1.DatabasePolicy{},
+		experiments: map[client.ObjectKey][]*v1alpha1.ChaosExperiment{},
+	}
+	nodes := &metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "NodeList"}}
+	if err := x.Cache.List(ctx, nodes, client.UnsafeDisableDeepCopy); err != nil {
+		return nil, fmt.Errorf("list nodes: %w", err)
+	}
+	for _, n := range nodes.Items {
+		s.zones[n.Name] = cmp.Or(n.Labels[v1alpha1.ZoneLabel], n.Labels["failure-domain.beta.kubernetes.io/zone"])
+	}
+	var experiments v1alpha1.ChaosExperimentList
+	if err := x.Cache.List(ctx, &experiments, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
+		return nil, fmt.Errorf("list experiments: %w", err)
+	}
+	for i := range experiments.Items {
+		e := &experiments.Items[i]
+		key := client.ObjectKey{Namespace: e.Namespace, Name: e.Spec.Target.Policy}
+		s.experiments[key] = append(s.experiments[key], e)
+	}
+	policies, err := x.Inventory.Policies(ctx, namespace, client.UnsafeDisableDeepCopy)
+	for _, p := range policies {
+		s.policies[p.Namespace] = append(s.policies[p.Namespace], p)
+	}
+	return s, err
+}
+
+// clustersOf returns at least one cluster, so that a policy that has lost its pods stays visible.
+func (x *Inspector) clustersOf(ctx context.Context, s *scope, p *v1alpha1.DatabasePolicy) (map[string]*cluster, error) {
+	members, err := inventory.ListMembers(ctx, x.Cache, p, isMember)
+	if err != nil {
+		return nil, err
+	}
+	if bad := inventory.ValidatePolicy(p, s.policies[p.Namespace], members); bad != nil || len(members) == 0 {
+		c := &cluster{policy: p, name: p.Name, obstacle: "the policy selects no pod"}
+		if bad != nil {
+			c.obstacle = bad.Message
+		}
+		return map[string]*cluster{p.Name: c}, nil
+	}
+	x.Inventory.AddProbeResults(p, members)
+	// What a policy calls one cluster can be several of an operator, each with its own primary.
+	first, split := map[string]string{}, map[string]bool{}
+	for _, m := range members {
+		first[m.Cluster] = cmp.Or(first[m.Cluster], m.OperatorCluster)
+		split[m.Cluster] = split[m.Cluster] || m.OperatorCluster != "" && m.OperatorCluster != first[m.Cluster]
+	}
+	clusters := map[string]*cluster{}
+	for _, m := range members {
+		name, obstacle := m.Cluster, ""
+		if name == "" {
+			name, obstacle = "(none)", fmt.Sprintf("pod %q lacks the label %q", m.Pod.Name, p.Spec.ClusterLabel)
+		} else if split[name] {
+			name += "/" + m.OperatorCluster
+		}
+		if clusters[name] == nil {
+			clusters[name] = &cluster{scope: s, inventory: x.Inventory, policy: p, name: name, obstacle: obstacle}
+		}
+		clusters[name].members = append(clusters[name].members, m)
+	}
+	return clusters, nil
+}
+
+// isMember counts a failed pod as a lost member, unless it has already been replaced under another name.
+func isMember(pod *corev1.Pod) bool {
+	owner := metav1.GetControllerOfNoCopy(pod)
+	replaced := owner != nil && (owner.Kind == "ReplicaSet" || owner.Kind == "Job")
+	return !kube.PodTerminated(pod) || pod.Status.Phase == corev1.PodFailed && !replaced
+}
+
+func (x *Inspector) undeclared(s *scope, namespace string) (pods []string) {
+	for node := range s.zones {
+		status, _ := x.Agents.Status(node) // an unreachable agent reports no instances
+		for _, in := range status.Reply.GetInstances() {
+			visible := in.GetPod() != "" && (namespace == "" || in.GetNamespace() == namespace)
+			if visible && in.GetPolicy() == "" && !state.Engine(in.GetEngine()).Gateway() {
+				pods = append(pods, in.GetNamespace()+"/"+in.GetPod())
+			}
+		}
+	}
+	slices.Sort(pods)
+	return slices.Compact(pods)
+}
