@@ -82,6 +82,9 @@ func diffLines(o *object) ([]string, error) {
 	}
 	o = o.DeepCopy()
 	delete(o.Object, "status")
+	if o.GetKind() == "Secret" {
+		delete(o.Object, "data")
+	}
 	metadata, annotations := child(o.Object, "metadata"), child(o.Object, "metadata", "annotations")
 	for _, key := range []string{"creationTimestamp", "generation", "managedFields", "resourceVersion", "selfLink", "uid"} {
 		delete(metadata, key)

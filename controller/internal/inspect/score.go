@@ -97,7 +97,7 @@ func eachInstance(observe func(inventory.Member, inventory.Instance) observation
 	}
 }
 
-// score counts an unknown result like a failure, so that losing a measurement never raises the score.
+// score counts an unknown result like a failure, so that a missing measurement cannot hide a problem.
 func (c *cluster) score() report.InspectedCluster {
 	out := report.InspectedCluster{Namespace: c.policy.Namespace, Policy: c.policy.Name, Name: c.name}
 	var earned, possible int

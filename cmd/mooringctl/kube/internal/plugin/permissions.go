@@ -31,7 +31,7 @@ func (c *Client) permissionHint(err error) string {
 		where = "a ClusterRoleBinding, or use -n and a RoleBinding in that namespace"
 	}
 	switch {
-	case is("pods", "daemonsets", "leases") && (namespace == "" || namespace == c.SystemNamespace):
+	case is("pods", "daemonsets", "leases", "secrets") && (namespace == "" || namespace == c.SystemNamespace):
 		role, where = "mooring-doctor", "a RoleBinding in "+c.SystemNamespace+c.NamespaceHint()
 	case is("pods", "events", "configmaps"):
 		role = "view"
