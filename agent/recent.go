@@ -35,7 +35,7 @@ func recentToPB(in *state.InstanceStatus, steps []trend.Summary) *agentpb.Recent
 	}
 	if last.Statements {
 		r.Unread = unreadToPB(unread)
-		if in.Sessions == nil || in.Sessions.Silent == 0 { // a silent session can have an older transaction
+		if in.Sessions == nil || in.Sessions.Silent+in.Sessions.Unreadable == 0 { // these can hide an older one
 			r.OldestTransaction = durationpb.New(oldest)
 		}
 	}

@@ -27,6 +27,7 @@ func TestRecentOmitsWhatIsNotMeasured(t *testing.T) {
 	require.Equal(t, []uint64{20, 3}, []uint64{r.Requests, r.Unread.Encrypted})
 	require.Equal(t, time.Hour, r.OldestTransaction.AsDuration())
 
-	in.Sessions = &state.Sessions{Silent: 1}
-	require.Nil(t, recentToPB(in, []trend.Summary{quiet}).OldestTransaction)
+	for _, in.Sessions = range []*state.Sessions{{Silent: 1}, {Unreadable: 1}} {
+		require.Nil(t, recentToPB(in, []trend.Summary{quiet}).OldestTransaction)
+	}
 }

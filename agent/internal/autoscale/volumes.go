@@ -15,11 +15,10 @@ import (
 // Volumes forecasts the free space of all directories of declared instances, whether or not they autoscale. The zero
 // value is ready for concurrent use.
 type Volumes struct {
-	mu    sync.Mutex
-	known map[volumeKey]*volume
+	mu sync.Mutex
+	// known is by instance and directory. It outlasts a survey that is late or incomplete.
+	known map[string]map[string]*volume
 }
-
-type volumeKey struct{ instance, directory string }
 
 type volume struct {
 	forecast sizing.Forecast
@@ -33,20 +32,25 @@ func (v *Volumes) Add(next *state.Snapshot) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	before := v.known
-	v.known = map[volumeKey]*volume{}
+	v.known = map[string]map[string]*volume{}
 	for i := range next.Instances {
 		in := &next.Instances[i]
 		survey := surveyOf(in)
-		if in.Declared == nil || next.Time.Sub(survey.Time) > maxAge {
+		if in.Declared == nil {
 			continue
 		}
+		if v.known[in.ID] = before[in.ID]; v.known[in.ID] == nil {
+			v.known[in.ID] = map[string]*volume{}
+		}
 		for _, d := range survey.Directories {
-			key := volumeKey{in.ID, d.Name}
-			t := cmp.Or(before[key], &volume{})
-			v.known[key] = t
-			if faulted(next, in) {
+			t := cmp.Or(v.known[in.ID][d.Name], &volume{})
+			v.known[in.ID][d.Name] = t
+			switch {
+			case next.Time.Sub(survey.Time) > maxAge, d.SizeBytes <= 0:
+				t.result = nil
+			case faulted(next, in):
 				t.surveyed = next.Time
-			} else if survey.Time.After(t.surveyed) && d.SizeBytes > 0 {
+			case survey.Time.After(t.surveyed):
 				t.add(survey.Time, d)
 			}
 		}
@@ -69,7 +73,7 @@ func (v *Volumes) Of(in *state.InstanceStatus) (all []*agentpb.Volume) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for _, d := range surveyOf(in).Directories {
-		if t := v.known[volumeKey{in.ID, d.Name}]; t != nil && t.result != nil {
+		if t := v.known[in.ID][d.Name]; t != nil && t.result != nil {
 			all = append(all, t.result)
 		}
 	}

@@ -34,4 +34,7 @@ func TestVolumesAreForecastWithoutAutoscalingAndIgnoreFaults(t *testing.T) {
 	snap.Time = snap.Time.Add(time.Hour)
 	v.Add(snap)
 	require.Empty(t, v.Of(in), "an old survey is not reported")
+	in.Usage.Survey.Time = snap.Time
+	v.Add(snap)
+	require.Equal(t, 2*time.Hour, v.Of(in)[0].Observed.AsDuration())
 }

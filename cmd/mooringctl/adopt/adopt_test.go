@@ -161,7 +161,7 @@ func TestAgentsDecideWhichComponentsAreServers(t *testing.T) {
 	const release = "@name=redis,@instance=shop,@component="
 	exporter := pod(t, "exporter-0", release+"metrics")
 	exporter.Scanned = true
-	all := Propose([]Pod{exporter, pod(t, "redis-0", release+"master", state.Redis)},
+	all := Propose([]Pod{exporter, pod(t, "redis-0", release+"node", state.Redis)},
 		[]*v1alpha1.DatabasePolicy{existing("shop", nil)}, Options{})
 	require.Len(t, all, 1)
 	require.Equal(t, "shop-redis", all[0].Policy.Name)

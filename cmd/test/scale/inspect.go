@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os/exec"
@@ -30,7 +31,7 @@ func withMeasurements(in *agentpb.Instance) *agentpb.Instance {
 	return in
 }
 
-// inspect times the plugin's inspection of all clusters, and a scrape that has to compute their scores.
+// inspect times the plugin's inspection of all clusters, and checks that their scores are exported.
 func (m *measurement) inspect(ctx context.Context, leader *instance) error {
 	start := time.Now()
 	out, err := m.launcher.Run(exec.CommandContext(ctx, filepath.Join(m.bin, "mooringctl"),
@@ -49,15 +50,15 @@ func (m *measurement) inspect(ctx context.Context, leader *instance) error {
 			measured++
 		}
 	}
-	start = time.Now()
-	metrics, err := scrape(ctx, leader.metrics)
-	if err != nil {
+	want := len(m.databases) / clusterSize
+	if measured != want {
+		return fmt.Errorf("only %d of %d clusters were inspected with measurements", measured, want)
+	}
+	return until(ctx, patience, func(ctx context.Context) error {
+		metrics, err := scrape(ctx, leader.metrics)
+		if n := strings.Count(metrics, "\nmooring_controller_inspection_score{"); err == nil && n != want {
+			return errors.Join(fmt.Errorf("%d of %d scores are exported", n, want), rest(ctx, time.Second))
+		}
 		return err
-	}
-	m.most("a scrape that computes all scores", time.Since(start).Seconds(), "s", 5)
-	exported := strings.Count(metrics, "\nmooring_controller_inspection_score{")
-	if want := len(m.databases) / clusterSize; measured != want || exported != want {
-		return fmt.Errorf("of %d clusters, %d were inspected with measurements and %d have a metric", want, measured, exported)
-	}
-	return nil
+	})
 }

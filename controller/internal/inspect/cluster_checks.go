@@ -42,11 +42,28 @@ func (c *cluster) severalWriters() bool {
 		})
 }
 
+// sharded reports whether the members hold different data, so that it is unknown which can replace each other.
+func (c *cluster) sharded() bool {
+	return state.Engine(c.policy.Spec.Engine).Traits().Sharded || operators.Of(c.members[0].Pod).Topology == operators.Sharded
+}
+
+func unknownShards(pods []string, domain string) observation {
+	return observed(report.CheckUnknown, "%s share %s, and may hold copies of the same shard", join(pods), domain).
+		withRemedy("check the placement of the shards with the database's own tools")
+}
+
+// awaitsRole reports whether a member's role is unknown only because the probe has no result.
+func (c *cluster) awaitsRole(m inventory.Member) bool {
+	return c.policy.Spec.Probe != nil && m.Role == "" && !m.Unavailable()
+}
+
 func primary(c *cluster) observation {
 	const remedy = "check the failover with the database's operator"
 	switch known := inventory.PrimaryCondition(c.policy, c.members); {
 	case known == nil && (len(c.members) > 1 || c.members[0].Role == ""):
 		return observed(report.CheckNotApplicable, "the cluster has one member, or no single primary by design")
+	case known != nil && known.Status != metav1.ConditionTrue && slices.ContainsFunc(c.members, c.awaitsRole):
+		return observed(report.CheckUnknown, "the probe has not reported every role").withRemedy(probeRemedy)
 	case known == nil, known.Status != metav1.ConditionTrue:
 		return observed(report.CheckFailed, "%s", inventory.NoPrimary(c.policy, c.members[0])).
 			withRemedy("set spec.role or spec.probe in the policy, or " + remedy)
@@ -58,6 +75,8 @@ func primary(c *cluster) observation {
 	for _, m := range c.members {
 		if m.Role == v1alpha1.Primary && !m.Unavailable() {
 			names = append(names, m.Pod.Name)
+		} else if m.Role == v1alpha1.Primary && c.sharded() {
+			return observed(report.CheckFailed, "the primary %s is unavailable", m.Pod.Name).withRemedy(remedy)
 		}
 	}
 	switch {
@@ -91,6 +110,8 @@ func sharedNode(c *cluster) observation {
 	switch node, pods, unknown := spread(c.members, func(node string) string { return node }); {
 	case len(c.members) == 1:
 		return singleMember
+	case len(pods) > 1 && len(pods) < len(c.members) && c.sharded():
+		return unknownShards(pods, "node "+node)
 	case len(pods) > 1:
 		return observed(report.CheckFailed, "%s share node %s", join(pods), node).
 			withRemedy("add a required pod anti-affinity on kubernetes.io/hostname")
@@ -109,6 +130,9 @@ func sharedZone(c *cluster) observation {
 		return operators.Of(m.Pod).NonVoters.Match(m.Pod.Labels)
 	})
 	zone, pods, unknown := spread(voters, func(node string) string { return c.zones[node] })
+	if len(pods) > 1 && len(pods) < len(voters) && c.sharded() {
+		return unknownShards(pods, "zone "+zone)
+	}
 	tooMany := len(pods) > 1 && 2*len(pods) >= len(voters) || len(pods) == len(voters)
 	if !tooMany && unknown != nil {
 		return observed(report.CheckUnknown, "no zone is known for %s", join(unknown)).
@@ -126,13 +150,16 @@ func replication(c *cluster) []observation {
 }
 
 // lastDrill returns the latest experiment on the cluster that has a result, or nil.
-func (c *cluster) lastDrill() (last *v1alpha1.ChaosExperiment) {
+func (c *cluster) lastDrill(onlyConclusive bool) (last *v1alpha1.ChaosExperiment) {
 	own := func(t v1alpha1.ChaosTargetStatus) bool {
 		member := slices.ContainsFunc(c.members, func(m inventory.Member) bool { return m.Pod.Name == t.Pod })
 		return t.StartedAt != nil && (member || t.Cluster == c.name)
 	}
 	for _, e := range c.experiments[client.ObjectKeyFromObject(c.policy)] {
 		s := &e.Status
+		if onlyConclusive && s.Verdict != nil && s.Verdict.Outcome == v1alpha1.OutcomeUnknown {
+			continue
+		}
 		finished := s.StartedAt != nil && (s.Verdict != nil || s.Phase == v1alpha1.ExperimentFailed)
 		if finished && slices.ContainsFunc(s.Targets, own) && (last == nil || last.Status.StartedAt.Before(s.StartedAt)) {
 			last = e
@@ -143,7 +170,7 @@ func (c *cluster) lastDrill() (last *v1alpha1.ChaosExperiment) {
 
 func drill(c *cluster) observation {
 	const remedy = "run a drill at least every 90 days, for example with a ChaosSchedule"
-	e := c.lastDrill()
+	e := cmp.Or(c.lastDrill(true), c.lastDrill(false)) // an aborted experiment must not hide a result
 	if e == nil {
 		return observed(report.CheckFailed, "no finished experiment exists").withRemedy(remedy)
 	}

@@ -7,9 +7,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -26,15 +29,17 @@ type Inspector struct {
 	Agents    inventory.Agents
 	Inventory *inventory.Inventory
 	Now       func() time.Time
+
+	scores atomic.Pointer[[]prometheus.Metric]
 }
 
 // scope is what the clusters of one inspection have in common.
 type scope struct {
 	now time.Time
 	// zones has an entry for every node.
-	zones map[string]string
-	// policies is by namespace, and experiments by policy.
-	policies    map[string][]v1alpha1.DatabasePolicy
+	zones    map[string]string
+	policies []v1alpha1.DatabasePolicy
+	// experiments is by policy.
 	experiments map[client.ObjectKey][]*v1alpha1.ChaosExperiment
 }
 
@@ -60,18 +65,16 @@ func (x *Inspector) inspect(ctx context.Context, namespace, policy string) (*rep
 		return nil, err
 	}
 	out := &report.Inspection{Time: s.now, Clusters: []report.InspectedCluster{}}
-	for _, policies := range s.policies {
-		for i := range policies {
-			if policy != "" && policies[i].Name != policy {
-				continue
-			}
-			clusters, err := x.clustersOf(ctx, s, &policies[i])
-			if err != nil {
-				return nil, err
-			}
-			for _, c := range clusters {
-				out.Clusters = append(out.Clusters, c.score())
-			}
+	for i := range s.policies {
+		if policy != "" && s.policies[i].Name != policy {
+			continue
+		}
+		clusters, err := x.clustersOf(ctx, s, &s.policies[i])
+		if err := cmp.Or(err, ctx.Err()); err != nil {
+			return nil, err
+		}
+		for _, c := range clusters {
+			out.Clusters = append(out.Clusters, c.score())
 		}
 	}
 	slices.SortFunc(out.Clusters, func(a, b report.InspectedCluster) int {
@@ -87,7 +90,7 @@ func (x *Inspector) inspect(ctx context.Context, namespace, policy string) (*rep
 
 func (x *Inspector) readScope(ctx context.Context, namespace string) (*scope, error) {
 	s := &scope{
-		now: x.Now(), zones: map[string]string{}, policies: map[string][]v1alpha1.DatabasePolicy{},
+		now: x.Now(), zones: map[string]string{},
 		experiments: map[client.ObjectKey][]*v1alpha1.ChaosExperiment{},
 	}
 	nodes := &metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "NodeList"}}
@@ -107,9 +110,7 @@ func (x *Inspector) readScope(ctx context.Context, namespace string) (*scope, er
 		s.experiments[key] = append(s.experiments[key], e)
 	}
 	policies, err := x.Inventory.Policies(ctx, namespace, client.UnsafeDisableDeepCopy)
-	for _, p := range policies {
-		s.policies[p.Namespace] = append(s.policies[p.Namespace], p)
-	}
+	s.policies = policies
 	return s, err
 }
 
@@ -119,10 +120,11 @@ func (x *Inspector) clustersOf(ctx context.Context, s *scope, p *v1alpha1.Databa
 	if err != nil {
 		return nil, err
 	}
-	if bad := inventory.ValidatePolicy(p, s.policies[p.Namespace], members); bad != nil || len(members) == 0 {
+	accepted := meta.FindStatusCondition(p.Status.Conditions, v1alpha1.PolicyAccepted)
+	if invalid := accepted != nil && accepted.Status == metav1.ConditionFalse; invalid || len(members) == 0 {
 		c := &cluster{policy: p, name: p.Name, obstacle: "the policy selects no pod"}
-		if bad != nil {
-			c.obstacle = bad.Message
+		if invalid {
+			c.obstacle = accepted.Message
 		}
 		return map[string]*cluster{p.Name: c}, nil
 	}

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"testing"
@@ -80,7 +81,7 @@ func (w *world) inspector() *Inspector {
 		}})
 	}
 	c := fixture.Client(objects...)
-	return &Inspector{c, w, inventory.New(c, w, inventory.AgentLocation{}), func() time.Time { return w.now }}
+	return &Inspector{Cache: c, Agents: w, Inventory: inventory.New(c, w, inventory.AgentLocation{}), Now: func() time.Time { return w.now }}
 }
 
 func (w *world) inspect(t *testing.T, namespace string) *report.Inspection {
@@ -117,6 +118,15 @@ func TestChecks(t *testing.T) {
 		{"a, has 2 of 3", 95, "shared-zone", "", func(w *world) { w.zones[1] = "a" }},
 		{"a, has 2 of 5", 100, "", "", func(w *world) { *w = *newWorld(5) }},
 		{"no zone is known for pg-1", 95, "", "shared-zone", func(w *world) { w.zones[1] = "" }},
+		{"may hold copies", 85, "", "shared-node, shared-zone", func(w *world) {
+			w.policy.Spec.Engine, w.pods[2].Spec.NodeName = "oceanbase", "n0"
+		}},
+		{"not reported every role", 75, "", "primary, replication-lag", func(w *world) {
+			w.policy.Spec.Role, w.in[0].Active.Probes = nil, nil
+		}},
+		{"last, 24h ago: Recovered", 100, "", "", func(w *world) {
+			w.others = append(w.others, w.experiment("aborted", time.Hour, v1alpha1.OutcomeUnknown))
+		}},
 		{"only one member", 83, "shared-node, shared-zone", "", func(w *world) { *w = *newWorld(1) }},
 		{"gateways store no data", 100, "", "", func(w *world) {
 			w.policy.Spec.Engine, w.pods[0].Labels["role"], w.pods[2].Spec.NodeName = "pgbouncer", "", "n0"
@@ -208,8 +218,8 @@ func TestEachClusterOfAPolicyIsScored(t *testing.T) {
 }
 
 func TestOnlyTheLeaderExportsScores(t *testing.T) {
-	w, leading, registry := newWorld(3), true, prometheus.NewPedanticRegistry()
-	registry.MustRegister(w.inspector().Collector(func() bool { return leading }))
+	x, registry := newWorld(3).inspector(), prometheus.NewPedanticRegistry()
+	registry.MustRegister(x)
 	scores := func() (all []float64) {
 		families, err := registry.Gather()
 		require.NoError(t, err)
@@ -218,11 +228,11 @@ func TestOnlyTheLeaderExportsScores(t *testing.T) {
 		}
 		return all
 	}
+	term, end := context.WithCancel(t.Context())
+	x.refresh(term)
 	require.Equal(t, []float64{100}, scores())
-	w.in[0].Resources.Reset()
-	w.now = w.now.Add(2 * refreshInterval)
-	require.Equal(t, []float64{95}, scores())
-	leading = false
+	end()
+	x.Export(term)
 	require.Empty(t, scores())
 }
 

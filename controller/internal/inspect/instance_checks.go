@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -51,7 +52,8 @@ func replicationLag(m inventory.Member, in inventory.Instance) observation {
 		lag := a.GetLag().AsDuration()
 		return failedIf(lag >= maxLag, "%s behind", duration.HumanDuration(max(0, lag))).withRemedy(remedy)
 	case m.ReportedRole == v1alpha1.Replica && inventory.ReplicatesWithoutLag(in.Instance):
-		return failedIf(a.GetLagBytes() >= maxLagBytes, "%s behind", state.FormatBytes(a.GetLagBytes())).withRemedy(remedy)
+		behind := state.FormatBytes(float64(a.GetLagBytes()), func(n float64) string { return fmt.Sprintf("%.0f", n) })
+		return failedIf(a.GetLagBytes() >= maxLagBytes, "%s behind", behind).withRemedy(remedy)
 	case m.MultiPrimary, m.Role == v1alpha1.Primary && m.ReportedRole != v1alpha1.Replica,
 		strings.HasSuffix(m.Pod.Labels["app.kubernetes.io/component"], "arbiter"):
 		return observed(report.CheckNotApplicable, "not a replica")

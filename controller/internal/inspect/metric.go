@@ -2,59 +2,50 @@ package inspect
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// refreshInterval bounds the work that scrapes can cause.
-const refreshInterval, collectTimeout = time.Minute, 5 * time.Second
+// startDelay lets a new leader connect to the agents. Without their measurements, every score would drop.
+const startDelay, refreshInterval = 20 * time.Second, time.Minute
 
 var scoreDesc = prometheus.NewDesc("mooring_controller_inspection_score",
 	"Score of a database cluster in kubectl mooring inspect, from 0 to 100. Reported by the leader, and up to a minute old.",
 	[]string{"namespace", "policy", "db_cluster"}, nil)
 
-type collector struct {
-	inspector *Inspector
-	leading   func() bool
-
-	mu      sync.Mutex
-	expires time.Time
-	scores  []prometheus.Metric
-}
-
-// Collector exports the scores while leading returns true. A standby has no measurements.
-func (x *Inspector) Collector(leading func() bool) prometheus.Collector {
-	return &collector{inspector: x, leading: leading}
-}
-
-func (c *collector) Describe(out chan<- *prometheus.Desc) { out <- scoreDesc }
-
-func (c *collector) Collect(out chan<- prometheus.Metric) {
-	if !c.leading() {
-		return
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if now := c.inspector.Now(); now.After(c.expires) {
-		c.scores, c.expires = c.inspect(), now.Add(refreshInterval)
-	}
-	for _, m := range c.scores {
-		out <- m
+// Export keeps the metric current until ctx ends. Scrapes never wait for an inspection.
+func (x *Inspector) Export(ctx context.Context) {
+	defer x.scores.Store(nil)
+	for pause := startDelay; ; pause = refreshInterval {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pause):
+			x.refresh(ctx)
+		}
 	}
 }
 
-func (c *collector) inspect() (scores []prometheus.Metric) {
-	ctx, cancel := context.WithTimeout(context.Background(), collectTimeout)
-	defer cancel()
-	all, err := c.inspector.inspect(ctx, "", "")
-	if err != nil {
-		return nil // an error would fail the whole scrape
+func (x *Inspector) refresh(ctx context.Context) {
+	var scores []prometheus.Metric
+	if all, err := x.inspect(ctx, "", ""); err == nil { // the cache fails only during a shutdown
+		for _, c := range all.Clusters {
+			scores = append(scores,
+				prometheus.MustNewConstMetric(scoreDesc, prometheus.GaugeValue, float64(c.Score), c.Namespace, c.Policy, c.Name))
+		}
 	}
-	for _, x := range all.Clusters {
-		scores = append(scores,
-			prometheus.MustNewConstMetric(scoreDesc, prometheus.GaugeValue, float64(x.Score), x.Namespace, x.Policy, x.Name))
+	x.scores.Store(&scores)
+}
+
+// Describe implements prometheus.Collector.
+func (x *Inspector) Describe(out chan<- *prometheus.Desc) { out <- scoreDesc }
+
+// Collect implements prometheus.Collector.
+func (x *Inspector) Collect(out chan<- prometheus.Metric) {
+	if scores := x.scores.Load(); scores != nil {
+		for _, m := range *scores {
+			out <- m
+		}
 	}
-	return scores
 }

@@ -143,6 +143,9 @@ func printSecretAccess(c *plugin.Client, namespace, secret string) {
 		"  kubectl create role mooring-%[2]s -n %[1]s --verb=get --resource=secrets --resource-name=%[2]s\n"+
 		"  kubectl create rolebinding mooring-%[2]s -n %[1]s --role=mooring-%[2]s --serviceaccount=%[3]s:%[4]s\n",
 		namespace, secret, c.SystemNamespace, system.AgentName)
+	if hint := c.NamespaceHint(); hint != "" {
+		fmt.Fprintf(c.ErrOut, "The namespace of the agents could not be detected%s.\n", hint)
+	}
 }
 
 func printPolicies(c *plugin.Client, all []client.Object) error {

@@ -2,6 +2,7 @@
 package install
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -93,7 +94,7 @@ func specifiedOptions(flags *pflag.FlagSet) map[string]string {
 }
 
 func run(ctx context.Context, c *plugin.Client, f options) error {
-	if err := checkInstallFlags(c, f.timeout); err != nil {
+	if err := checkTimeout(f.timeout); err != nil {
 		return err
 	}
 	switch r := f.request; {
@@ -135,22 +136,28 @@ func run(ctx context.Context, c *plugin.Client, f options) error {
 	return nil
 }
 
-func checkInstallFlags(c *plugin.Client, timeout time.Duration) error {
-	switch {
-	case c.Namespace != "" && c.Namespace != c.SystemNamespace:
-		return plugin.Invalidf("-n selects the namespace of databases; select Mooring's namespace with --system-namespace %s", c.Namespace)
-	case timeout <= 0:
+func checkTimeout(timeout time.Duration) error {
+	if timeout <= 0 {
 		return plugin.Invalidf("--timeout must be positive, such as 10m")
+	}
+	return nil
+}
+
+func checkNamespace(c *plugin.Client) error {
+	if c.Namespace != "" && c.Namespace != c.SystemNamespace {
+		return plugin.Invalidf("-n selects the namespace of databases; select Mooring's namespace with --system-namespace %s", c.Namespace)
 	}
 	return nil
 }
 
 func openInstaller(ctx context.Context, c *plugin.Client) (*plugin.Session, *install.Cluster, error) {
 	s, err := c.Open()
-	if err != nil {
+	if err == nil {
+		c.FindSystemNamespace(ctx, s)
+	}
+	if err := cmp.Or(checkNamespace(c), err); err != nil {
 		return nil, nil, err
 	}
-	c.FindSystemNamespace(ctx, s)
 	config := *s.Config
 	config.Timeout = c.RequestTimeout
 	cluster, err := install.NewCluster(&config, sanitizingWriter{c.Out})
@@ -167,7 +174,7 @@ func (w sanitizingWriter) Write(line []byte) (int, error) {
 
 func printManifests(c *plugin.Client, r install.Request) error {
 	rendered, err := install.Render(r)
-	if err != nil {
+	if err := cmp.Or(checkNamespace(c), err); err != nil {
 		return err
 	}
 	if r.Options["cert-manager"] == "" && r.Options["agent-only"] == "" {

@@ -40,7 +40,7 @@ func NewUninstallCommand(c *plugin.Client, version string) *cobra.Command {
 }
 
 func uninstall(ctx context.Context, c *plugin.Client, r install.UninstallRequest) error {
-	if err := checkInstallFlags(c, r.Timeout); err != nil {
+	if err := checkTimeout(r.Timeout); err != nil {
 		return err
 	}
 	if c.Document != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/display"
@@ -33,6 +34,8 @@ type Health struct {
 	Capabilities []capability `json:"capabilities"`
 	// Complaints are the status messages of policies and experiments about pods on this node.
 	Complaints []statusMessage `json:"complaints"`
+	// Error is why the agent could not be read during a check of all nodes.
+	Error string `json:"error,omitempty"`
 }
 
 // capability is the result of one of the agent's capability checks.
@@ -191,7 +194,7 @@ func statusMessages(ctx context.Context, c *plugin.Client, s *plugin.Session) (m
 		fmt.Fprintln(c.ErrOut, "cannot show policy and experiment messages: you need permission to list them in all namespaces")
 		return nil, nil
 	}
-	if err != nil {
+	if err != nil && !meta.IsNoMatchError(err) { // an agent-only installation has no CRDs
 		return nil, c.APIError("list databasepolicies and chaosexperiments", err)
 	}
 	all := map[string][]statusMessage{}

@@ -62,6 +62,7 @@ func (all FleetHealth) checkAgents(ctx context.Context, c *plugin.Client, s *plu
 				// Behind a firewall, each of a thousand agents would take the whole timeout.
 				return plugin.Failf("none of the first %d agents responded: %w", system.MaxConcurrentQueries, err)
 			default:
+				h.Error = err.Error()
 				h.Problems = append(h.Problems, "the agent's metrics cannot be read, so the node was not checked")
 			}
 			return nil

@@ -56,18 +56,31 @@ func (o *Overview) missing() bool {
 	return o.Agents != nil && o.Controller.Pods+o.Agents.Wanted+len(o.Agents.Pods) == 0
 }
 
+// agentOnly reports whether the installation has no controller, CRDs and certificates by design.
+func (o *Overview) agentOnly() bool {
+	if o.Agents == nil || o.Agents.ready == nil || o.Controller.Pods > 0 {
+		return false
+	}
+	return slices.ContainsFunc(o.Agents.ready.Spec.Containers, func(c corev1.Container) bool {
+		return slices.Contains(c.Args, "--kubernetes") && !strings.Contains(strings.Join(c.Args, " "), "--listen")
+	})
+}
+
 // checkInstallation adds the problems of the controller and the agents.
 func (o *Overview) checkInstallation(ctx context.Context, c *plugin.Client, s *plugin.Session) {
 	if o.missing() {
 		o.problem("Mooring does not run in namespace %q: run `%s install`, or set --system-namespace", o.Namespace, c.Name)
 		return
 	}
+	if x := o.Agents; x.Ready < max(1, x.Wanted) {
+		o.problem("%d of %d agents are ready: run `%s doctor`", x.Ready, x.Wanted, c.Name)
+	}
+	if o.agentOnly() {
+		return
+	}
 	if x := o.Controller; x.Ready < max(1, x.Pods) || x.Leader == "" {
 		o.problem("the controller is not fully available: see `kubectl -n %s describe deployment %s` and its logs",
 			o.Namespace, system.ControllerName)
-	}
-	if x := o.Agents; x.Ready < max(1, x.Wanted) {
-		o.problem("%d of %d agents are ready: run `%s doctor`", x.Ready, x.Wanted, c.Name)
 	}
 	if f, err := readMetrics(ctx, c, s, o.Controller.leader); err != nil {
 		o.notChecked("the CRDs, and the controller's certificate and connections", err)

@@ -91,6 +91,7 @@ func TestTheNamespaceIsDetected(t *testing.T) {
 		c, _ := installation(t, user, 1)
 		require.Contains(t, run(t, c, "status --fail-on-problems", 0), "1 of 1 ready")
 		run(t, c, "doctor n0 --fail-on-problems", 0)
+		require.Contains(t, run(t, c, "uninstall -n mooring-system", 2), "-n selects")
 		out := run(t, c, "status --fail-on-problems --system-namespace mooring-system", 1)
 		require.Contains(t, out, `does not run in namespace "mooring-system"`)
 		require.NotContains(t, out, "0 of 0")
@@ -115,6 +116,12 @@ func TestStatusReportsProblemsOfReadyPods(t *testing.T) {
 		require.Contains(t, run(t, c, "status", 0), want)
 		run(t, c, "status --fail-on-problems", 1)
 	}
+}
+
+func TestAgentsWithoutAControllerAreHealthy(t *testing.T) {
+	pod := plugintest.AgentPod("n0", true)
+	pod.Spec.Containers[0].Args = []string{"--kubernetes"}
+	require.NotContains(t, run(t, plugintest.NewCluster(t, interceptor.Funcs{}, pod), "status --fail-on-problems", 0), "controller")
 }
 
 func TestDoctorSummarizesAllNodes(t *testing.T) {

@@ -184,6 +184,9 @@ func readAgents(ctx context.Context, c *plugin.Client, s *plugin.Session) (*agen
 
 // workStatus adds the kill switch, the policies and the unfinished operations to o.
 func workStatus(ctx context.Context, c *plugin.Client, s *plugin.Session, o *Overview) (err error) {
+	if o.agentOnly() {
+		return nil
+	}
 	o.Halted = halted(ctx, c, s)
 	if o.Policies, err = resources.List(ctx, c, s, resources.Known("policies")); err != nil {
 		return err
@@ -205,7 +208,7 @@ func workStatus(ctx context.Context, c *plugin.Client, s *plugin.Session, o *Ove
 }
 
 func printStatus(c *plugin.Client, s *plugin.Session, o *Overview) error {
-	if x := o.Controller; x != nil && !o.missing() {
+	if x := o.Controller; x != nil && !o.missing() && !o.agentOnly() {
 		fmt.Fprintf(c.Out, "controller  %d of %d ready, %s\n", x.Ready, x.Pods, cmp.Or(x.Message, "leader "+x.Leader))
 	}
 	if o.Agents != nil && !o.missing() {
