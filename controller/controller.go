@@ -366,6 +366,7 @@ func (c *Controller) lead(ctx context.Context, epoch uint64) {
 		c.log.Error("failed to list the experiments and workflows that were resumed while no controller was running", "component", "controller", "err", err)
 	}
 	var wg sync.WaitGroup
+	wg.Go(func() { c.answerQueries(ctx) })
 	for range workers {
 		for _, q := range c.queues.all() {
 			wg.Go(func() { c.work(ctx, q) })

@@ -26,10 +26,12 @@ import (
 	"github.com/mooring-dev/mooring/controller/internal/reporting"
 	"github.com/mooring-dev/mooring/controller/internal/requester"
 	"github.com/mooring-dev/mooring/controller/internal/resize"
+	"github.com/mooring-dev/mooring/controller/internal/responder"
 	"github.com/mooring-dev/mooring/controller/internal/schedule"
 	"github.com/mooring-dev/mooring/controller/internal/topology"
 	"github.com/mooring-dev/mooring/controller/internal/webhook"
 	"github.com/mooring-dev/mooring/controller/internal/workflow"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
 // agents combines the interfaces through which the components use the agents; see fleet.Fleet.
@@ -67,7 +69,8 @@ type reconcileFunc func(ctx context.Context, name types.NamespacedName) (requeue
 // servers call directly.
 type reconcilers struct {
 	dependencies
-	byKind map[kind]reconcileFunc
+	byKind  map[kind]reconcileFunc
+	queries map[v1alpha1.QueryType]responder.Handler
 
 	metrics     *metrics
 	term        *leader.Term
@@ -87,6 +90,7 @@ type reconcilers struct {
 // newReconcilers builds the components in dependency order. Each receives only components that precede it.
 func newReconcilers(d dependencies) *reconcilers {
 	r := &reconcilers{dependencies: d, metrics: newMetrics(d.registry)}
+	r.queries = map[v1alpha1.QueryType]responder.Handler{}
 	self := types.NamespacedName{Namespace: d.place.Namespace, Name: d.identity}
 
 	r.term = leader.NewTerm(d.now)

@@ -23,6 +23,13 @@ rules:
 - apiGroups: [mooring.dev]
   resources: [databasepolicies/status, instanceresizes/status, chaosexperiments/status, chaosschedules/status, chaosworkflows/status, mooringconfigs/status, nodepools/status]
   verbs: [patch]
+# Requests of kubectl mooring for live data.
+- apiGroups: [mooring.dev]
+  resources: [diagnosticqueries]
+  verbs: [get, watch, delete]
+- apiGroups: [mooring.dev]
+  resources: [diagnosticqueries/status]
+  verbs: [patch]
 # Which nodes belong to a pool.
 - apiGroups: [""]
   resources: [nodes]

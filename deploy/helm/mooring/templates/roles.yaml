@@ -51,6 +51,19 @@ rules:
   resources: [databasepolicies, instanceresizes, chaostemplates]
   verbs: [get, list, watch]
 ---
+# For `kubectl mooring top`, `sessions`, `diagnose` and `inspect`. It reveals the
+# statements, users and clients of the databases in the namespace where it is bound.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: mooring-diagnose
+  labels:
+    app.kubernetes.io/part-of: mooring
+rules:
+- apiGroups: [mooring.dev]
+  resources: [diagnosticqueries]
+  verbs: [create, get, delete]
+---
 # How full the nodes may become: bind it with a ClusterRoleBinding to those who plan them.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
