@@ -104,9 +104,11 @@ test-vm: vm $(if $(filter amd64,$(ARCH)),cli) ## all kernel tests in the virtual
 test-vm-v1: vm ## placement, limits and faults on cgroup v1 (KERNEL=5.10 or 6.1)
 	KERNEL=$(KERNEL:6.12=6.1) $(KERNEL_TESTS) v1
 
-monitoring-test: ## recording rules and alerts, with promtool
+monitoring-test: ## recording rules and alerts, with promtool and Alertmanager
 	@$(SETUP) control
-	PROMTOOL=$(CACHE)/control/usr/bin/promtool go test -tags $(TAGS),promtool -count 1 -run '^TestPromtool' ./deploy/monitoring
+	@$(SETUP) alertmanager
+	PROMTOOL=$(CACHE)/control/usr/bin/promtool ALERTMANAGER_ROOT=$(CACHE)/alertmanager \
+	  go test -tags $(TAGS),promtool -count 1 -run '^Test(Promtool|Alertmanager)' ./deploy/monitoring
 
 report-test: ## reports and the web UI in a real browser
 	@$(SETUP) browser

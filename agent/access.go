@@ -21,7 +21,10 @@ var controllerMethods = map[string]bool{
 	agentpb.Agent_Capabilities_FullMethodName: true,
 	agentpb.Agent_History_FullMethodName:      true, // returns digest IDs, but no statement text
 	agentpb.Agent_Reach_FullMethodName:        true,
-	// These return statement text. Records also identifies the client.
+	// These return statement text, users and clients. The controller passes them only to authorized users.
+	agentpb.Agent_Diagnose_FullMethodName: true,
+	agentpb.Agent_Sessions_FullMethodName: true,
+	// These cover all namespaces. Records also identifies the client.
 	agentpb.Agent_Counters_FullMethodName: false,
 	agentpb.Agent_Explain_FullMethodName:  false,
 	agentpb.Agent_Records_FullMethodName:  false,

@@ -33,7 +33,7 @@ func TestOfEachMethodItIsDecidedWhoMayCallIt(t *testing.T) {
 	require.Len(t, controllerMethods, len(all))
 }
 
-func TestTextsOfStatementsStayOnTheNode(t *testing.T) {
+func TestNodeWideStatementDataStaysOnTheNode(t *testing.T) {
 	e := newEdge(t, true)
 	c := e.up()
 	refused := func(err error) {

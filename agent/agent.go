@@ -21,6 +21,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/capacity"
 	"github.com/mooring-dev/mooring/agent/internal/collect"
 	"github.com/mooring-dev/mooring/agent/internal/fault"
+	"github.com/mooring-dev/mooring/agent/internal/findings"
 	"github.com/mooring-dev/mooring/agent/internal/host"
 	"github.com/mooring-dev/mooring/agent/internal/isolation"
 	"github.com/mooring-dev/mooring/agent/internal/kubelet"
@@ -63,6 +64,7 @@ type Agent struct {
 	placement  *placement.Manager
 	resizes    *resize.Manager
 	autoscale  autoscale.Monitor
+	findings   *findings.Monitor
 	faults     *fault.Manager
 	isolation  *isolation.Manager
 	handlers   *fault.Handlers
@@ -226,6 +228,7 @@ func (a *Agent) wire(systemd resize.Systemd, history resize.History) {
 	a.resources = collect.NewResources(h, a.kubelet, a.placement, cfg.Discover)
 	a.usage = collect.NewUsage(h, cfg.Discover)
 	a.gap = collect.NewGap(cfg.StateDir)
+	a.findings = findings.NewMonitor(a.trends)
 	a.specs = collect.NewSpecs(h, a.runtime, restrictions)
 	if a.sources.useSpecs != nil {
 		a.sources.useSpecs(a.specs.Lookup)
@@ -271,6 +274,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	wg.Go(func() { a.resizes.Run(ctx) })
 	wg.Go(func() { a.isolation.Run(ctx, a.snapshots.Watch) })
 	wg.Go(func() { a.followRuntime(ctx) })
+	wg.Go(func() { a.snapshots.Watch(ctx, a.findings.Update) })
 	wg.Go(func() { a.profiles.Run(ctx, a.log) })
 	wg.Go(func() { a.records.Run(ctx) })
 

@@ -80,6 +80,7 @@ func instanceToPB(s *state.InstanceStatus) *agentpb.Instance {
 	}
 	if d := s.Declared; d != nil {
 		r.Cluster, r.Role, r.Policy, r.Numa = d.Cluster, d.Role, d.Policy, d.NUMA
+		r.Alerting = alertingToPB(d.Alerting)
 		r.FoldNumberedTables = d.Statements.FoldNumberedTables
 	}
 	for _, p := range s.Ports {
@@ -96,6 +97,7 @@ func instanceToPB(s *state.InstanceStatus) *agentpb.Instance {
 	if share, ok := s.LocalShare(); ok {
 		r.LocalShare = &share
 	}
+	r.Diagnosis = diagnosisToPB(s.Diagnosis)
 	r.Active = activeToPB(s.Active)
 	r.Autoscale = autoscaleToPB(s.Autoscale)
 	statementsToPB(r, s.Statements)
@@ -160,6 +162,7 @@ func declarationOf(in *agentpb.Declared, version string) (state.Declared, error)
 	d := state.Declared{
 		Namespace: in.GetNamespace(), Pod: in.GetPod(), PodUID: in.GetPodUid(), Container: in.GetContainer(),
 		Engine: state.Engine(in.GetEngine()), Cluster: in.GetCluster(), Role: in.GetRole(), Policy: in.GetPolicy(), NUMA: in.GetNuma(), Cores: in.GetCores(), Bursty: in.GetBursty(),
+		Alerting:  alertingOf(in.GetAlerting()),
 		Limits:    limitsOf(in.GetLimits()),
 		Autoscale: autoscalePolicyOf(in.GetAutoscale()),
 	}

@@ -53,6 +53,7 @@ func (a *Agent) tick(ctx context.Context) {
 	timed("peers", func() error { return a.usage.ReportPeers(next) })
 	next.Resizes = a.resizes.Stats()
 	a.isolation.Report(next)
+	a.findings.Report(next)
 	a.reportKubernetes(next)
 
 	next.Time = time.Now()

@@ -156,6 +156,7 @@ func New(o Options) (*Controller, error) {
 		return nil, fmt.Errorf("extender: %w", err)
 	}
 	c.r = newReconcilers(d)
+	c.registerDiagnosis()
 	c.source = &source{r: c.r, add: c.queues}
 	c.registry.MustRegister(newGauges(c.cached, c.queues.Len, c.fleet.Count, c.fleet.Without, c.fleet.CertificateExpires))
 	return c, nil

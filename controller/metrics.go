@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -66,7 +67,7 @@ type gauges struct {
 	// expires returns when the client certificate expires, or zero if none is loaded.
 	expires func() time.Time
 
-	queue, byState, experiments, resizes, percent, lost, policies, dead, unconfirmed, certificate, killSwitch *prometheus.Desc
+	queue, byState, experiments, resizes, percent, lost, policies, dead, unconfirmed, certificate, killSwitch, underTest *prometheus.Desc
 }
 
 func newGauges(read func() client.Reader, depth func() int, agents func() map[string]int, without func(map[string]bool) int, expires func() time.Time) *gauges {
@@ -75,6 +76,7 @@ func newGauges(read func() client.Reader, depth func() int, agents func() map[st
 		queue:       prometheus.NewDesc("mooring_controller_queue_depth", "Items waiting in the work queue.", nil, nil),
 		byState:     prometheus.NewDesc("mooring_controller_agents", "Agents by connection state, reported by the leader. Excludes disconnected agents that were connected in the last five minutes and may be restarting. AgentMissing counts nodes that run instances of a DatabasePolicy but no agent.", []string{"state"}, nil),
 		experiments: prometheus.NewDesc("mooring_controller_experiments", "ChaosExperiments by phase.", []string{"phase"}, nil),
+		underTest:   prometheus.NewDesc("mooring_controller_cluster_under_experiment", "1 while an experiment has a fault in this database cluster, and for a minute after it. Otherwise absent.", []string{"namespace", "db_cluster"}, nil),
 		resizes:     prometheus.NewDesc("mooring_controller_resizes", "InstanceResizes by phase.", []string{"phase"}, nil),
 		percent:     prometheus.NewDesc("mooring_controller_resize_percent", "Progress of a running InstanceResize, in percent.", []string{"namespace", "resize"}, nil),
 		lost:        prometheus.NewDesc("mooring_controller_lost_sizes", "Instances that lost the size set by an InstanceResize because their pods were recreated from a template with a different size. Absent if there are none.", []string{"namespace", "policy"}, nil),
@@ -88,7 +90,7 @@ func newGauges(read func() client.Reader, depth func() int, agents func() map[st
 
 // Describe implements prometheus.Collector.
 func (g *gauges) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{g.queue, g.byState, g.experiments, g.resizes, g.percent, g.lost, g.policies, g.dead, g.unconfirmed, g.certificate, g.killSwitch} {
+	for _, d := range []*prometheus.Desc{g.queue, g.byState, g.experiments, g.resizes, g.percent, g.lost, g.policies, g.dead, g.unconfirmed, g.certificate, g.killSwitch, g.underTest} {
 		out <- d
 	}
 }
@@ -120,6 +122,9 @@ func (g *gauges) Collect(out chan<- prometheus.Metric) {
 	}
 	var experiments v1alpha1.ChaosExperimentList
 	if reader.List(ctx, &experiments) == nil {
+		for cluster := range clustersUnderExperiment(experiments.Items, time.Now()) {
+			gauge(g.underTest, 1, cluster.Namespace, cluster.String())
+		}
 		counts := map[v1alpha1.ExperimentPhase]int{}
 		for i := range experiments.Items {
 			counts[experiments.Items[i].Status.Phase]++
@@ -168,6 +173,21 @@ func (g *gauges) Collect(out chan<- prometheus.Metric) {
 			gauge(g.byState, n, string(fleet.Missing))
 		}
 	}
+}
+
+// clustersUnderExperiment includes faults that ended in the last minute, so that a scrape sees even a short one. The
+// deadline keeps an experiment that never finishes from muting alerts.
+func clustersUnderExperiment(all []v1alpha1.ChaosExperiment, now time.Time) map[client.ObjectKey]bool {
+	clusters := map[client.ObjectKey]bool{}
+	for i := range all {
+		for _, t := range all[i].Status.Targets {
+			end := kube.TimeOf(cmp.Or(t.EndedAt, t.Deadline))
+			if t.StartedAt != nil && t.Cluster != "" && now.Before(end.Add(time.Minute)) {
+				clusters[client.ObjectKey{Namespace: all[i].Namespace, Name: t.Cluster}] = true
+			}
+		}
+	}
+	return clusters
 }
 
 func orNew(phase string) string {

@@ -5,7 +5,9 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/controller/internal/diagnosis"
 	"github.com/mooring-dev/mooring/controller/internal/responder"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
 // answerQueries answers DiagnosticQueries until ctx ends.
@@ -17,4 +19,11 @@ func (c *Controller) answerQueries(ctx context.Context) {
 	}
 	r := responder.Responder{Client: own, Handlers: c.r.queries, Namespace: c.opts.Namespace, Log: c.log}
 	r.Run(ctx)
+}
+
+func (c *Controller) registerDiagnosis() {
+	service := diagnosis.Service{Inventory: c.r.inventory, Agents: c.fleet}
+	for _, t := range []v1alpha1.QueryType{v1alpha1.QueryTop, v1alpha1.QuerySessions, v1alpha1.QueryDiagnose} {
+		c.r.queries[t] = service.Handle
+	}
 }

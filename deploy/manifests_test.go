@@ -276,7 +276,7 @@ func TestRolesSayExactlyWhatTheyAllow(t *testing.T) {
 		"diagnosticqueries  get,watch,delete", "diagnosticqueries/status  patch",
 	}, lines("ClusterRole mooring-controller"))
 	require.ElementsMatch(t, []string{"leases  create", "leases mooring-controller get,update"}, lines("Role mooring-controller"))
-	require.Equal(t, []string{"diagnosticqueries  create,get,delete"}, lines("ClusterRole mooring-diagnose"))
+	require.Equal(t, []string{"diagnosticqueries  create,get,delete", "databasepolicies  get,list"}, lines("ClusterRole mooring-diagnose"))
 	for _, l := range lines("ClusterRole mooring-view") {
 		require.True(t, strings.HasSuffix(l, " get,list,watch"), "mooring-view may %s", l)
 	}

@@ -30,6 +30,8 @@ func families(classicBounds []time.Duration, protocol int) []family {
 		pool(),
 		advice(),
 		isolation(),
+		diagnosis(),
+		alerting(),
 		resizes(),
 		faults(),
 		capabilities(),

@@ -81,7 +81,8 @@ func postgres() state.InstanceStatus {
 		Instance: state.Instance{
 			ID: "db/pg-0/postgres", Name: "pg-0", Namespace: "db", Pod: "pg-0", Container: "postgres",
 			Engine: state.PostgreSQL, Source: "kubernetes", Cgroup: state.Cgroup{Version: 2, ID: 4711},
-			Declared: &state.Declared{Cluster: "pg", Role: "primary", Policy: "db/postgres", NUMA: state.NUMASingleNode},
+			Declared: &state.Declared{Cluster: "pg", Role: "primary", Policy: "db/postgres", NUMA: state.NUMASingleNode,
+				Alerting: state.Alerting{Grade: state.GradeCore, Latency: 20 * time.Millisecond, Target: 0.995}},
 		},
 		Resources: state.Resources{
 			CPUMillicores: 2500, CPUUsage: 90 * time.Second, CPUThrottled: 1500 * time.Millisecond,
@@ -92,6 +93,9 @@ func postgres() state.InstanceStatus {
 		Active:    probedReplica(),
 		Usage:     used(),
 		Advice:    &state.Advice{CPUMillicores: 1200, MemoryBytes: 5 << 30, Partner: "db/my-0/mysqld", Complement: 0.4},
+		Diagnosis: &state.Diagnosis{Findings: []state.Finding{
+			{Kind: "cpu-throttled", Severity: "critical"}, {Kind: "io-slow", Severity: "warning", Until: time.Unix(1, 0)},
+		}},
 		Isolation: &state.Isolation{
 			Limits: []state.LimitStatus{
 				{Name: state.ReadIOPS, PerSecond: 2000, Applied: true, AtLimit: time.Minute}, {Name: state.Egress, PerSecond: 1 << 20},

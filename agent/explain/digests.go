@@ -90,14 +90,13 @@ func (v *view) slowDigests(earlier []Finding) []Finding {
 			all = append(all, s)
 		}
 	}
-	general := len(all)*2 >= judged
 	var out []Finding
-	for _, s := range all {
-		f := v.slowDigest(s)
-		if cause := overlappingCause(earlier, s.run); cause != "" && general {
+	for _, g := range groupByCause(all, earlier, len(all)*2 >= judged) {
+		f := v.slowGroup(g)
+		if g.cause != "" {
 			f.Severity = Notice
-			f.Evidence = append(f.Evidence, fmt.Sprintf("%d of %d digests are slow, and the %s finding covers the same period", len(all), judged, cause))
-			f.Next = "resolve " + cause + " first; check this statement again if it is still slow"
+			f.Evidence = append(f.Evidence, fmt.Sprintf("%d of %d digests are slow, and the %s finding covers the same period", len(all), judged, g.cause))
+			f.Next = "resolve " + g.cause + " first, then check what is still slow"
 		}
 		out = append(out, f)
 	}
@@ -136,7 +135,7 @@ func (v *view) slowDigest(s slowed) Finding {
 			fmt.Sprintf("mean %s, p99 up to %s, normally %s; %s over %s", duration(d.Mean()), duration(d.P99), duration(span(s.normal)), rate(s.sum.Rate(d.Calls)), duration(s.sum.Length)),
 			fmt.Sprintf("%s of the instance's statement time (%s active sessions on average)", percent(min(1, share)), digits(s.sum.Load(d.Active()))),
 		},
-		Next: "compare its current plan with the previous one (EXPLAIN); check for a dropped index, stale statistics, table growth or a lock wait",
+		Next: adviceFor(d.Time),
 	}
 	usual := v.baselineOf(0.25, func(p *trend.Summary) (float64, bool) {
 		if d := digestOf(p, s.id); d != nil {
@@ -195,6 +194,12 @@ func (v *view) newDigests() []Finding {
 		if in.Timed() > 0 {
 			latency = fmt.Sprintf("mean %s, p99 up to %s, %s", duration(in.Mean()), duration(in.P99), rate(s.Rate(in.Calls)))
 		}
+		next := "check whether it comes from a recent release, has become more expensive or runs periodically (such as a report), then check its plan (EXPLAIN)"
+		if mainWait(in.Time) != "" {
+			next = adviceFor(in.Time)
+		} else if in.Timed() == 0 {
+			next = "check with mooringctl sessions whether it is working or blocked"
+		}
 		out = append(out, v.finding(r, Finding{
 			Kind: KindNewDigest, Severity: Warning, impact: s.Load(in.Active()),
 			Title: fmt.Sprintf("a new top statement causes %s of the load: digest %s", percent(min(1, ratio(in.Active().Seconds(), s.Total.Active().Seconds()))), d.ID),
@@ -202,7 +207,7 @@ func (v *view) newDigests() []Finding {
 				fmt.Sprintf("%s (%s active sessions on average) over %s", latency, digits(s.Load(in.Active())), duration(s.Length)),
 				fmt.Sprintf("not among the top statements in the previous %s", duration(v.points[v.first].Start.Sub(v.points[0].Start))),
 			}, v.details(in)...),
-			Next: "check whether it comes from a recent release, has become more expensive or runs periodically (such as a report), then check its plan (EXPLAIN)",
+			Next: next,
 		}))
 	}
 	return heaviest(out)

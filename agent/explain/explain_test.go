@@ -304,7 +304,8 @@ func TestUsualErrorsAreANotice(t *testing.T) {
 func TestAGeneralSlownessIsTheCausesAndASingleOneItsOwn(t *testing.T) {
 	throttle := func(p *trend.Summary) { p.Waits[trend.Throttled].Total = 2 * time.Second }
 	p := page(history(12, func(p *trend.Summary) { throttle(p); slower(p, 5) }))
-	require.Equal(t, []string{KindThrottled, KindSlowDigest, KindSlowDigest}, kinds(p))
+	require.Equal(t, []string{KindThrottled, KindSlowDigest}, kinds(p))
+	require.Equal(t, "2 statements became slower", p.Findings[1].Title)
 	require.Equal(t, Notice, p.Findings[1].Severity)
 	h := history(12, func(p *trend.Summary) { throttle(p); p.Digests[0].Busy *= 5; p.Total.Busy *= 3 })
 	for i := range h.Points {

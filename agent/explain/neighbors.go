@@ -20,12 +20,32 @@ var neighborAdvice = map[state.SharedResource]string{
 // WithNeighbors adds the noisy neighbors in the page's window, each before the warnings that it may explain. They
 // name pods of other namespaces, so the result is only for the node's administrators.
 func (p Page) WithNeighbors(s *state.Isolation) Page {
+	return p.withNeighbors(s, func(n state.NoisyNeighbor) Finding {
+		return Finding{
+			Title:    fmt.Sprintf("Pod %s competes for the %s", n.Pod, n.Resource.Label()),
+			Evidence: []string{n.Evidence, n.Action}, Next: neighborAdvice[n.Resource] + " (see docs/isolation.md).",
+		}
+	})
+}
+
+// WithAnonymousNeighbors is like WithNeighbors, but reveals neither a neighbor's name nor its usage or grade.
+func (p Page) WithAnonymousNeighbors(s *state.Isolation) Page {
+	return p.withNeighbors(s, func(n state.NoisyNeighbor) Finding {
+		return Finding{
+			Title:    "another pod on the node competes for the " + n.Resource.Label(),
+			Evidence: []string{"only the node's administrators can see the pod and its usage"},
+			Next:     "ask an administrator to limit or move that pod (see docs/isolation.md)",
+		}
+	})
+}
+
+func (p Page) withNeighbors(s *state.Isolation, describe func(state.NoisyNeighbor) Finding) Page {
 	if s == nil {
 		return p
 	}
 	p.Findings = slices.Clone(p.Findings)
 	for _, n := range s.Neighbors {
-		if !n.Until.IsZero() && n.Until.Before(p.From) {
+		if !n.Until.IsZero() && n.Until.Before(p.From) || n.Since.After(p.To) {
 			continue
 		}
 		at := slices.IndexFunc(p.Findings, func(f Finding) bool {
@@ -34,11 +54,9 @@ func (p Page) WithNeighbors(s *state.Isolation) Page {
 		if at < 0 {
 			at = len(p.Findings)
 		}
-		p.Findings = slices.Insert(p.Findings, at, Finding{
-			Kind: KindNeighbor, Severity: Warning, Since: n.Since, Until: n.Until,
-			Title:    fmt.Sprintf("Pod %s competes for the %s", n.Pod, n.Resource.Label()),
-			Evidence: []string{n.Evidence, n.Action}, Next: neighborAdvice[n.Resource] + " (see docs/isolation.md).",
-		})
+		f := describe(n)
+		f.Kind, f.Severity, f.Since, f.Until = KindNeighbor, Warning, n.Since, n.Until
+		p.Findings = slices.Insert(p.Findings, at, f)
 	}
 	return p
 }

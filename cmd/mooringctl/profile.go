@@ -68,7 +68,7 @@ func (c *client) adviseCommand() *cobra.Command {
 				if c.format == "json" {
 					return c.json(r)
 				}
-				return screen.WriteAdvice(c.out, r, columns(c.out, 110))
+				return screen.WriteAdvice(c.out, r, screen.Columns(c.out, 110))
 			})
 		},
 	}

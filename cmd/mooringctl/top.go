@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -187,18 +186,8 @@ func (t *top) print(f *screen.Frame) error {
 	if t.client.format == "json" {
 		return t.client.json(f)
 	}
-	_, err := fmt.Fprintln(t.client.out, strings.Join(f.Lines(columns(t.client.out, 1<<20)), "\n"))
+	_, err := fmt.Fprintln(t.client.out, strings.Join(f.Lines(screen.Columns(t.client.out, 1<<20)), "\n"))
 	return err
-}
-
-// columns returns the terminal width of out, or the fallback if out is not a terminal.
-func columns(out any, otherwise int) int {
-	if f, ok := out.(*os.File); ok {
-		if n, _, err := term.GetSize(int(f.Fd())); err == nil && n > 0 {
-			return n
-		}
-	}
-	return otherwise
 }
 
 func (c *client) explainCommand() *cobra.Command {
@@ -232,7 +221,7 @@ func (c *client) explainCommand() *cobra.Command {
 				if c.format == "json" {
 					return c.json(r)
 				}
-				return screen.WritePage(c.out, r, columns(c.out, 110), time.Local)
+				return screen.WritePage(c.out, r, screen.Columns(c.out, 110), time.Local)
 			})
 		},
 	}

@@ -29,6 +29,11 @@ func fingerprint(r *agentpb.StatusReply) (node, faults uint64) {
 		h.text(in.GetActive().Failure())
 		h.number(int64(len(in.GetActive().GetProbes())))
 		h.isolation(in.GetIsolation())
+		h.number(boolToInt(in.GetDiagnosis() != nil))
+		for _, f := range in.GetDiagnosis().GetFindings() {
+			h.text(f.GetKind())
+			h.number(f.GetUntil().GetSeconds())
+		}
 		node := int64(-1)
 		if in.NumaNode != nil {
 			node = int64(in.GetNumaNode())

@@ -272,11 +272,7 @@ func (f *Fleet) Apply(ctx context.Context, node string, session uint64, r *agent
 // History requests an instance's past measurements from a node's agent. An *Error means that nothing was
 // sent. Older agents reply with the code Unimplemented.
 func (f *Fleet) History(ctx context.Context, node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
-	p, _, err := f.find(node)
-	if err != nil {
-		return nil, err
-	}
-	c, err := p.clientFor(0)
+	c, err := f.client(node)
 	if err != nil {
 		return nil, err
 	}
@@ -285,11 +281,7 @@ func (f *Fleet) History(ctx context.Context, node string, r *agentpb.HistoryRequ
 
 // Reach makes a node's agent try to connect to an address. It returns the same errors as History.
 func (f *Fleet) Reach(ctx context.Context, node string, r *agentpb.ReachRequest) (*agentpb.ReachReply, error) {
-	p, _, err := f.find(node)
-	if err != nil {
-		return nil, err
-	}
-	c, err := p.clientFor(0)
+	c, err := f.client(node)
 	if err != nil {
 		return nil, err
 	}

@@ -58,7 +58,7 @@ func (f Fleet) table() g.Node {
 	case ByData:
 		return f.byCluster(false, "No data nodes found.")
 	case ByGateway:
-		return f.byCluster(true, "No gateways found. Gateways are TiDB and FerretDB servers, and pods whose app.kubernetes.io/component label marks them as gateways. Proxies such as ProxySQL and PgBouncer are not monitored.")
+		return f.byCluster(true, "No gateways found. Gateways are poolers and routers, TiDB and FerretDB servers, and pods whose app.kubernetes.io/component label marks them as gateways.")
 	}
 	rows := f.Instances[:min(len(f.Instances), maxRows)]
 	return g.Group{
@@ -213,7 +213,7 @@ func (i *Instance) Detail(steps []report.Step, from float64, findings []report.F
 			host, g.If(i.Zone != "", g.Text(", NUMA node "+i.Zone))),
 		table("numbers", titles, row(titles, slices.Concat([]g.Node{i.stateCell()}, i.load())...)),
 		past,
-		h.P(g.Text("For details, run "), h.Code(g.Textf("mooringctl explain %s", i.Pod)), g.Text(" on its node.")),
+		h.P(g.Text("In a terminal, run "), h.Code(g.Textf("kubectl mooring diagnose -n %s %s", i.Namespace, i.Pod)), g.Text(".")),
 	}}
 }
 

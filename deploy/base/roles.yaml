@@ -63,6 +63,10 @@ rules:
 - apiGroups: [mooring.dev]
   resources: [diagnosticqueries]
   verbs: [create, get, delete]
+# The names of the instances, and access to the web UI.
+- apiGroups: [mooring.dev]
+  resources: [databasepolicies]
+  verbs: [get, list]
 ---
 # How full the nodes may become: bind it with a ClusterRoleBinding to those who plan them.
 apiVersion: rbac.authorization.k8s.io/v1

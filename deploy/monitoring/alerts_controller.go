@@ -53,6 +53,11 @@ func controllerAlerts() []Rule {
 				"and liveness checks stop. Databases are unaffected.",
 			"Renew the certificates as described in docs/installation.md. No restart is needed. With "+
 				"cert-manager, `kubectl -n mooring-system describe certificate` shows why renewal failed."),
+		alert("MooringExperimentRunning", none, 0,
+			"max by (namespace, db_cluster) (max_over_time(mooring_controller_cluster_under_experiment[4m]))",
+			"Cluster {{ $labels.db_cluster }} is under an experiment",
+			"An experiment has a fault in this database cluster, or had one in the last 5 minutes.",
+			"Nothing. Route this alert to a receiver that discards it, and use it to mute the cluster's other alerts."),
 		alert("MooringResizeFailed", warning, 0,
 			"max("+failed+") - min(min_over_time("+failed+"[1h])) > 0",
 			"{{ $value }} resizes failed in the last hour",

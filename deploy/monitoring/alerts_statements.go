@@ -8,17 +8,23 @@ import (
 // alertInstance identifies an instance in alert text. The instance ID already contains the namespace and the pod.
 const alertInstance = "{{ $labels.db_system_name }} {{ $labels.instance }}"
 
+// runDiagnose is the first step of several runbooks.
+const runDiagnose = "Run `kubectl mooring diagnose -n {{ $labels.namespace }} {{ $labels.pod }}`, " +
+	"or `mooringctl explain {{ $labels.instance }}` on the node. "
+
 // statementAlerts returns the alerts on symptoms that database clients notice.
 func statementAlerts() []Rule {
 	return []Rule{
 		alert("DBLatencyHigh", warning, 10*time.Minute,
 			// The weekly median is recorded only every five minutes, so last_over_time keeps it from
 			// going stale.
-			fmt.Sprintf("%s > 0.02 and %s > 4 * last_over_time(%s[20m]) and %s > 0.5", p99, p99, p99Week, rate1m),
+			fmt.Sprintf("%s > %s and %s > 4 * last_over_time(%s[20m]) and %s > 0.5",
+				p99, objectiveOr("db_server_objective_latency_seconds", 0.02, p99), p99, p99Week, rate1m),
 			alertInstance+" is slow: p99 is {{ $value | humanizeDuration }}",
 			"For 10 minutes, p99 statement latency has exceeded both 20 ms and four times its median of the last "+
-				"week, at more than 0.5 statements per second.",
-			"Run `mooringctl explain {{ $labels.instance }}` on the node. Then check dashboard Mooring / "+
+				"week, at more than 0.5 statements per second. The latency of a policy's objective replaces the 20 ms.",
+			runDiagnose+
+				"Then check dashboard Mooring / "+
 				"Instance: panel \"Load by digest\" for a slow statement, panel \"fsync latency\" for the disk, "+
 				"panel \"Throttled\" for the CPU and panel \"Client wait ratio\" for a slow client."),
 		alert("DBErrorRatioHigh", warning, 10*time.Minute,
@@ -35,7 +41,7 @@ func statementAlerts() []Rule {
 			"A transaction on "+alertInstance+" has been open for {{ $value | humanizeDuration }}",
 			"A transaction has been open for more than 5 minutes. It holds locks and prevents cleanup of old row "+
 				"versions.",
-			"Find the session in pg_stat_activity (by xact_start) or information_schema.innodb_trx. If it is a "+
+			"Find the session with `kubectl mooring sessions -n {{ $labels.namespace }} {{ $labels.pod }}`. If it is a "+
 				"dump or backup, let it finish. Otherwise have its owner end it. `mooringctl explain "+
 				"{{ $labels.instance }}` shows what else is waiting."),
 		alert("DBNoTraffic", warning, 5*time.Minute,
@@ -45,8 +51,8 @@ func statementAlerts() []Rule {
 			alertInstance+" has requests in flight but completes almost none",
 			"More than one request is in flight. For 5 minutes, throughput has been below 2 statements per "+
 				"second and below 5% of its peak in the last hour.",
-			"The server is hung, or is waiting for a lock or for clients. Run `mooringctl explain "+
-				"{{ $labels.instance }}` on the node. Then check the database's locks, disk and log."),
+			"The server is hung, or is waiting for a lock or for clients. "+runDiagnose+
+				"Then check the database's locks, disk and log."),
 		alert("DBLoginFailures", warning, 0,
 			fmt.Sprintf(`sum by (%s) (increase(db_server_logins_total{result="failed"}[5m])) > 20`, bySystem),
 			"{{ $value | humanize }} failed logins to "+alertInstance+" in 5 minutes",
@@ -55,6 +61,12 @@ func statementAlerts() []Rule {
 			"On dashboard Mooring / Instance, check panel \"Errors by code\": 53300 and 1040 mean too many "+
 				"connections. If the policy audits sessions, `mooringctl records --kind refused --follow` on the "+
 				"node shows the client address and user. Fix that client's credentials or block its address."),
+		alert("DBUnexpectedAccess", warning, 0,
+			fmt.Sprintf("sum by (%s, kind) (increase(db_server_unexpected_access_total[5m])) > 0", byInstance),
+			"Unexpected access to {{ $labels.instance }}: {{ $labels.kind }}",
+			"In the last 5 minutes there was a login outside the policy's sessions.expected, a DROP or TRUNCATE, or a "+
+				"privilege change. Mooring has not blocked it.",
+			runDiagnose+"The finding names the user and the client. Check that the access was authorized."),
 		alert("DBSlowQueryBurst", warning, 10*time.Minute,
 			// A series younger than a day underestimates the daily rate. After five hours, the error is
 			// less than the alert's factor of five.
@@ -79,17 +91,21 @@ func statementAlerts() []Rule {
 // burnRate returns an alert that fires when the 30-day error budget is consumed factor times too fast.
 // The long window shows that the problem is significant, and the short window that it continues.
 func burnRate(name, severity string, hold time.Duration, factor float64, slow int, long, short, gone string) Rule {
-	budget := fmt.Sprintf("%.4f", factor*(1-SLOObjective))
+	burns := func(window string) string {
+		good := sloRatio(window)
+		return fmt.Sprintf("1 - %s > %g * (1 - %s)", good, factor, objectiveOr("db_server_objective_target_ratio", SLOObjective, good))
+	}
 	// Require a minimum number of slow statements. On a quiet database, one slow statement, or a dump
 	// with one SELECT for each large table, is a large fraction.
 	several := fmt.Sprintf("(1 - %s) * (%s) * 3600 > %d", sloRatio(long), countRate(operations, interactiveOnly, bySystem, long), slow)
 	return alert(name, severity, hold,
-		fmt.Sprintf("1 - %s > %s and 1 - %s > %s and %s", sloRatio(long), budget, sloRatio(short), budget, several),
-		"{{ $value | humanizePercentage }} of statements on "+alertInstance+" take longer than 100 ms",
-		fmt.Sprintf("The SLO allows 0.1%% of statements to exceed 100 ms. Over both %s and %s the share was more than "+
+		fmt.Sprintf("%s and %s and %s", burns(long), burns(short), several),
+		"{{ $value | humanizePercentage }} of statements on "+alertInstance+" miss the latency objective",
+		fmt.Sprintf("By default, the SLO allows 0.1%% of statements to exceed 100 ms. Over both %s and %s the share was more than "+
 			"%g times that, with more than %d slow statements per hour. At this rate the 30-day error budget "+
 			"lasts %s. Logins, dumps, loads, DDL, maintenance and cursors are excluded.", long, short, factor, slow, gone),
-		"Run `mooringctl explain {{ $labels.instance }}` on the node. Then check panel \"Mean duration by operation\" "+
+		runDiagnose+
+			"Then check panel \"Mean duration by operation\" "+
 			"of dashboard Mooring / Instance. For a database that is slow by design, such as a reporting "+
-			"database, silence this alert or change SLOBound in deploy/monitoring.")
+			"database, set spec.objective in its DatabasePolicy.")
 }

@@ -63,7 +63,11 @@ func TestRuleNames(t *testing.T) {
 				continue
 			}
 			require.Regexp(t, `^(DB|Mooring)[A-Za-z]+$`, r.Alert)
-			require.Contains(t, []string{critical, warning}, r.Labels["severity"])
+			severities := []string{critical, warning}
+			if r.Alert == "MooringExperimentRunning" {
+				severities = []string{none}
+			}
+			require.Contains(t, severities, r.Labels["severity"])
 			for _, a := range []string{"summary", "description", "runbook"} {
 				require.NotEmpty(t, r.Annotations[a], "%s has no %s", name, a)
 			}

@@ -2,7 +2,7 @@ package monitoring
 
 import "fmt"
 
-// The SLO of the burn-rate alerts: the fraction SLOObjective of statements completes within SLOBound
+// The default SLO of the burn-rate alerts: the fraction SLOObjective of statements completes within SLOBound
 // seconds. SLOBound must be a classic bucket bound.
 const (
 	SLOBound     = "0.1"
@@ -48,11 +48,12 @@ func sloRatio(window string) string { return "db:slo_latency_good:ratio_rate" + 
 func recordings() []Group {
 	slo := Group{Name: "mooring-recording-slo", Interval: "1m"}
 	for _, w := range sloWindows() {
-		slo.Rules = append(slo.Rules, record(sloRatio(w), withinShare(SLOBound, operations, interactiveOnly, bySystem, w)))
+		slo.Rules = append(slo.Rules, record(sloRatio(w), withinObjective(w)))
 	}
 	return []Group{
 		{Name: "mooring-recording-statements", Rules: []Rule{
 			record(clusterInfo, clusters()),
+			record(routingInfo, routing()),
 			record(rate1m, countRate(operations, statementsOnly, bySystem, "1m")),
 			record(errorRatio, errorShare(bySystem, "5m")),
 			record(load5m, loadOfInstances("", bySystem, "5m")),

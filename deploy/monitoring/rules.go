@@ -28,6 +28,8 @@ type Group struct {
 const (
 	critical = "critical"
 	warning  = "warning"
+	// none is for an alert that only inhibits others.
+	none = "none"
 )
 
 // alert returns an alerting rule. runbook describes what to do next.
@@ -39,6 +41,7 @@ func alert(name, severity string, hold time.Duration, expr, summary, description
 	if hold > 0 {
 		r.For = fmt.Sprintf("%dm", int(hold/time.Minute))
 	}
+	addRouting(&r)
 	return r
 }
 

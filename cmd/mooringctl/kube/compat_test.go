@@ -59,6 +59,7 @@ var compatJSONRuns = map[string][]string{
 	"chaos workflow run":     {"WORKFLOW"},
 	"chaos workflow watch":   {"done"},
 	"describe":               {"policy orders", "instance orders-0", "instances orders-0 orders-1"},
+	"diagnose":               {""},
 	"doctor":                 {"n1"},
 	"explain":                {"FILE"},
 	"get":                    {"policies", "policy orders", "instances", "instance orders-0"},
@@ -70,7 +71,9 @@ var compatJSONRuns = map[string][]string{
 	"resize approve":         {"running"},
 	"resize resume":          {"running"},
 	"resize suspend":         {"running"},
+	"sessions":               {""},
 	"status":                 {""},
+	"top":                    {"--interval 2ms"},
 	"uninstall":              {},
 	"wait":                   {"experiment done"},
 }

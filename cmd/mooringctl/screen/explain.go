@@ -13,22 +13,42 @@ import (
 
 // WritePage prints the reply of the Explain RPC, wrapped to the given width.
 func WritePage(w io.Writer, r *agentpb.ExplainReply, columns int, zone *time.Location) error {
-	var b strings.Builder
-	clock := func(t *timestamppb.Timestamp) string {
-		at := t.AsTime().In(zone)
-		if at.Format(time.DateOnly) != r.GetTo().AsTime().In(zone).Format(time.DateOnly) {
-			return at.Format(time.DateTime)
-		}
-		return at.Format(time.TimeOnly)
-	}
-	line := func(indent, first, text string) { writeLine(&b, columns, indent, first, text) }
+	_, err := io.WriteString(w, pageFindings(r, verdictOf(r), columns, zone)+pageCoverage(r, columns))
+	return err
+}
+
+func verdictOf(r *agentpb.ExplainReply) string {
 	p := explain.Page{From: r.GetFrom().AsTime(), To: r.GetTo().AsTime(), Checked: r.GetChecked()}
 	for _, f := range r.GetFindings() {
 		p.Findings = append(p.Findings, explain.Finding{Severity: severity(f.GetSeverity())})
 	}
-	line("", "", fmt.Sprintf("%s (%s)  %s to %s, history of %s", r.GetInstance(), r.GetEngine(), clock(r.GetFrom()), clock(r.GetTo()), shortDuration(r.GetHistory().AsDuration())))
-	line("", "", p.Verdict())
-	for _, f := range r.GetFindings() {
+	return p.Verdict()
+}
+
+// clockFor returns a formatter that omits the date on the given day.
+func clockFor(day time.Time, zone *time.Location) func(*timestamppb.Timestamp) string {
+	return func(t *timestamppb.Timestamp) string {
+		at := t.AsTime().In(zone)
+		if at.Format(time.DateOnly) != day.In(zone).Format(time.DateOnly) {
+			return at.Format(time.DateTime)
+		}
+		return at.Format(time.TimeOnly)
+	}
+}
+
+func pageFindings(r *agentpb.ExplainReply, verdict string, columns int, zone *time.Location) string {
+	var b strings.Builder
+	clock := clockFor(r.GetTo().AsTime(), zone)
+	writeLine(&b, columns, "", "", fmt.Sprintf("%s (%s)  %s to %s, history of %s",
+		r.GetInstance(), r.GetEngine(), clock(r.GetFrom()), clock(r.GetTo()), shortDuration(r.GetHistory().AsDuration())))
+	writeLine(&b, columns, "", "", verdict)
+	return b.String() + findingsText(r.GetFindings(), columns, clock)
+}
+
+func findingsText(all []*agentpb.Finding, columns int, clock func(*timestamppb.Timestamp) string) string {
+	var b strings.Builder
+	line := func(indent, first, text string) { writeLine(&b, columns, indent, first, text) }
+	for _, f := range all {
 		when := "since " + clock(f.GetSince())
 		if f.GetSinceAtLeast() {
 			when = "since " + clock(f.GetSince()) + " or earlier"
@@ -44,19 +64,23 @@ func WritePage(w io.Writer, r *agentpb.ExplainReply, columns int, zone *time.Loc
 		}
 		line("  ", "next: ", f.GetNext())
 	}
+	return b.String()
+}
+
+func pageCoverage(r *agentpb.ExplainReply, columns int) string {
+	var b strings.Builder
 	list := func(head string, items []string) {
 		if len(items) == 0 {
 			return
 		}
 		fmt.Fprintf(&b, "\n%s\n", head)
 		for _, i := range items {
-			line("  ", "", i)
+			writeLine(&b, columns, "  ", "", i)
 		}
 	}
 	list("Checked:", r.GetChecked())
 	list("Not measured:", r.GetNotMeasured())
-	_, err := io.WriteString(w, b.String())
-	return err
+	return b.String()
 }
 
 func severity(name string) explain.Severity {

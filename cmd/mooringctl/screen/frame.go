@@ -27,6 +27,10 @@ type Frame struct {
 	Digests   []Digest   `json:"digests"`
 	// Running are the long statements in flight, oldest first.
 	Running []Running `json:"running,omitempty"`
+	// Namespace replaces Node, Agent and Probe in a frame of the kubectl plugin. Missing describes the instances
+	// without data.
+	Namespace string   `json:"namespace,omitempty"`
+	Missing   []string `json:"missing,omitempty"`
 }
 
 // Instance is the activity of one instance in the interval. Values that are not measured are null.
@@ -253,7 +257,11 @@ func (f *Frame) sort(by string) {
 
 // Lines renders the frame and truncates each line to the given width.
 func (f *Frame) Lines(columns int) []string {
-	head := fmt.Sprintf("node %s  agent %s  probe %s  %s  over %s", f.Node, f.Agent, f.Probe, f.Time.Local().Format(time.TimeOnly), shortDuration(toDuration(f.Interval)))
+	head := fmt.Sprintf("node %s  agent %s  probe %s", f.Node, f.Agent, f.Probe)
+	if f.Namespace != "" {
+		head = "namespace " + f.Namespace
+	}
+	head += fmt.Sprintf("  %s  over %s", f.Time.Local().Format(time.TimeOnly), shortDuration(toDuration(f.Interval)))
 	if f.Lost > 0 {
 		head += fmt.Sprintf("  %d not counted", f.Lost)
 	}
@@ -262,6 +270,9 @@ func (f *Frame) Lines(columns int) []string {
 	}
 	lines := []string{Clean(head), ""}
 	lines = append(lines, f.instanceLines()...)
+	for _, missing := range f.Missing {
+		lines = append(lines, Clean(missing))
+	}
 	lines = append(lines, f.gapLines()...)
 	lines = append(lines, "")
 	lines = append(lines, f.runningLines(columns)...)

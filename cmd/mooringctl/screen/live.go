@@ -141,3 +141,13 @@ func (l *Live) draw(f *Frame, tty *os.File) error {
 	_, err := io.WriteString(l.Out, cursorHome+strings.Join(lines, eraseLine+"\r\n")+eraseLine+eraseBelow)
 	return err
 }
+
+// Columns returns the terminal width of out, or the fallback if out is not a terminal.
+func Columns(out any, otherwise int) int {
+	if f, ok := out.(*os.File); ok {
+		if n, _, err := term.GetSize(int(f.Fd())); err == nil && n > 0 {
+			return n
+		}
+	}
+	return otherwise
+}

@@ -11,12 +11,13 @@ usage() {
 	cat <<USAGE
 usage: setup.sh build | vm | kernel VERSION | control | containerd | browser | kube |
                 kubernetes VERSION | node SUITE | profile NAME | operators | servers | engines | patroni |
-                drivers | all
+                drivers | alertmanager | all
   vm              QEMU, the guest's Debian tree and the 6.1 kernel
   kernel VERSION  another kernel: 5.10, 6.1 or 6.12
                   Append arm64 to vm or kernel for an emulated arm64 guest.
   build           clang 14 and protoc, for make generate
   control         etcd, Prometheus, runc and the CNI plugins
+  alertmanager    Alertmanager, for the test of its routes
   containerd      control, and containerd 1.7 from Debian 13, for the test of runtime updates
   browser         headless Chromium, for the tests of reports and the web UI
   kube            vm, control, Kubernetes, containerd and Helm. Kubernetes and Helm come from
@@ -362,6 +363,16 @@ control() {
 	put "$made" "$cache/control" "$stamp"
 }
 
+alertmanager() {
+	local stamp made=$work/alertmanager
+	stamp=$(stamp_of prometheus-alertmanager)
+	! stamp_is "$cache/alertmanager" "$stamp" || return 0
+	say "unpacking prometheus-alertmanager into $cache/alertmanager"
+	unpack "$made" prometheus-alertmanager
+	[[ -x $made/usr/bin/prometheus-alertmanager ]] || refuse "the package prometheus-alertmanager lacks its program"
+	put "$made" "$cache/alertmanager" "$stamp"
+}
+
 # old_containerd unpacks Debian 13's containerd 1.7. Its NRI has the lock inversion that 2.4 fixed.
 old_containerd() {
 	local stamp made=$work/containerd
@@ -678,6 +689,7 @@ vm/2)
 	;;
 kernel/2 | kernel/3) locked kernel "${@:2}" ;;
 control/1) locked control ;;
+alertmanager/1) locked alertmanager ;;
 containerd/1) locked old_containerd ;;
 browser/1) locked browser ;;
 kube/1) locked kube ;;

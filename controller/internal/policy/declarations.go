@@ -78,6 +78,7 @@ func declared(p *v1alpha1.DatabasePolicy, pod *corev1.Pod) *agentpb.Declared {
 		Namespace: pod.Namespace, Pod: pod.Name, PodUid: string(pod.UID),
 		Container: p.Spec.Container, Engine: string(p.Spec.Engine),
 		Cluster: m.Cluster, Role: string(m.Role),
+		Alerting:  alertingOf(p),
 		Autoscale: autoscaleOf(p),
 		Policy:    p.Namespace + "/" + p.Name, Numa: inventory.Placement(p), Cores: coresOf(p), Bursty: p.Spec.Access == v1alpha1.AccessBursty,
 		Directories: directories, Probe: probeOf(p), Statements: statementsOf(p.Spec.Statements),
@@ -150,6 +151,9 @@ func digest(p *agentpb.Policy) string {
 		}
 		if d.GetBursty() {
 			content = append(content, "bursty")
+		}
+		if a := d.GetAlerting(); a != nil {
+			content = append(content, fmt.Sprintf("alerting %s %v %v", a.GetGrade(), a.GetLatency().AsDuration(), a.GetTarget()))
 		}
 		if d.GetCores() != "" {
 			content = append(content, "cores "+d.GetCores())

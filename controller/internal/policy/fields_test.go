@@ -16,6 +16,7 @@ func TestEveryFieldOfAPolicyIsSent(t *testing.T) {
 	spec.Access, spec.NUMA, spec.Cores = v1alpha1.AccessBursty, v1alpha1.NUMAPack, v1alpha1.CoresOwn
 	spec.Limits.ReadBandwidth, spec.Limits.WriteBandwidth, spec.Limits.Egress = "1Mi", "2Mi", "3Mi"
 	spec.Statements.Text = v1alpha1.TextOff
+	spec.Objective = &v1alpha1.LatencyObjective{Latency: "20ms", Target: "99%"}
 	spec.Autoscale.Cache, spec.Autoscale.ShrinkAfter = v1alpha1.CacheFollow, new(v1alpha1.Duration("1h"))
 	spec.Probe.Write.Mode, spec.Probe.TLS = v1alpha1.ProbeWriteReplicated, v1alpha1.ProbeTLSVerifyCA
 	primary, replica := fixture.Pod(0), fixture.Pod(1)
@@ -24,7 +25,7 @@ func TestEveryFieldOfAPolicyIsSent(t *testing.T) {
 	compat.UsesEveryField(t, spec, func(spec *v1alpha1.DatabasePolicySpec) any {
 		p := &v1alpha1.DatabasePolicy{Spec: *spec}
 		return []any{declared(p, primary), declared(p, replica)}
-	}, compat.Ignored{"": "Selector Grade Chaos Resize Volume", "Autoscale": "Mode CPU Memory Volume TimeZone Schedule"})
+	}, compat.Ignored{"": "Selector Chaos Resize Volume", "Autoscale": "Mode CPU Memory Volume TimeZone Schedule"})
 }
 
 // The ignored fields are those that only the controller reads.

@@ -43,6 +43,8 @@ type Syncer struct {
 	log       *slog.Logger
 	// announced has the noisy neighbors for which events were emitted, by node.
 	announced sync.Map
+	// findings has the findings whose start was announced, by node.
+	findings sync.Map
 
 	mu sync.Mutex
 	// sent is what each agent was sent in this term, by node.
@@ -81,6 +83,7 @@ func (sy *Syncer) Reconcile(ctx context.Context, node types.NamespacedName) (tim
 		return 0, err
 	}
 	sy.announceNeighbors(ctx, name, s.Reply)
+	sy.announceFindings(ctx, name, s.Reply)
 	want, err := sy.Declarations(ctx, name)
 	if err != nil {
 		return 0, err
@@ -96,7 +99,7 @@ func (sy *Syncer) Reconcile(ctx context.Context, node types.NamespacedName) (tim
 	}
 	o := outcome{has: s.Reply.GetPolicyDigest(), sent: want.GetDigest()}
 	if o.has == o.sent && hasThresholds(s.Reply, want) && hasCores(s.Reply, want) && hasFolding(s.Reply, want) &&
-		hasIsolation(s.Reply, want) && hasAutoscale(s.Reply, want) {
+		hasIsolation(s.Reply, want) && hasAutoscale(s.Reply, want) && hasAlerting(s.Reply, want) {
 		sy.recordSent(name, want, o)
 		return again, nil
 	}

@@ -39,8 +39,8 @@ const (
 // authenticator asks the API server who a user is. Users may see the namespaces in which they may list
 // DatabasePolicies.
 type authenticator struct {
-	review func(ctx context.Context, token string) (authenticationv1.TokenReviewStatus, error)
-	may    func(ctx context.Context, v *viewer, namespace string) (bool, error)
+	review           func(ctx context.Context, token string) (authenticationv1.TokenReviewStatus, error)
+	may, mayDiagnose accessReview
 	// read reads a ConfigMap with the user's token. The controller has no such permission.
 	read func(ctx context.Context, token, namespace, name string) (map[string][]byte, error)
 	now  func() time.Time
@@ -49,6 +49,9 @@ type authenticator struct {
 	viewers  map[[sha256.Size]byte]*viewer
 	sessions map[string]session
 }
+
+// accessReview reports whether a user has one permission in a namespace.
+type accessReview func(ctx context.Context, v *viewer, namespace string) (bool, error)
 
 // session is one login.
 type session struct {
@@ -90,6 +93,22 @@ func newAuthenticator(config *rest.Config, now func() time.Time) (*authenticator
 	if err != nil {
 		return nil, fmt.Errorf("create client for access reviews: %w", err)
 	}
+	allows := func(verb, resource string) accessReview {
+		return func(ctx context.Context, v *viewer, namespace string) (bool, error) {
+			extra := map[string]authorizationv1.ExtraValue{}
+			for k, e := range v.user.Extra {
+				extra[k] = authorizationv1.ExtraValue(e)
+			}
+			r, err := may.SubjectAccessReviews().Create(ctx, &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
+				User: v.user.Username, Groups: v.user.Groups, UID: v.user.UID, Extra: extra,
+				ResourceAttributes: &authorizationv1.ResourceAttributes{Namespace: namespace, Verb: verb, Group: v1alpha1.GroupName, Resource: resource},
+			}}, metav1.CreateOptions{})
+			if err != nil {
+				return false, err
+			}
+			return r.Status.Allowed, nil
+		}
+	}
 	return &authenticator{
 		read: reader(config),
 		now:  now, viewers: map[[sha256.Size]byte]*viewer{}, sessions: map[string]session{},
@@ -100,20 +119,7 @@ func newAuthenticator(config *rest.Config, now func() time.Time) (*authenticator
 			}
 			return r.Status, nil
 		},
-		may: func(ctx context.Context, v *viewer, namespace string) (bool, error) {
-			extra := map[string]authorizationv1.ExtraValue{}
-			for k, e := range v.user.Extra {
-				extra[k] = authorizationv1.ExtraValue(e)
-			}
-			r, err := may.SubjectAccessReviews().Create(ctx, &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
-				User: v.user.Username, Groups: v.user.Groups, UID: v.user.UID, Extra: extra,
-				ResourceAttributes: &authorizationv1.ResourceAttributes{Namespace: namespace, Verb: "list", Group: v1alpha1.GroupName, Resource: "databasepolicies"},
-			}}, metav1.CreateOptions{})
-			if err != nil {
-				return false, err
-			}
-			return r.Status.Allowed, nil
-		},
+		may: allows("list", "databasepolicies"), mayDiagnose: allows("create", "diagnosticqueries"),
 	}, nil
 }
 

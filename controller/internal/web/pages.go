@@ -172,6 +172,9 @@ func (w *Server) fleetPage(ctx context.Context, v *viewer, by page.By, namespace
 		return page.Main{}, err
 	}
 	all, err := w.visibleInstances(ctx, policies)
+	if err == nil && by == page.ByGateway {
+		all, err = w.withGateways(ctx, all, policies)
+	}
 	if err != nil {
 		return page.Main{}, err
 	}
@@ -310,6 +313,9 @@ func (w *Server) instancePage(ctx context.Context, v *viewer, namespace, pod str
 		return page.Main{}, err
 	}
 	all, err := w.visibleInstances(ctx, policies)
+	if err == nil {
+		all, err = w.withGateways(ctx, all, policies)
+	}
 	if err != nil {
 		return page.Main{}, err
 	}
@@ -318,23 +324,31 @@ func (w *Server) instancePage(ctx context.Context, v *viewer, namespace, pod str
 		return page.Main{}, errNoPage
 	}
 	x := &all[i]
-	id := pod
+	id := namespace + "/" + pod     // a bare name could match an instance of another namespace
 	s, _ := w.agents.Status(x.Node) // the history request below reports an unreachable agent
 	for _, in := range s.Reply.GetInstances() {
-		if in.GetNamespace() == namespace && in.GetPod() == pod {
+		if in.GetNamespace() == namespace && in.GetPod() == pod && (x.Gateway || in.GetPolicy() != "") {
 			id = in.GetId()
 		}
 	}
 	// Round to a measurement step, so that the charts change only once per step.
 	now := w.now().Truncate(liveEveryStep)
-	m := w.inventory.History(ctx, x.Node, id, now.Add(-historyPeriod), now, inventory.Addresses(ctx, w.kube, policies[namespace]...)...)
+	diagnosed, err := w.diagnose(ctx, v, namespace, pod)
+	if err != nil {
+		return page.Main{}, err
+	}
+	peers := inventory.Addresses(ctx, w.kube, policies[namespace]...)
+	m := report.Memory{Steps: diagnosedSteps(diagnosed, id, peers)}
+	if len(m.Steps) == 0 {
+		m = w.inventory.History(ctx, x.Node, id, now.Add(-historyPeriod), now, peers...)
+	}
 	var steps []report.Step
 	for _, s := range m.Steps {
 		s.At = s.Start.Sub(now).Seconds()
 		steps = append(steps, s.Step)
 	}
 	everywhere, err := w.auth.maySee(ctx, v, "")
-	return x.Detail(steps, -historyPeriod.Seconds(), m.Findings, m.Missing, everywhere), err
+	return x.Detail(steps, -historyPeriod.Seconds(), m.Findings, m.Missing, everywhere).WithDiagnosis(diagnosed), err
 }
 
 func (w *Server) experimentsPage(ctx context.Context, v *viewer) (page.Main, error) {

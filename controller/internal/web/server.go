@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/mooring-dev/mooring/controller/fleet"
+	"github.com/mooring-dev/mooring/controller/internal/diagnosis"
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/page"
@@ -37,6 +38,7 @@ const (
 
 // Agents reads the status of the node agents and counts them by connection state.
 type Agents interface {
+	diagnosis.Agents
 	Status(node string) (fleet.Status, error)
 	Count() map[string]int
 }

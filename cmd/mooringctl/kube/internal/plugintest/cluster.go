@@ -17,6 +17,7 @@ import (
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/root"
+	"github.com/mooring-dev/mooring/controller/query"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -37,6 +38,8 @@ type Cluster struct {
 	// Pods, if set, replaces Metrics.
 	Pods       plugin.PodReader
 	ConnectErr error
+	// Diagnose answers the queries of top, sessions and diagnose. By default, they get an empty reply.
+	Diagnose func(v1alpha1.DiagnosticQuerySpec) query.Reply
 }
 
 // NewCluster returns a Cluster that contains the objects. hooks can intercept its requests.
@@ -47,7 +50,16 @@ func NewCluster(t *testing.T, hooks interceptor.Funcs, objects ...client.Object)
 	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithInterceptorFuncs(hooks).
 		WithStatusSubresource(&v1alpha1.DatabasePolicy{}, &v1alpha1.ChaosExperiment{}, &v1alpha1.ChaosWorkflow{}, &v1alpha1.InstanceResize{}).
 		WithIndex(&corev1.Event{}, "involvedObject.uid", func(o client.Object) []string { return []string{string(o.(*corev1.Event).InvolvedObject.UID)} }).Build()
-	return &Cluster{WithWatch: c}
+	return &Cluster{WithWatch: c, Diagnose: func(v1alpha1.DiagnosticQuerySpec) query.Reply { return query.Reply{} }}
+}
+
+// Create also answers a query in place of the controller.
+func (c *Cluster) Create(ctx context.Context, o client.Object, opts ...client.CreateOption) error {
+	err := c.WithWatch.Create(ctx, o, opts...)
+	if q, ok := o.(*v1alpha1.DiagnosticQuery); ok && err == nil && q.Spec.Type != v1alpha1.QueryInspect {
+		q.Status.Reply, err = query.Seal(q.Spec.PublicKey, c.Diagnose(q.Spec))
+	}
+	return err
 }
 
 // buffer may be read while a command writes.

@@ -11,6 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/adopt"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/advise"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/chaos"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/diagnose"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/explain"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/get"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/cmd/install"
@@ -59,6 +60,9 @@ func New(c *plugin.Client, version string) *cobra.Command {
 		wait.NewPlanCommand(c),
 		explain.NewCommand(c),
 		get.NewInstancesCommand(c),
+		diagnose.NewTopCommand(c),
+		diagnose.NewSessionsCommand(c),
+		diagnose.NewCommand(c),
 		adopt.NewCommand(c),
 		chaos.NewCommand(c),
 		resize.NewCommand(c),

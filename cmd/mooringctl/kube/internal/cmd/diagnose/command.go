@@ -1,0 +1,84 @@
+// Package diagnose implements the commands top, sessions and diagnose, which get live data from the controller.
+package diagnose
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/plugin"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
+	"github.com/mooring-dev/mooring/controller/query"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+// request is one invocation of a command.
+type request struct {
+	*plugin.Client
+	session *plugin.Session
+	spec    v1alpha1.DiagnosticQuerySpec
+}
+
+// command adds the selection of instances to cmd.
+func command(c *plugin.Client, t v1alpha1.QueryType, cmd *cobra.Command, run func(context.Context, *request) error) *cobra.Command {
+	r := &request{Client: c, spec: v1alpha1.DiagnosticQuerySpec{Type: t}}
+	cmd.Long += "\n\nWithout POD and --policy, it covers the namespace. It requires the ClusterRole mooring-diagnose there."
+	cmd.Args = cobra.MaximumNArgs(1)
+	cmd.Flags().StringVar(&r.spec.Policy, "policy", "", "select the instances of this DatabasePolicy")
+	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		if c.AllNamespaces {
+			return plugin.Invalidf("%s does not support --all-namespaces: select one with -n", cmd.Name())
+		}
+		if len(args) > 0 {
+			if r.spec.Pod = strings.TrimPrefix(args[0], "pod/"); r.spec.Pod == "" || strings.Contains(r.spec.Pod, "/") {
+				return plugin.Invalidf("%q is not a pod name: use -n for a namespace and --policy for a policy", args[0])
+			}
+		}
+		if r.session, err = c.Open(); err != nil {
+			return err
+		}
+		return run(cmd.Context(), r)
+	}
+	return cmd
+}
+
+func (r *request) send(ctx context.Context) (*query.Reply, error) {
+	ctx, cancel := r.WithTimeout(ctx)
+	defer cancel()
+	reply := &query.Reply{}
+	return reply, r.APIError(strings.ToLower(string(r.spec.Type)), query.Do(ctx, r.session, r.session.Namespace, r.spec, reply))
+}
+
+// show sends the query and prints the reply, as the given sections unless -o is set.
+func (r *request) show(ctx context.Context, sections func(*query.Reply) []string) error {
+	reply, err := r.send(ctx)
+	if err != nil {
+		return err
+	}
+	if err := r.Print(reply, func() error {
+		_, err := fmt.Fprint(r.Out, screen.Sections(sections(reply)...))
+		return err
+	}); err != nil {
+		return err
+	}
+	return incomplete(failures(reply))
+}
+
+func failures(reply *query.Reply) (lines []string) {
+	for _, in := range reply.Instances {
+		if in.Error != "" {
+			lines = append(lines, in.Name+": "+in.Error)
+		}
+	}
+	return lines
+}
+
+// incomplete fails the command if data is missing, so that a script does not take that for health.
+func incomplete(failures []string) error {
+	if len(failures) == 0 {
+		return nil
+	}
+	return plugin.Failf("%s", strings.Join(failures, "\n"))
+}

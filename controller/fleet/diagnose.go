@@ -1,0 +1,33 @@
+package fleet
+
+import (
+	"context"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+)
+
+// Diagnose requests the diagnosis or the counters of an instance. It returns the same errors as History.
+func (f *Fleet) Diagnose(ctx context.Context, node string, r *agentpb.DiagnoseRequest) (*agentpb.DiagnoseReply, error) {
+	c, err := f.client(node)
+	if err != nil {
+		return nil, err
+	}
+	return c.Diagnose(ctx, r)
+}
+
+// Sessions requests the sessions of an instance. It returns the same errors as History.
+func (f *Fleet) Sessions(ctx context.Context, node string, r *agentpb.SessionsRequest) (*agentpb.SessionsReply, error) {
+	c, err := f.client(node)
+	if err != nil {
+		return nil, err
+	}
+	return c.Sessions(ctx, r)
+}
+
+func (f *Fleet) client(node string) (agentpb.AgentClient, error) {
+	p, _, err := f.find(node)
+	if err != nil {
+		return nil, err
+	}
+	return p.clientFor(0)
+}

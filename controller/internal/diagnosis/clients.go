@@ -1,0 +1,79 @@
+package diagnosis
+
+import (
+	"net/netip"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/controller/internal/kube"
+)
+
+// clients has the pods of one namespace by address. The value is nil if several pods claim the address.
+type clients map[netip.Addr]*corev1.Pod
+
+func indexClients(pods []corev1.Pod) clients {
+	c := clients{}
+	for i := range pods {
+		pod := &pods[i]
+		// A node's address also stands for its other processes and for translated connections. The address of a
+		// terminated pod may have been reused.
+		if pod.Spec.HostNetwork || kube.PodTerminated(pod) {
+			continue
+		}
+		for _, ip := range append(kube.AllPodIPs(pod), pod.Status.PodIP) {
+			address, err := netip.ParseAddr(ip)
+			if other, taken := c[address]; taken && other != pod {
+				c[address] = nil
+			} else if err == nil {
+				c[address] = pod
+			}
+		}
+	}
+	return c
+}
+
+// resolve sets the workloads in a reply, which may be nil.
+func (c clients) resolve(r *agentpb.SessionsReply) {
+	now := r.GetTime().AsTime()
+	resolve := func(s *agentpb.Session) {
+		if s != nil {
+			s.Workload = c.workload(s.GetClient(), now.Add(-max(s.GetAge().AsDuration(), s.GetTransactionAge().AsDuration())))
+		}
+	}
+	for _, s := range r.GetSessions() {
+		resolve(s)
+	}
+	for _, link := range r.GetBlocking().GetChain() {
+		resolve(link.GetSession())
+	}
+	for _, l := range r.GetLoad() {
+		if l.GetDimension() == "client" {
+			l.Workload = c.workload(l.GetName(), now)
+		}
+	}
+}
+
+// workload returns the owner of the pod that had an address at the given time, such as "deployment/checkout", or "".
+func (c clients) workload(client string, at time.Time) string {
+	address, _ := netip.ParseAddr(client)
+	if withPort, err := netip.ParseAddrPort(client); err == nil {
+		address = withPort.Addr()
+	}
+	pod := c[address.Unmap()]
+	// The session of a deleted pod can stay open after another pod got its address.
+	if pod == nil || pod.CreationTimestamp.After(at) {
+		return ""
+	}
+	owner := metav1.GetControllerOf(pod)
+	if owner == nil {
+		return "pod/" + pod.Name
+	}
+	if name, ok := strings.CutSuffix(owner.Name, "-"+pod.Labels["pod-template-hash"]); ok && owner.Kind == "ReplicaSet" {
+		return "deployment/" + name
+	}
+	return strings.ToLower(owner.Kind) + "/" + owner.Name
+}

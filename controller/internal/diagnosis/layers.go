@@ -1,0 +1,92 @@
+package diagnosis
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/explain"
+	"github.com/mooring-dev/mooring/controller/internal/inventory"
+	"github.com/mooring-dev/mooring/controller/internal/kube"
+	"github.com/mooring-dev/mooring/controller/query"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+// clusterOf identifies a server's database cluster. A pod without one is its own.
+func clusterOf(x inventory.Server) string { return cmp.Or(x.Cluster, "pod/"+x.Pod.Name) }
+
+// layers compares the gateways and data nodes of each selected cluster. Clusters behind one gateway share a result.
+func (s Service) layers(
+	ctx context.Context, all, selected []inventory.Server, spec v1alpha1.DiagnosticQuerySpec,
+) (out []query.Message[*agentpb.Layers]) {
+	servers := candidates(all, selected)
+	members := s.members(ctx, servers, spec)
+	compared, shown := map[string]bool{}, map[string]bool{}
+	for _, x := range selected {
+		if compared[clusterOf(x)] || shown[x.Name] {
+			continue
+		}
+		compared[clusterOf(x)] = true
+		for i := range members {
+			members[i].Selected = clusterOf(servers[i]) == clusterOf(x)
+		}
+		if l := explain.CompareLayers(members); l != nil {
+			for _, m := range slices.Concat(l.GetGateways(), l.GetDataNodes()) {
+				shown[m.GetName()] = true
+			}
+			adviseKubectl(l.GetFindings())
+			out = append(out, query.Message[*agentpb.Layers]{Value: l})
+		}
+	}
+	return out
+}
+
+// candidates returns the selected clusters. If the namespace has gateways, it adds those and, up to a limit, the
+// other servers, because shards can be separate clusters.
+func candidates(all, selected []inventory.Server) []inventory.Server {
+	wanted := map[string]bool{}
+	for _, x := range selected {
+		wanted[clusterOf(x)] = true
+	}
+	var own, gateways, others []inventory.Server
+	for _, x := range all {
+		switch {
+		case wanted[clusterOf(x)]:
+			own = append(own, x)
+		case x.Gateway():
+			gateways = append(gateways, x)
+		default:
+			others = append(others, x)
+		}
+	}
+	if slices.ContainsFunc(all, inventory.Server.Gateway) {
+		own = slices.Concat(own, gateways, others)
+	}
+	return own[:min(len(own), maxServers)]
+}
+
+func (s Service) members(ctx context.Context, servers []inventory.Server, spec v1alpha1.DiagnosticQuerySpec) []explain.Member {
+	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
+	defer cancel()
+	until := time.Now()
+	if spec.At != nil {
+		until = spec.At.Time
+	}
+	members := make([]explain.Member, len(servers))
+	kube.Parallelize(len(servers), func(i int) {
+		x := servers[i]
+		members[i].Name = x.Name
+		if x.Instance != nil {
+			// CompareLayers reports a missing history.
+			members[i].History, _ = s.Agents.History(ctx, x.Pod.Spec.NodeName, &agentpb.HistoryRequest{
+				Instance: x.Instance.GetId(), Workload: true,
+				Since: timestamppb.New(until.Add(-window(spec))), Until: timestamppb.New(until),
+			})
+		}
+	})
+	return members
+}

@@ -1,0 +1,165 @@
+// Package diagnosis collects the counters, sessions and findings of one namespace from the agents, for the kubectl
+// plugin and the web UI. It reads nothing of other namespaces. Callers authorize the user.
+package diagnosis
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/explain"
+	"github.com/mooring-dev/mooring/controller/fleet"
+	"github.com/mooring-dev/mooring/controller/internal/inventory"
+	"github.com/mooring-dev/mooring/controller/internal/kube"
+	"github.com/mooring-dev/mooring/controller/query"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+// These limit the memory for one reply. Counters are much larger than findings.
+const maxServers, maxTopServers = 256, 64
+
+// Agents sends read-only requests to the node agents.
+type Agents interface {
+	Diagnose(ctx context.Context, node string, r *agentpb.DiagnoseRequest) (*agentpb.DiagnoseReply, error)
+	Sessions(ctx context.Context, node string, r *agentpb.SessionsRequest) (*agentpb.SessionsReply, error)
+	History(ctx context.Context, node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error)
+}
+
+// Service answers queries of type Top, Sessions and Diagnose.
+type Service struct {
+	Inventory *inventory.Inventory
+	Agents    Agents
+}
+
+// Handle is Query as a responder.Handler.
+func (s Service) Handle(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+	return s.Query(ctx, namespace, spec)
+}
+
+// Query returns an entry for each selected server, also if its agent does not respond.
+func (s Service) Query(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*query.Reply, error) {
+	all, pods, err := s.Inventory.Servers(ctx, namespace)
+	if err != nil {
+		return nil, err
+	}
+	selected, err := selectServers(all, namespace, spec)
+	if err != nil {
+		return nil, err
+	}
+	clients := indexClients(pods)
+	reply := &query.Reply{Instances: make([]query.Instance, len(selected))}
+	kube.Parallelize(len(selected), func(i int) {
+		in := &reply.Instances[i]
+		in.Name = selected[i].Name
+		if err := s.fetch(ctx, selected[i], spec, in); err != nil {
+			in.Error = errorText(err)
+		}
+		clients.resolve(in.Sessions.Value)
+	})
+	if spec.Type == v1alpha1.QueryDiagnose {
+		reply.Layers = s.layers(ctx, all, selected, spec)
+	}
+	return reply, nil
+}
+
+func selectServers(all []inventory.Server, namespace string, spec v1alpha1.DiagnosticQuerySpec) ([]inventory.Server, error) {
+	selected := slices.DeleteFunc(slices.Clone(all), func(x inventory.Server) bool {
+		return spec.Pod != "" && x.Pod.Name != spec.Pod || spec.Policy != "" && x.Policy != spec.Policy
+	})
+	scope, limit := fmt.Sprintf("namespace %q", namespace), maxServers
+	if spec.Policy != "" {
+		scope = fmt.Sprintf("policy %q of %s", spec.Policy, scope)
+	}
+	if spec.Pod != "" {
+		scope = fmt.Sprintf("pod %q of %s", spec.Pod, scope)
+	}
+	if spec.Type == v1alpha1.QueryTop {
+		limit = maxTopServers
+	}
+	switch {
+	case len(selected) == 0:
+		return nil, fmt.Errorf("no database instance is known in %s: list them with `kubectl mooring instances -n %s`",
+			scope, namespace)
+	case len(selected) > limit:
+		return nil, fmt.Errorf("%s has %d instances, and the limit is %d: select a smaller policy or a pod",
+			scope, len(selected), limit)
+	}
+	return selected, nil
+}
+
+func window(spec v1alpha1.DiagnosticQuerySpec) time.Duration {
+	return cmp.Or(time.Duration(spec.WindowSeconds)*time.Second, explain.DefaultSince)
+}
+
+// fetch fills in what it gets, even if it returns an error.
+func (s Service) fetch(ctx context.Context, x inventory.Server, spec v1alpha1.DiagnosticQuerySpec, out *query.Instance) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
+	defer cancel()
+	node := x.Pod.Spec.NodeName
+	if node == "" {
+		return errors.New("the pod is not scheduled yet")
+	}
+	// Without an instance, Sessions fails with the reason. No instance has an ID without a container.
+	sessions := &agentpb.SessionsRequest{Instance: cmp.Or(x.Instance.GetId(), x.Pod.Namespace+"/"+x.Pod.Name)}
+	if spec.Type == v1alpha1.QuerySessions {
+		out.Sessions.Value, err = s.Agents.Sessions(ctx, node, sessions)
+		return err
+	}
+	r := &agentpb.DiagnoseRequest{
+		Namespace: x.Pod.Namespace, Pod: x.Pod.Name, Instance: x.Instance.GetId(),
+		Since: durationpb.New(window(spec)), Counters: spec.Type == v1alpha1.QueryTop,
+	}
+	if spec.At != nil {
+		r.Until = timestamppb.New(spec.At.Time)
+	}
+	if out.Diagnosis.Value, err = s.Agents.Diagnose(ctx, node, r); err == nil && spec.Pod == "" {
+		out.Diagnosis.Value.Steps = nil // they would be most of the reply
+	}
+	adviseKubectl(out.Diagnosis.Value.GetExplain().GetFindings())
+	if r.Counters || spec.At != nil {
+		return err
+	}
+	current, sessionsErr := s.Agents.Sessions(ctx, node, sessions)
+	if current.GetBlocking() != nil {
+		out.Sessions.Value = &agentpb.SessionsReply{Time: current.GetTime(), Blocking: current.GetBlocking()}
+	}
+	return cmp.Or(err, sessionsErr)
+}
+
+var kubectlCommands = strings.NewReplacer(
+	"mooringctl top", "kubectl mooring top",
+	"mooringctl sessions", "kubectl mooring sessions",
+	"mooringctl explain", "kubectl mooring diagnose",
+)
+
+// adviseKubectl replaces the commands that need a shell on the node, where the plugin has an equivalent.
+func adviseKubectl(findings []*agentpb.Finding) {
+	for _, f := range findings {
+		f.Next = kubectlCommands.Replace(f.GetNext())
+	}
+}
+
+func errorText(err error) string {
+	var unsent *fleet.Error
+	switch code := status.Code(err); {
+	case errors.As(err, &unsent):
+		return unsent.Error()
+	case code == codes.Unimplemented:
+		return "the agent is too old for this command: upgrade it"
+	case code == codes.InvalidArgument: // the agent's message lists the instances of all namespaces
+		return "the agent finds no database server in the pod now"
+	case code == codes.DeadlineExceeded:
+		return "the agent did not respond in time"
+	}
+	return fleet.Text(err)
+}

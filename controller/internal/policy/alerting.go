@@ -1,0 +1,40 @@
+package policy
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+// alertingOf returns nil for a policy without a grade and an objective.
+func alertingOf(p *v1alpha1.DatabasePolicy) *agentpb.Alerting {
+	o := p.Spec.Objective
+	if o == nil && p.Spec.Grade == "" {
+		return nil
+	}
+	a := &agentpb.Alerting{Grade: string(p.Spec.Grade)}
+	if o != nil {
+		// Every API server enforces the patterns of both fields.
+		latency, _ := o.Latency.Parse()
+		a.Latency = durationpb.New(latency)
+		a.Target, _ = strconv.ParseFloat(strings.Replace(cmp.Or(o.Target, "99.9%"), "%", "e-2", 1), 64)
+	}
+	return a
+}
+
+// hasAlerting reports whether an agent has received the grades and objectives. An older agent drops them.
+func hasAlerting(s *agentpb.StatusReply, want *agentpb.Policy) bool {
+	wanted := map[string]bool{}
+	for _, d := range want.GetInstances() {
+		wanted[d.GetPodUid()] = d.GetAlerting() != nil
+	}
+	return !slices.ContainsFunc(s.GetInstances(), func(in *agentpb.Instance) bool {
+		return wanted[in.GetPodUid()] && in.GetPolicy() != "" && in.GetAlerting() == nil
+	})
+}

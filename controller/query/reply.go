@@ -1,0 +1,38 @@
+package query
+
+import (
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+)
+
+// Reply answers a query of type Top, Sessions or Diagnose.
+type Reply struct {
+	Instances []Instance `json:"instances"`
+	// Layers compare the gateways and data nodes of each database that has several.
+	Layers []Message[*agentpb.Layers] `json:"layers,omitempty"`
+}
+
+// Instance has the data of one database server.
+type Instance struct {
+	// Name is the pod, with the container if the pod has several servers.
+	Name string `json:"name"`
+	// Error is why data is missing.
+	Error     string                          `json:"error,omitempty"`
+	Diagnosis Message[*agentpb.DiagnoseReply] `json:"diagnosis,omitzero"`
+	// Sessions has only the current blockers in the reply to Diagnose.
+	Sessions Message[*agentpb.SessionsReply] `json:"sessions,omitzero"`
+}
+
+// Message embeds a protobuf message in JSON.
+type Message[M proto.Message] struct{ Value M }
+
+// MarshalJSON implements json.Marshaler.
+func (m Message[M]) MarshalJSON() ([]byte, error) { return protojson.Marshal(m.Value) }
+
+// UnmarshalJSON implements json.Unmarshaler. It ignores the fields of newer releases.
+func (m *Message[M]) UnmarshalJSON(b []byte) error {
+	m.Value = m.Value.ProtoReflect().New().Interface().(M)
+	return protojson.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(b, m.Value)
+}

@@ -1,0 +1,103 @@
+package exporter
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+// diagnosis exports the findings of the continuous diagnosis.
+func diagnosis() family {
+	finding := gauge("mooring_instance_finding",
+		"1 while the continuous diagnosis has a finding of this kind, then 0 for up to an hour. "+
+			"severity is the highest that the finding has reached: warning or critical.",
+		instanceLabels("kind", "severity")...)
+	return family{
+		name:    "diagnosis",
+		metrics: []*metric{finding},
+		collect: func(s *scrape) {
+			for i := range s.snap.Instances {
+				in := &s.snap.Instances[i]
+				for _, f := range cmp.Or(in.Diagnosis, &state.Diagnosis{}).Findings {
+					s.set(finding, boolean(f.Until.IsZero()), labelValues(&in.Instance, f.Kind, f.Severity)...)
+				}
+			}
+		},
+	}
+}
+
+// alerting exports the settings of policies that the alerts use.
+func alerting() family {
+	var (
+		routing = gauge("mooring_instance_routing_info",
+			"Always 1 for a declared pod, also while its server is down. db_cluster is namespace/cluster. "+
+				"grade is that of the DatabasePolicy, or Normal.",
+			instanceLabels("policy", "db_cluster", "grade")...)
+		bound = gauge("db_server_objective_latency_seconds",
+			"Latency of the policy's objective. Absent without spec.objective.", instanceLabels("db_system_name")...)
+		target = gauge("db_server_objective_target_ratio",
+			"Share of statements that must complete within that latency.", instanceLabels("db_system_name")...)
+		operations = counter("db_server_objective_operations_total",
+			"Statements that met or missed that latency, without auth, copy, ddl, admin and fetch. "+
+				"Those within 9% of the latency are interpolated.",
+			instanceLabels("db_system_name", "latency", "result")...)
+	)
+	route := func(s *scrape, in *state.Instance, d *state.Declared) {
+		var cluster string
+		if d.Cluster != "" {
+			cluster = in.Namespace + "/" + d.Cluster
+		}
+		s.set(routing, 1, labelValues(in, d.Policy, cluster, string(cmp.Or(d.Alerting.Grade, state.GradeNormal)))...)
+	}
+	return family{
+		name:    "alerting",
+		metrics: []*metric{routing, bound, target, operations},
+		collect: func(s *scrape) {
+			for i := range s.snap.Missing {
+				route(s, placeholderInstance(&s.snap.Missing[i]), &s.snap.Missing[i])
+			}
+			for i := range s.snap.Instances {
+				in, engine := &s.snap.Instances[i].Instance, string(s.snap.Instances[i].Engine)
+				if in.Declared == nil {
+					continue
+				}
+				route(s, in, in.Declared)
+				a := in.Declared.Alerting
+				if a.Latency <= 0 {
+					continue
+				}
+				s.set(bound, a.Latency.Seconds(), labelValues(in, engine)...)
+				s.set(target, a.Target, labelValues(in, engine)...)
+				if all := s.snap.Instances[i].Operations; len(all) > 0 {
+					met, missed := splitAt(all, a.Latency)
+					s.set(operations, float64(met), labelValues(in, engine, a.Latency.String(), "met")...)
+					s.set(operations, float64(missed), labelValues(in, engine, a.Latency.String(), "missed")...)
+				}
+			}
+		},
+	}
+}
+
+// splitAt counts the interactive statements up to a latency and above it. Neither result ever decreases.
+func splitAt(all []state.Operation, latency time.Duration) (below, above uint64) {
+	position := 8 * math.Log2(latency.Seconds()) // see state.Operation.Native
+	edge := math.Ceil(position)
+	for i := range all {
+		if slices.Contains([]string{"auth", "copy", "ddl", "admin", "fetch"}, all[i].Name) {
+			continue
+		}
+		for bucket, n := range all[i].Native {
+			var late uint64
+			if bucket > int(edge) {
+				late = n
+			} else if bucket == int(edge) {
+				late = uint64(float64(n) * (edge - position))
+			}
+			below, above = below+n-late, above+late
+		}
+	}
+	return below, above
+}
