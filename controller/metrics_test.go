@@ -10,6 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/controller/internal/kube"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
 // gauge is what a scrape finds of a metric that is looked up then, a value for each series.
@@ -96,4 +99,19 @@ func TestTheKillSwitchIsAMetric(t *testing.T) {
 		return errors.New("not synced")
 	}
 	require.Empty(t, w.gauge(name), "unknown is not off")
+}
+
+func TestAClusterIsUnderAnExperimentOnlyAroundItsFault(t *testing.T) {
+	now := time.Now()
+	past, recent, future := kube.MicroTime(now.Add(-time.Hour)), kube.MicroTime(now.Add(-time.Second)), kube.MicroTime(now.Add(time.Hour))
+	var e v1alpha1.ChaosExperiment
+	e.Namespace, e.Status.Targets = "db", []v1alpha1.ChaosTargetStatus{
+		{Cluster: "active", StartedAt: past, Deadline: future},
+		{Cluster: "short", StartedAt: recent, EndedAt: recent},
+		{Cluster: "planned", Deadline: future},
+		{Cluster: "aborted", StartedAt: past, Deadline: future, EndedAt: past},
+		{Cluster: "stuck", StartedAt: past, Deadline: past},
+	}
+	require.Equal(t, map[client.ObjectKey]bool{{Namespace: "db", Name: "active"}: true, {Namespace: "db", Name: "short"}: true},
+		clustersUnderExperiment([]v1alpha1.ChaosExperiment{e}, now))
 }

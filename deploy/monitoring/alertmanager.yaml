@@ -7,14 +7,15 @@ route:
   # This alert exists only for the inhibition rule.
   - matchers: ['alertname="MooringExperimentRunning"']
     receiver: discard
-  - matchers: ['db_cluster!=""']
-    receiver: databases
+  - matchers: ['grade=~"Core|Important"', 'severity="critical"']
+    receiver: databases-urgent
     group_by: [db_cluster]
     # Longer than a scrape and an evaluation, so that a new experiment mutes its first alerts.
     group_wait: 90s
-    routes:
-    - matchers: ['grade=~"Core|Important"', 'severity="critical"']
-      receiver: databases-urgent
+  - matchers: ['db_cluster!=""']
+    receiver: databases
+    group_by: [db_cluster]
+    group_wait: 90s
 
 inhibit_rules:
 - source_matchers: ['alertname="MooringExperimentRunning"', 'db_cluster!=""']

@@ -47,7 +47,7 @@ func of(metric string, labels string, values string) series {
 const mark = "stale"
 
 func alertCases() []alertCase {
-	return slices.Concat(statementCases(), resourceCases(), replicationCases(), probeCases(), agentCases(), controllerCases())
+	return slices.Concat(statementCases(), resourceCases(), replicationCases(), probeCases(), agentCases(), controllerCases(), routingCases())
 }
 
 func statementCases() []alertCase {
@@ -330,6 +330,7 @@ func recordCases() []recordCase {
 	cases := []recordCase{
 		{clusterInfo, and(`cluster="db/shop"`, id), 5, of("mooring_instance_info", and(id, `cluster="shop",role="primary"`), steady(1)), 1000},
 		{clusterInfo, `cluster="-",instance="/a.service"`, 5, of("mooring_instance_info", `instance="/a.service"`, steady(1)), 1000},
+		{routingInfo, `namespace="db",pod="pg-0",policy="db/pg",db_cluster="db/shop",grade="Core"`, 10, routed("db/shop", "Core", "1 stale"), 1000},
 		{rate1m, sys, 20, half, 10000},
 		{errorRatio, sys, 20, join(half, failures(200)), 250},
 		{load5m, sys, 20, half, 1015},

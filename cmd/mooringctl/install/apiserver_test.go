@@ -36,6 +36,10 @@ type APIServer struct {
 	config     *rest.Config
 	client     client.Client
 	nodes      *fakeNodes
+
+	// userCert and userKey log in as the user dana.
+	userCert, userKey []byte
+	agentListener     net.Listener
 }
 
 // cachedProgram returns the path of a program that cmd/test/vmtest/setup.sh installs.
@@ -93,6 +97,8 @@ func startAPIServer(t *testing.T, release string, flags ...string) *APIServer {
 		"--service-account-issuer=https://kubernetes.default.svc", "--service-account-signing-key-file="+keyFile,
 		"--service-account-key-file="+keyFile, "--authorization-mode=RBAC", "--cert-dir="+s.dir,
 		"--service-cluster-ip-range=10.96.0.0/16")
+	s.userCert, s.userKey = clientCertificate(t, "dana")
+	flags = append(flags, "--client-ca-file="+s.write(t, "user.crt", string(s.userCert)))
 	exited := s.start(t, release+"/bin/kube-apiserver", flags...)
 
 	require.NoError(t, clientcmd.WriteToFile(clientcmdapi.Config{

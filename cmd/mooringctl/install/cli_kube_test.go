@@ -57,8 +57,10 @@ func TestOlderAPIServersWithDailyCommands(t *testing.T) {
 		require.Contains(t, mooring("doctor node1"), "mooring-agent-")
 		require.Contains(t, mooring(run), "Refused")
 		require.Contains(t, mooring("resize --policy orders --memory 2Gi --dry-run"), "ended as Refused: NoMatch")
+		require.Contains(t, mooring("diagnose --policy orders"), `no database instance is known in policy "orders"`)
 
 		stopController()
+		require.Contains(t, mooring("sessions --request-timeout 10s"), "the controller did not reply")
 		if webhook {
 			require.Contains(t, mooring(run), "the API server cannot reach the controller")
 		}

@@ -62,6 +62,7 @@ func (s *APIServer) startController(t *testing.T, admissionPort int) (stop func(
 		cmd.Args = append(cmd.Args, fmt.Sprint("--admission=127.0.0.1:", admissionPort))
 	}
 	var log strings.Builder
+	cmd.Args = append(cmd.Args, s.reserveAgentPort(t))
 	cmd.Stdout, cmd.Stderr = &log, &log
 	require.NoError(t, cmd.Start(), "run make install-test")
 	stop = sync.OnceFunc(func() {

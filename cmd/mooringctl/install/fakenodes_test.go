@@ -97,7 +97,7 @@ func (n *fakeNodes) sync(ctx context.Context) error {
 			return err
 		}
 	}
-	pods.Items = slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return p.Spec.NodeName == n.down })
+	pods.Items = slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return p.Spec.NodeName == n.down || p.Namespace == "shop" })
 	has := func(name, node string) bool {
 		return slices.ContainsFunc(pods.Items, func(p corev1.Pod) bool {
 			return p.Labels[nameLabel] == name && p.Spec.NodeName == node

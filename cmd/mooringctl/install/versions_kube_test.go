@@ -54,6 +54,7 @@ func TestOlderAPIServersWithTheCLI(t *testing.T) {
 		t.Run("validation", s.testValidation)
 		t.Run("status and events", s.testReconciliation)
 		t.Run("permissions", s.testPermissions)
+		t.Run("diagnostic queries", s.testQueries)
 		if s.version < "1.30" {
 			s.testOutage(t, stop)
 		} else {

@@ -54,6 +54,7 @@ func (s *stage) acts() []act {
 		{name: "writes", title: "the primary's writes fail", play: s.breakPrimary, needs: []string{"metrics", "delay"}},
 		{name: "refusals", title: "what must not go is refused", play: s.refuse, needs: []string{"delay"}},
 		{name: "operator", title: "what an operator sees, and a stranger does not", play: s.operate},
+		{name: "blocker", title: "a user with one role finds a blocker, in one namespace only", play: s.findBlocker},
 		{name: "page", title: "the page for people shows the databases to whoever may see them", play: s.lookAtPage, needs: []string{"delay"}},
 		{name: "disk-delay", title: "a logical volume is delayed, and a shared file system is rejected", play: s.delayDisk},
 		{name: "upgrade", title: "the agent is upgraded in the middle of an experiment", play: s.upgrade},

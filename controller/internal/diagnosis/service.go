@@ -129,11 +129,12 @@ func (s Service) fetch(ctx context.Context, x inventory.Server, spec v1alpha1.Di
 	if r.Counters || spec.At != nil {
 		return err
 	}
-	current, sessionsErr := s.Agents.Sessions(ctx, node, sessions)
+	// The findings already name lasting blockers, and say if sessions are not measured.
+	current, _ := s.Agents.Sessions(ctx, node, sessions)
 	if current.GetBlocking() != nil {
 		out.Sessions.Value = &agentpb.SessionsReply{Time: current.GetTime(), Blocking: current.GetBlocking()}
 	}
-	return cmp.Or(err, sessionsErr)
+	return err
 }
 
 var kubectlCommands = strings.NewReplacer(
@@ -156,7 +157,7 @@ func errorText(err error) string {
 		return unsent.Error()
 	case code == codes.Unimplemented:
 		return "the agent is too old for this command: upgrade it"
-	case code == codes.InvalidArgument: // the agent's message lists the instances of all namespaces
+	case code == codes.InvalidArgument: // the agent's message is meant for the node's administrator
 		return "the agent finds no database server in the pod now"
 	case code == codes.DeadlineExceeded:
 		return "the agent did not respond in time"

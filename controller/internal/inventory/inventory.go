@@ -274,7 +274,9 @@ func (inv *Inventory) InstanceOf(p *v1alpha1.DatabasePolicy, m Member) (Instance
 func unresolved(s *agentpb.StatusReply, pod *corev1.Pod) string {
 	var message []string
 	for _, u := range s.GetUnresolved() {
-		if strings.Contains(u, pod.Name) || strings.Contains(u, string(pod.UID)) {
+		// Match the whole name, because the node's messages cover all namespaces.
+		words := strings.FieldsFunc(u, func(r rune) bool { return strings.ContainsRune(` ":,`, r) })
+		if slices.Contains(words, pod.Namespace+"/"+pod.Name) || strings.Contains(u, string(pod.UID)) {
 			message = append(message, u)
 		}
 	}

@@ -57,4 +57,31 @@ func TestInABrowser(t *testing.T) {
 	// Its own rules for what may be loaded let through all that it has.
 	dom = string(browsing.Run(t, "--dump-dom", server.URL+"/nodes"))
 	require.Contains(t, dom, "NUMA node 1")
+	t.Run("instance page", testInstancePageInABrowser)
+}
+
+func testInstancePageInABrowser(t *testing.T) {
+	s := newSite(t)
+	s.allowDiagnosis("db")
+	_, document, _ := s.get("db", "/instances/db/pg-0")
+	_, style, _ := s.get("db", "/style.css")
+	document = strings.Replace(document, `<link rel="stylesheet" href="/style.css">`, "<style>"+style+"</style>", 1)
+	for _, width := range []int{1280, 390} {
+		var got struct {
+			Width, Scrolling, Areas, Images int
+			Text                            string
+		}
+		browsing.Measure(t, document, width, `{
+			width: d.documentElement.scrollWidth,
+			scrolling: all(".wide").filter(e => e.scrollWidth > e.clientWidth).length,
+			areas: all("path.area").filter(e => box(e).width > 20 && box(e).height > 10).length,
+			images: all("img").length,
+			text: d.body.innerText,
+		}`, &got)
+		require.Equal(t, width, got.Width)
+		require.Zero(t, got.Scrolling)
+		require.Equal(t, 2, got.Areas, "the load of running statements, on CPU and asleep")
+		require.Zero(t, got.Images, "an application name is not markup")
+		require.Regexp(t, `(?s)Load by wait class.*Blockers.*alice.*↳ 42.*blocking each other.*update balances`, got.Text)
+	}
 }

@@ -117,6 +117,7 @@ func newSite(t *testing.T) *site {
 			},
 		},
 	}
+	s.allowDiagnosis("")
 	server := httptest.NewServer(s.web.Handler())
 	t.Cleanup(server.Close)
 	s.url = server.URL

@@ -1,0 +1,81 @@
+package findings
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/trend"
+)
+
+// node has one instance, and records each change of its findings.
+type node struct {
+	*Monitor
+	now     time.Time
+	in      state.InstanceStatus
+	changes []string
+}
+
+func newNode() *node {
+	n := &node{Monitor: NewMonitor(trend.NewBook()), now: time.Unix(1e9, 0)}
+	n.in.ID, n.in.Resources.CPUMillicores = "shop/orders-0/pg", 1000
+	return n
+}
+
+// run advances the time, with the given throttling in each step.
+func (n *node) run(t testing.TB, length, throttled time.Duration) {
+	for range length / trend.Step {
+		n.now = n.now.Add(trend.Step)
+		n.in.Resources.CPUUsage += 5 * time.Second
+		n.in.Resources.CPUThrottled += throttled
+		snap := &state.Snapshot{Time: n.now, Instances: []state.InstanceStatus{n.in}}
+		n.trends.Add(snap)
+		n.Update(t.Context(), snap)
+		n.Report(snap)
+		is := "unknown"
+		if d := snap.Instances[0].Diagnosis; d != nil {
+			is = "none"
+			for _, f := range d.Findings {
+				if is = fmt.Sprint(f.Kind, " ", f.Severity); !f.Until.IsZero() {
+					is = "ended"
+				}
+				require.NotContains(t, f.Title, "payroll")
+			}
+		}
+		if len(n.changes) == 0 || n.changes[len(n.changes)-1] != is {
+			n.changes = append(n.changes, is)
+		}
+	}
+}
+
+func TestAFindingStartsEscalatesAndEndsOnce(t *testing.T) {
+	n := newNode()
+	n.run(t, 2*time.Minute, 0)
+	n.run(t, 20*time.Second, 9*time.Second) // too short
+	n.run(t, 2*time.Minute, 0)
+	for _, throttled := range []time.Duration{time.Second, 9 * time.Second, time.Second, 9 * time.Second} {
+		n.run(t, time.Minute, throttled)
+		n.run(t, time.Minute, 0)
+	}
+	n.run(t, retention, 0)
+	require.Equal(t, []string{"unknown", "none", "cpu-throttled warning", "cpu-throttled critical", "ended", "none"}, n.changes)
+}
+
+func TestAPeriodicProblemStopsFlapping(t *testing.T) {
+	n := newNode()
+	for range 10 {
+		n.run(t, 9*time.Minute, 0)
+		n.run(t, time.Minute, time.Second)
+	}
+	require.Equal(t, []string{"unknown", "none", "cpu-throttled warning", "ended", "cpu-throttled warning"}, n.changes)
+}
+
+func TestANeighborIsNotNamed(t *testing.T) {
+	n := newNode()
+	n.in.Isolation = &state.Isolation{Neighbors: []state.NoisyNeighbor{{Pod: "hr/payroll", Resource: state.SharedCPU}}}
+	n.run(t, time.Minute, 0)
+	require.Equal(t, []string{"unknown", "noisy-neighbor warning"}, n.changes)
+}
