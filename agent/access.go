@@ -25,6 +25,8 @@ var controllerMethods = map[string]bool{
 	agentpb.Agent_Counters_FullMethodName: false,
 	agentpb.Agent_Explain_FullMethodName:  false,
 	agentpb.Agent_Records_FullMethodName:  false,
+	// The controller serves this only to users with access to the namespace.
+	agentpb.Agent_Sessions_FullMethodName: true,
 	// No controller needs these.
 	agentpb.Agent_Profile_FullMethodName: false,
 	agentpb.Agent_Advise_FullMethodName:  false,

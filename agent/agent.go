@@ -221,6 +221,8 @@ func (a *Agent) wire(systemd resize.Systemd, history resize.History) {
 	audit, _ := policy.ParseAudit(cfg.Audit) // Validate has checked the names
 	defaults.Audit |= audit
 	a.statements = statement.NewMonitor(h, a.probe, a.records, defaults, log)
+	sessions, _ := cfg.Sessions.parse() // Validate has checked them
+	a.statements.ConfigureSessions(sessions, prober)
 
 	a.discovery = collect.NewDiscovery(a.sources.instances, cfg.Discover, log, a.probes, a.statements)
 	a.resources = collect.NewResources(h, a.kubelet, a.placement, cfg.Discover)

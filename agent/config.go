@@ -70,6 +70,8 @@ type Config struct {
 	Statements state.StatementsPolicy
 	// Audit names classes to add to Statements.Audit, see state.AuditClasses.
 	Audit []string
+	// Sessions holds the session monitoring settings for instances whose policy has none.
+	Sessions SessionsConfig
 	// Pool holds the node's capacity thresholds. They apply only if a density class is set.
 	Pool pool.Rules
 	// Version is the agent's version.
@@ -100,6 +102,7 @@ func Default() Config {
 		Tick:       time.Second,
 		Discover:   5 * time.Second,
 		Statements: state.StatementsPolicy{Set: true, Top: digest.DefaultTop, Slow: 100 * time.Millisecond},
+		Sessions:   SessionsConfig{LongTransaction: state.DefaultLongTransaction},
 		Pool:       pool.Default(),
 		Version:    "dev",
 	}
@@ -151,6 +154,9 @@ func (c Config) Validate() error {
 	}
 	if _, err := policy.ParseAudit(c.Audit); err != nil {
 		errs = append(errs, fmt.Errorf("--audit: %w", err))
+	}
+	if _, err := c.Sessions.parse(); err != nil {
+		errs = append(errs, err)
 	}
 	if d := pool.Default(); c.Pool.Class == "" && !(slices.Equal(c.Pool.CPU, d.CPU) && slices.Equal(c.Pool.Memory, d.Memory)) {
 		errs = append(errs, errors.New("--pool-cpu and --pool-memory require --pool-class"))

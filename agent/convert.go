@@ -81,6 +81,7 @@ func instanceToPB(s *state.InstanceStatus) *agentpb.Instance {
 	if d := s.Declared; d != nil {
 		r.Cluster, r.Role, r.Policy, r.Numa = d.Cluster, d.Role, d.Policy, d.NUMA
 		r.FoldNumberedTables = d.Statements.FoldNumberedTables
+		r.SessionsPolicy = d.Sessions.Set
 	}
 	for _, p := range s.Ports {
 		r.Ports = append(r.Ports, uint32(p))
@@ -188,6 +189,9 @@ func declarationOf(in *agentpb.Declared, version string) (state.Declared, error)
 	var err error
 	if d.Probe, err = probeSpecOf(in.GetProbe()); err != nil {
 		errs = append(errs, fmt.Errorf("probe: %w", err))
+	}
+	if d.Sessions, err = sessionsPolicyOf(in.GetSessions()); err != nil {
+		errs = append(errs, fmt.Errorf("sessions: %w", err))
 	}
 	if d.Statements, err = statementsOf(in.GetStatements()); err != nil {
 		errs = append(errs, fmt.Errorf("statements: %w", err))

@@ -66,7 +66,7 @@ func (s *Server) Explain(_ context.Context, r *agentpb.ExplainRequest) (*agentpb
 	if err != nil {
 		return nil, statusOf(err)
 	}
-	return pageToPB(explain.Explain(h, explain.Options{Now: time.Now(), Since: since}).WithNeighbors(in.Isolation)), nil
+	return pageToPB(explain.Explain(h, explain.Options{Now: time.Now(), Since: since, Identify: true}).WithNeighbors(in.Isolation)), nil
 }
 
 // countersToPB converts the counters of the instance whose ID is only, or of all instances if that is

@@ -9,6 +9,7 @@ import (
 
 // Types of the statement probe. Package [probe] documents them.
 type (
+	Activity           = probe.Activity
 	AuditClass         = probe.AuditClass
 	BatchMember        = probe.BatchMember
 	DigestCounts       = probe.DigestCounts

@@ -17,6 +17,7 @@ func families(classicBounds []time.Duration, protocol int) []family {
 		statements(classicBounds),
 		traffic(),
 		transactions(),
+		sessions(),
 		digests(),
 		instances(),
 		resources(),
@@ -36,6 +37,7 @@ func families(classicBounds []time.Duration, protocol int) []family {
 		probe(),
 		records(),
 		active(),
+		engineCounters(),
 		sources(),
 		agent(protocol),
 		waits(), // last, because it uses the remainder of maxSamples

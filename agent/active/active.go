@@ -242,6 +242,7 @@ func (p *Prober) startWorker(ctx context.Context, t Target) *worker {
 	ctx, cancel := context.WithCancel(ctx)
 	w := &worker{prober: p, wanted: t, target: t, cancel: cancel, done: make(chan struct{}), soon: make(chan struct{}, 1)}
 	w.failures = map[string]map[string]uint64{}
+	w.inspectNow = make(chan struct{}, 1)
 	go w.run(ctx)
 	return w
 }

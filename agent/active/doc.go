@@ -24,6 +24,9 @@
 // on an unauthenticated connection. MySQL-compatible servers do not get this probe, because they block a
 // host after max_connect_errors connections without a login.
 //
+// Between probes, the same connection reads a few counters and, on request, the lock waits (inspect.go).
+// Statement texts are normalized before they are stored.
+//
 // # Accounts and secrets
 //
 // The probe must not cause an account lockout. Servers count consecutive failed logins, however far

@@ -165,6 +165,8 @@ func transportFailure(err error) *Failure {
 type call struct {
 	kind string
 	done chan struct{}
+	// optional is true for a query of inspect.go.
+	optional bool
 	// out and took are valid after done is closed.
 	out  outcome
 	took time.Duration

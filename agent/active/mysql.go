@@ -62,6 +62,9 @@ type mysqlSession struct {
 	legacySyntax bool
 	// noGalera is true once the server has reported that it is not a Galera node.
 	noGalera bool
+	version  string
+	// denied has the time at which each optional query was last rejected.
+	denied map[string]time.Time
 }
 
 // prepare enables autocommit and server-side timeouts. If a server lacks these variables, only the
@@ -75,7 +78,8 @@ func (s *mysqlSession) prepare() error {
 		return &Failure{Reason: ReasonProtocol, Detail: "no version"}
 	}
 	limit := fmt.Sprintf("max_execution_time=%d", serverTimeout.Milliseconds())
-	if s.maria = strings.Contains(rows[0]["VERSION()"], "MariaDB"); s.maria {
+	s.version = rows[0]["VERSION()"]
+	if s.maria = strings.Contains(s.version, "MariaDB"); s.maria {
 		limit = fmt.Sprintf("max_statement_time=%g", serverTimeout.Seconds())
 	}
 	return s.set("autocommit=1", limit, "lock_wait_timeout=1", "innodb_lock_wait_timeout=1")

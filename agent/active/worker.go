@@ -21,6 +21,8 @@ type worker struct {
 	done   chan struct{}
 	// soon triggers the next probe immediately.
 	soon chan struct{}
+	// inspectNow triggers the optional queries that are due.
+	inspectNow chan struct{}
 
 	// target is the current target. conn and session are nil while the worker is disconnected. call is
 	// the request in flight.
@@ -54,6 +56,7 @@ type worker struct {
 	relogin        bool
 	active         state.Active
 	failures       map[string]map[string]uint64
+	inspection     inspection
 }
 
 // retarget sets the target for the next probe.
@@ -90,9 +93,13 @@ func (w *worker) run(ctx context.Context) {
 		case <-t.C:
 		case <-w.soon:
 			w.fails = 0
+		case <-w.inspectNow:
+			w.inspect(ctx)
+			continue
 		}
 		wait = w.probe(ctx)
 		t.Reset(time.Duration(float64(wait) * (0.9 + 0.2*w.prober.jitter())))
+		w.inspect(ctx)
 	}
 }
 
@@ -268,6 +275,10 @@ func (w *worker) await(ctx context.Context) time.Duration {
 		return w.timedOut()
 	}
 	c := w.call
+	if c.optional {
+		w.finishOptional()
+		return 0
+	}
 	w.call = nil
 	if c.kind == state.ProbeWrite {
 		w.wrote(c)
@@ -424,7 +435,7 @@ func (w *worker) tlsFailed(greeted bool) {
 func (w *worker) clearStatus() {
 	a := &w.active
 	a.Up, a.Role, a.ReadOnly, a.Lag, a.LagBytes, a.Replicating, a.HeartbeatAge, a.HeartbeatPeriod, a.Note = nil, "", nil, nil, nil, nil, nil, 0, ""
-	a.MultiPrimary = false
+	a.MultiPrimary, a.Counters = false, nil
 }
 
 func (w *worker) succeeded(kind string, took time.Duration) { w.recordProbe(kind, took, nil) }

@@ -21,8 +21,8 @@ func (v *view) checked() []string {
 	}
 	add(s.Statements, "statements: %s, mean %s, p99 up to %s, %s active sessions, errors %s", rate(s.Rate(s.Total.Calls)),
 		duration(s.Total.Mean()), duration(s.P99), digits(s.Load(s.Total.Active())), errorsText(s))
-	add(s.Statements, "sessions: up to %d connections, %d in flight (oldest %s), %d transactions open (oldest %s)", s.Connections, s.InFlight,
-		duration(s.OldestInFlight), s.OpenTransactions, duration(s.OldestTransaction))
+	add(s.Statements, "sessions: up to %d connections, %d in flight (oldest %s), %s", s.Connections, s.InFlight,
+		duration(s.OldestInFlight), openTransactionsText(s))
 	add(s.Total.Time.Total() > 0, "statement time: %s", splitText(s.Total.Time))
 	add(len(s.Running) > 0 && s.LoadSplit.Total() > 0, "load, including running statements: %s", splitText(s.LoadSplit))
 	for _, r := range v.running() {
@@ -70,6 +70,7 @@ func (v *view) notMeasured() []string {
 	for _, gap := range v.gaps() {
 		add(true, gap.String())
 	}
+	out = append(out, v.sessionGaps()...)
 	if share := s.Total.Time.Share(state.WaitUnattributed); share >= unseenShare.value() {
 		add(true, fmt.Sprintf("the cause of %s of statement time: it is unattributed, as for pooled threads, "+
 			"parallel workers and counters that this kernel lacks (see mooringctl doctor)", percent(share)))

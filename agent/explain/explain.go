@@ -57,7 +57,7 @@ const (
 // order is the rank of a kind among findings of one severity.
 var order = []string{KindOOM, KindRestart, KindThrottled, KindMemory, KindIO, KindLock, KindHeavy, KindQueue, KindClient,
 	KindBacklog, KindAbandoned, KindRunning, KindRemote, KindSlowDigest, KindNewDigest, KindTransaction, KindReplication,
-	KindErrors, KindCoverage}
+	KindErrors, KindLogin, KindDrop, KindPrivilege, KindCoverage}
 
 // Finding is one detected problem.
 type Finding struct {
@@ -102,6 +102,8 @@ type Page struct {
 type Options struct {
 	Now   time.Time
 	Since time.Duration
+	// Identify adds users, clients and their statements to the evidence and advice. Set it only for authenticated readers.
+	Identify bool
 }
 
 // DefaultSince is the default length of the window.
@@ -128,7 +130,7 @@ func (v *view) findings() []Finding {
 	var all []Finding
 	for _, judge := range []func() []Finding{
 		v.oomKills, v.restarts, v.throttling, v.memory, v.io, v.locks, v.queue, v.client, v.remote,
-		v.newDigests, v.replication, v.errors, v.unread, v.coverage,
+		v.newDigests, v.replication, v.errors, v.unread, v.coverage, v.silentSessions,
 	} {
 		all = append(all, judge()...)
 	}
@@ -136,12 +138,14 @@ func (v *view) findings() []Finding {
 	all = append(all, v.addedWaits(all)...)
 	all = append(all, v.heavyStatements()...)
 	v.attribute(all)
+	all = v.withBlockers(all)
 	all = append(all, v.backlog(all)...)
 	all = append(all, v.abandoned()...)
 	all = append(all, v.longRunning(all)...)
 	all = append(all, v.transactions(all)...)
 	all = append(all, v.slowDigests(all)...)
 	v.markLeadingCause(all)
+	all = append(all, v.access()...)
 	slices.SortStableFunc(all, func(a, b Finding) int {
 		return cmp.Or(
 			cmp.Compare(b.Severity, a.Severity),

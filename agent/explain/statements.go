@@ -149,6 +149,10 @@ func (v *view) transactions(earlier []Finding) []Finding {
 		Evidence: []string{oldest(s) + ", seen within " + duration(s.Length)},
 		Next:     "find its client (pg_stat_activity, information_schema.innodb_trx) and commit the transaction; until then, old row versions cannot be cleaned up",
 	})
+	if x := s.Sessions.Oldest; x != nil && v.identify {
+		f.Evidence = append(f.Evidence, v.sessionText(*x))
+		f.Next = "have its client commit or roll back; until then, old row versions cannot be cleaned up"
+	}
 	return []Finding{f}
 }
 

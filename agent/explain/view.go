@@ -19,6 +19,8 @@ type view struct {
 	first int
 	// window merges all points in the window.
 	window trend.Summary
+	// identify is Options.Identify.
+	identify bool
 
 	meanBaseline, fsyncBaseline, blockBaseline, errorBaseline, cpuMedian, inFlightBaseline, rateBaseline baseline
 	backgroundBaseline                                                                                   baseline
@@ -33,7 +35,7 @@ type baseline struct {
 }
 
 func newView(h trend.History, o Options) *view {
-	v := &view{h: h, now: o.Now, from: o.Now.Add(-o.Since)}
+	v := &view{h: h, now: o.Now, from: o.Now.Add(-o.Since), identify: o.Identify}
 	for _, p := range h.Points {
 		if p.Length > 0 {
 			v.points = append(v.points, queuedAsCPUWait(p))

@@ -87,4 +87,6 @@ func (r *Recorder) emitGap(w *watched) {
 
 // isAuditKind reports whether a kind is an audit record. Subscribers of these kinds also receive gap
 // records.
-func isAuditKind(kind string) bool { return kind != KindSlow && kind != KindFailed }
+func isAuditKind(kind string) bool {
+	return kind != KindSlow && kind != KindFailed && kind != KindTransaction
+}

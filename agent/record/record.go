@@ -23,6 +23,8 @@ const (
 	KindLogout    = "logout"
 	// KindGap is a period in which an audit could not see the statements inside TLS.
 	KindGap = "gap"
+	// KindTransaction is a transaction that has been open for too long.
+	KindTransaction = "transaction"
 )
 
 // Codes that the agent adds to those of the protocols. CodeAborted means that the connection closed
@@ -36,7 +38,7 @@ const (
 func Kinds() []string {
 	return []string{
 		KindSlow, KindFailed, KindRead, KindWrite, KindDDL, KindPrivilege, KindStatement, KindLogin, KindRefused, KindLogout,
-		KindGap,
+		KindGap, KindTransaction,
 	}
 }
 
@@ -59,7 +61,7 @@ const (
 // make any statement fail or run slowly.
 func categoryOf(rec *Record) category {
 	switch cmp.Or(rec.Class, rec.Kind) {
-	case KindStatement:
+	case KindStatement, KindTransaction:
 		return unclassified
 	case KindDDL:
 		return definitions

@@ -9,6 +9,7 @@ type classifier struct {
 	// changes privileges.
 	named, privileges bool
 	does              Deeds
+	drops             bool
 	// last is the previous word. pg is true for the PostgreSQL dialect.
 	last string
 	pg   bool
@@ -42,6 +43,7 @@ func (w *classifier) word(b []byte, before kind) {
 	selectsRole := s == "role" && (w.first == "set" || w.first == "reset") &&
 		(w.n == 2 || w.n == 3 && (w.last == "local" || w.last == "session"))
 	w.recordPrivilege(s)
+	w.recordDrop(s)
 	w.recordEffect(s, before)
 	switch {
 	case w.n > 1 && !plainStarts[w.first] && accountWords[s] && !selectsRole:
@@ -77,6 +79,7 @@ func classifyText(d Dialect, text []byte) (w classifier, gaveUp bool) {
 		w.does |= other.does &^ Unclear
 		if !l.malformed {
 			w.does |= other.does
+			w.drops = w.drops || other.drops
 			w.found, w.privileges = w.found || other.found, w.privileges || other.privileges
 		}
 	}

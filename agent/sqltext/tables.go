@@ -16,13 +16,7 @@ var (
 // aliases keep their numbers. The input has no literals, so a misread name cannot reveal one.
 func FoldTables(normalized []byte) (string, bool) {
 	text := string(normalized)
-	var tokens []string
-	var starts []int
-	for i, e := 0, 0; i < len(text); i = e {
-		if e = tokenEnd(normalized, i); text[i] != ' ' {
-			tokens, starts = append(tokens, text[i:e]), append(starts, i)
-		}
-	}
+	tokens, starts := tokenize(normalized)
 	tables, names := tablesIn(tokens), map[string]bool{}
 	for i := range tables {
 		names[tokens[i]] = true
@@ -40,6 +34,17 @@ func FoldTables(normalized []byte) (string, bool) {
 	}
 	out.WriteString(text[copied:])
 	return out.String(), out.String() != text
+}
+
+// tokenize returns the tokens of a normalized text and their offsets.
+func tokenize(normalized []byte) (tokens []string, starts []int) {
+	text := string(normalized)
+	for i, e := 0, 0; i < len(text); i = e {
+		if e = tokenEnd(normalized, i); text[i] != ' ' {
+			tokens, starts = append(tokens, text[i:e]), append(starts, i)
+		}
+	}
+	return tokens, starts
 }
 
 func tokenAt(tokens []string, i int) string {

@@ -48,6 +48,7 @@ var compatJSONRuns = map[string][]string{
 	"certs":         {"--out DIR"},
 	"doctor":        {""},
 	"explain":       {"id"},
+	"sessions":      {"id"},
 	"fault":         {},
 	"fault explain": {"net-delay id --duration 30s --set delay=1ms"},
 	"fault kinds":   {""},

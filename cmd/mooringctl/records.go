@@ -41,7 +41,7 @@ func (c *client) recordsCommand() *cobra.Command {
 			return c.callWithTimeout(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error { return c.printRecords(ctx, a, f) })
 		},
 	}
-	cmd.Flags().StringSliceVar(&kinds, "kind", nil, "kinds or classes to show: slow, failed, read, write, ddl, privilege, statement, login, refused, logout, gap (default: all)")
+	cmd.Flags().StringSliceVar(&kinds, "kind", nil, "kinds or classes to show: slow, failed, read, write, ddl, privilege, statement, login, refused, logout, transaction, gap (default: all)")
 	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "keep streaming until interrupted")
 	return cmd
 }
@@ -85,7 +85,7 @@ func (c *client) printRecords(ctx context.Context, a agentpb.AgentClient, f *rec
 	if err != nil {
 		return err
 	}
-	const row = "%-12s %-9s %-9s %-24s %-12s %-21s %10s %8s %-8s %s\n"
+	const row = "%-12s %-11s %-9s %-24s %-12s %-21s %10s %8s %-8s %s\n"
 	if c.format != "json" && !f.connected {
 		fmt.Fprintf(c.out, row, "TIME", "KIND", "CLASS", "INSTANCE", "USER", "CLIENT", "TOOK", "ROWS", "CODE", "STATEMENT")
 	}

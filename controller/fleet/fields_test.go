@@ -24,7 +24,7 @@ func TestEveryFieldChangesTheFingerprint(t *testing.T) {
 
 		"Faults": "Kind Params Started LeaseUntil",
 		"Instances": "Name Namespace Pod Engine Source Cgroup CgroupVersion MainPid Processes Ports DataDir DataDevice " +
-			"HostNetwork LocalShare Operations ContainerId Traffic Transactions Open Errors Digests TlsText FoldNumberedTables Load Moving " +
+			"HostNetwork LocalShare Operations ContainerId Traffic Transactions Open Errors Digests TlsText FoldNumberedTables SessionsPolicy Load Moving " +
 			"Disk DiskNodes LastMove Resizing OwnCpus RuntimeSpec WeeklyMillicores",
 		"Instances.Isolation":           "Capped",
 		"Instances.Isolation.Limits":    "AtLimit",

@@ -47,6 +47,10 @@ func (d dialect) Holds(text []byte) state.Audit {
 			holds |= class
 		}
 	}
+	// Does returns 0 for the commands of Redis and MongoDB.
+	if (does == 0 || does&sqltext.Defines != 0) && sqltext.Drops(sqltext.Dialect(d), d.trim(text)) {
+		holds |= holdsDrop
+	}
 	return holds
 }
 

@@ -34,12 +34,14 @@ type events struct {
 	health    *eventHealth
 	exemplars *exemplars
 	sessions  *session.Tracker
+	// access can be nil.
+	access accessChecker
 }
 
 var _ bpf.SessionHandler = events{}
 
 func newEvents(digests *digest.Table, records *record.Recorder, health *eventHealth, x *exemplars) events {
-	return events{digests, records, health, x, session.NewTracker(digests, records)}
+	return events{digests, records, health, x, session.NewTracker(digests, records), nil}
 }
 
 // Text implements bpf.EventHandler.
@@ -99,6 +101,9 @@ func (e events) Record(r *bpf.Record) {
 	if tracked.Executed != 0 && known.Holds == state.AuditRead {
 		class = record.KindRead
 	}
+	if audited && e.access != nil {
+		audited = e.access.checkStatement(r, known)
+	}
 	slow := r.Slow || r.Abandoned
 	if slow || r.Failed {
 		e.exemplars.add(r)
@@ -157,6 +162,9 @@ func (e events) Session(s *bpf.Session) {
 		User: s.User, Database: s.Database, Code: code, At: s.At,
 		Application: s.Application, Encoding: s.Encoding, Source: s.Source,
 	})
+	if kind == record.KindLogin && e.access != nil {
+		e.access.checkLogin(s)
+	}
 }
 
 // Bounds of the exponential backoff after the event reader fails.

@@ -28,6 +28,9 @@ type Monitor struct {
 	codes  map[string]map[string]time.Time
 	unread map[string]state.UnreadCounter
 	meters map[string]*loadMeter
+
+	activity sessionState
+
 	// untimed holds the instances that conflict with others in the probe. untimedNote explains that.
 	untimed     map[string]bool
 	untimedNote []string
@@ -69,12 +72,13 @@ func (mo *Monitor) Watch(instances []state.Instance) error {
 		return nil
 	}
 	mo.forgetTLS(instances)
+	mo.watchAccess(instances)
 	var w []bpf.Watched
 	for _, in := range byPriority(instances) {
 		if protocolOf(in.Engine) == 0 {
 			continue
 		}
-		w = append(w, watched(in, mo.policyOf(in)))
+		w = append(w, watched(in, mo.probePolicyOf(in)))
 	}
 	w = mo.dropConflicting(w)
 	// Update the digest table before the kernel, so that no event arrives for an unknown server.
@@ -102,7 +106,7 @@ func (mo *Monitor) watchDigests(instances []state.Instance) error {
 		if protocolOf(in.Engine) == 0 || mo.untimed[in.ID] {
 			continue
 		}
-		p := mo.policyOf(in)
+		p := mo.probePolicyOf(in)
 		servers = append(servers, digest.Server{
 			ID: in.ID, Lexer: dialectOf(in.Engine), WholeLexer: dialectOf(in.Engine).complete(),
 			Off: p.DigestsOff, Top: p.Top, NoText: p.NoText, Audit: p.Audit,

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/internal/activity"
 	"github.com/mooring-dev/mooring/agent/internal/format"
 	"github.com/mooring-dev/mooring/agent/record"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -24,6 +25,7 @@ type Records struct {
 	path      string
 	health    *eventHealth
 	exemplars exemplars
+	access    activity.Access
 
 	// Only the tick goroutine uses these.
 	sinkWatch    sinkWatch
@@ -68,7 +70,9 @@ func (re *Records) readEvents(ctx context.Context) {
 		return
 	}
 	re.health.keepReading(ctx, func(ctx context.Context) error {
-		return re.probe.timer.ReadEvents(ctx, newEvents(re.probe.digests, re.recorder, re.health, &re.exemplars))
+		e := newEvents(re.probe.digests, re.recorder, re.health, &re.exemplars)
+		e.access = re
+		return re.probe.timer.ReadEvents(ctx, e)
 	})
 }
 

@@ -2,6 +2,7 @@ package statement
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"time"
 
@@ -27,7 +28,7 @@ func (mo *Monitor) running(open map[string]bpf.Open) (map[string][]bpf.RunningSt
 	return nil, nil
 }
 
-// reportRunning adds the running statements and the load to the instances whose counters have been read.
+// reportRunning adds the running statements, the load and the sessions to the instances whose counters have been read.
 func (mo *Monitor) reportRunning(next *state.Snapshot, open map[string]bpf.Open) error {
 	now := time.Now()
 	running, err := mo.running(open)
@@ -52,7 +53,7 @@ func (mo *Monitor) reportRunning(next *state.Snapshot, open map[string]bpf.Open)
 		in.Statements.Running = oldestRunning(mo.probe.digests, in.ID, running[in.ID])
 	}
 	mo.meters = meters
-	return err
+	return errors.Join(err, mo.reportSessions(next, running))
 }
 
 // addsLoad reports whether an unanswered request is known to be a statement in progress. In unread TLS, it could

@@ -2,11 +2,14 @@ package probe
 
 import (
 	"bufio"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"net/netip"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -60,6 +63,8 @@ type localEnd struct {
 	port    uint16
 	named   bool
 	listens bool
+	// peer is the other end of a TCP connection.
+	peer netip.AddrPort
 }
 
 // role returns what a socket is to a server of these ports: connListener, connServer
@@ -188,9 +193,24 @@ func readTCP(r io.Reader, table socketTable) error {
 		if err != nil || inode == 0 {
 			continue // an orphan that is closing
 		}
-		table[inode] = localEnd{port: uint16(port), listens: fields[3] == listening}
+		table[inode] = localEnd{port: uint16(port), listens: fields[3] == listening, peer: procAddress(fields[2])}
 	}
 	return lines.Err()
+}
+
+// procAddress parses an address of /proc/net/tcp, which consists of little-endian words. Port 0 means none.
+func procAddress(text string) netip.AddrPort {
+	host, number, _ := strings.Cut(text, ":")
+	raw, _ := hex.DecodeString(host)
+	for word := range slices.Chunk(raw, 4) {
+		slices.Reverse(word)
+	}
+	address, ok := netip.AddrFromSlice(raw)
+	port, err := strconv.ParseUint(number, 16, 16)
+	if !ok || err != nil || port == 0 {
+		return netip.AddrPort{}
+	}
+	return netip.AddrPortFrom(address.Unmap(), uint16(port))
 }
 
 // readUnix reads /proc/net/unix (net/unix/af_unix.c, unix_seq_show):

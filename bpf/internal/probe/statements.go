@@ -108,6 +108,8 @@ type Statements struct {
 	// samples has the threads that the last call of Running has read. sampling guards it.
 	sampling sync.Mutex
 	samples  map[uint32]threadCounters
+	// silent has the sockets without traffic, by slot and socketName. sampling also guards it.
+	silent map[uint32]map[uint64]silentSocket
 
 	mu      sync.RWMutex // guards the following against readers
 	servers map[string]*watchedServer

@@ -75,4 +75,6 @@ type RunningStatement struct {
 	Queued time.Duration
 	// Waits is a sample of what the statement is doing now. Only its proportions have a meaning.
 	Waits TimeSplit
+	// Connection is as in Record.
+	Connection uint64
 }

@@ -207,7 +207,7 @@ func (s *Statements) Running(minAge time.Duration) (map[string][]RunningStatemen
 	defer s.mu.RUnlock()
 	threads := s.newThreadSampler(now)
 	running := map[string][]RunningStatement{}
-	err := kernel.Each(s.coll.Maps["connections"], func(_ uint64, c *queryCoreConnection) {
+	err := kernel.Each(s.coll.Maps["connections"], func(key uint64, c *queryCoreConnection) {
 		id, ok := s.ids[c.Slot]
 		age := now - time.Duration(c.Started)
 		if !ok || c.Flags&(connIgnored|connListener) != 0 || age < minAge || !inFlight(c, s.servers[id].Polls) {
@@ -217,7 +217,7 @@ func (s *Statements) Running(minAge time.Duration) (map[string][]RunningStatemen
 			return // the client has paused in the middle of a pipeline
 		}
 		r := RunningStatement{Hash: cmp.Or(c.Counted, c.Text), Operation: operationName(c.Operation), Age: age, Blocked: c.Stalled != 0}
-		r.Queued, r.Waits = time.Duration(c.Spent.Queued), threads.sample(c, &s.servers[id].Watched)
+		r.Connection, r.Queued, r.Waits = key, time.Duration(c.Spent.Queued), threads.sample(c, &s.servers[id].Watched)
 		var text queryCoreTextValue
 		if s.coll.Maps["texts"].Lookup(&queryCoreTextKey{Hash: r.Hash, Slot: c.Slot}, &text) == nil {
 			r.Digest = text.Digest

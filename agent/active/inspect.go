@@ -1,0 +1,144 @@
+package active
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/internal/waits"
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+const (
+	countersPeriod = 15 * time.Second
+	// deniedPause is long, because each denied request counts as an error of the instance.
+	deniedPause = time.Hour
+	// Lock waits are read every blockedPause while there are any, and otherwise every unblockedPause. After a slow
+	// answer, the pause is slowFactor times its duration, up to maxWaitsPause.
+	blockedPause   = 2 * time.Second
+	unblockedPause = 5 * time.Second
+	maxWaitsPause  = 30 * time.Second
+	slowFactor     = 20
+)
+
+// inspectable lists the engines whose statistics are known. Others use the same protocols with different views.
+var inspectable = []state.Engine{
+	state.PostgreSQL, state.MySQL, state.Percona, state.MariaDB, state.MongoDB, state.Redis, state.Valkey,
+}
+
+type waitsReader interface{ readWaits(*waits.Graph) error }
+
+type countersReader interface{ readCounters() (counters, error) }
+
+// inspection is the state of a worker's optional queries. worker.mu guards it.
+type inspection struct {
+	waitsWanted           bool
+	graph                 *waits.Graph
+	waitsDue, countersDue time.Time
+	// reported is the server's last answer, and totals the sum of its increases.
+	reported, totals counters
+}
+
+// Waits sets whether an instance's lock waits are wanted, and returns the latest answer without blocking. The answer is
+// read-only. If there is none, the string gives the reason.
+func (p *Prober) Waits(id string, wanted bool) (*waits.Graph, string) {
+	w := p.workerOf(id)
+	if w == nil {
+		return nil, "the instance has no active probe (see docs/sessions.md)"
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !slices.Contains(inspectable, w.wanted.Engine) {
+		return nil, "Mooring does not read the lock views of " + string(w.wanted.Engine)
+	}
+	x := &w.inspection
+	if x.waitsWanted = wanted; !wanted || time.Since(x.waitsDue) > 2*timeout {
+		x.graph = nil
+	}
+	if wanted {
+		select {
+		case w.inspectNow <- struct{}{}:
+		default:
+		}
+	}
+	if x.graph == nil {
+		return nil, "the active probe has no answer yet"
+	}
+	return x.graph, ""
+}
+
+// inspect runs the optional queries that are due. Their errors do not affect the instance's health.
+func (w *worker) inspect(ctx context.Context) {
+	if !slices.Contains(inspectable, w.target.Engine) {
+		return
+	}
+	w.mu.Lock()
+	x := w.inspection
+	w.mu.Unlock()
+	if s, ok := w.session.(waitsReader); ok && x.waitsWanted && time.Now().After(x.waitsDue) {
+		w.runOptional(ctx, func() error { return w.updateWaits(s) })
+	}
+	if s, ok := w.session.(countersReader); ok && w.fails == 0 && time.Now().After(x.countersDue) {
+		w.runOptional(ctx, func() error { return w.updateCounters(s) })
+	}
+}
+
+// runOptional runs a query if the connection is free. If it hangs, the next probe waits for it as for a read.
+func (w *worker) runOptional(ctx context.Context, query func() error) {
+	if w.call != nil {
+		return
+	}
+	w.begin(state.ProbeRead, func() outcome { return outcome{err: query()} })
+	w.call.optional = true
+	select {
+	case <-w.call.done:
+		w.finishOptional()
+	case <-ctx.Done():
+	case <-time.After(timeout):
+	}
+}
+
+func (w *worker) finishOptional() {
+	err := w.call.out.err
+	if w.call = nil; err != nil && !asFailure(err).Answered {
+		w.disconnect()
+	}
+}
+
+func (w *worker) updateWaits(s waitsReader) error {
+	g, pause := waits.NewGraph(time.Now()), unblockedPause
+	err := s.readWaits(g)
+	switch {
+	case err != nil:
+		g, pause = waits.NewGraph(g.Time), maxWaitsPause
+		g.Note("lock waits cannot be read: " + asFailure(err).Error())
+	case len(g.Waiters()) > 0:
+		pause = blockedPause
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.inspection.graph = g
+	w.inspection.waitsDue = time.Now().Add(min(max(pause, slowFactor*time.Since(g.Time)), maxWaitsPause))
+	return err
+}
+
+// updateCounters adds only increases, because a sum over databases falls when one of them is dropped.
+func (w *worker) updateCounters(s countersReader) error {
+	now, err := s.readCounters()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	x := &w.inspection
+	x.countersDue, w.active.Counters = time.Now().Add(countersPeriod), nil
+	if err != nil {
+		if asFailure(err).Reason == ReasonDenied {
+			x.countersDue = time.Now().Add(deniedPause)
+		}
+		return err
+	}
+	totals := counters{}
+	for name, n := range now {
+		totals[name] = x.totals[name] + n - min(n, x.reported[name])
+	}
+	x.reported, x.totals, w.active.Counters = now, totals, totals
+	return nil
+}

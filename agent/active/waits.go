@@ -1,0 +1,60 @@
+package active
+
+import (
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/mooring-dev/mooring/agent/sqltext"
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+// These limits keep an answer about lock waits below maxReply. maxStatement is in characters.
+const (
+	maxSessions  = 300
+	maxStatement = 400
+	maxName      = 128
+)
+
+const (
+	noteTruncated = "the server has more waiting sessions than Mooring reads, so their number is a lower bound"
+	notePrepared  = "a blocker without an ID is a prepared transaction or a background task: see "
+)
+
+// normalized returns a statement from a server's view without its literals. The server may have truncated it.
+func normalized(d sqltext.Dialect, statement string) string {
+	if sqltext.Sensitive(d, []byte(statement)) {
+		return ""
+	}
+	text := string(sqltext.AppendNormalized(nil, d, []byte(statement), 2*maxStatement))
+	if utf8.RuneCountInString(statement) >= maxStatement && !strings.HasSuffix(text, "…") {
+		text += " …"
+	}
+	return text
+}
+
+// bounded limits the names that a server has reported, and makes them valid UTF-8.
+func bounded(s state.Session) state.Session {
+	for _, name := range []*string{&s.User, &s.Database, &s.Application, &s.Client, &s.Wait} {
+		*name = state.Truncate(*name, maxName, "")
+	}
+	return s
+}
+
+// sessionID parses a session's number, or returns 0. Suggested commands contain only this, and no text of the server.
+func sessionID(text string) uint64 {
+	id, err := strconv.ParseUint(text, 10, 64)
+	if err != nil {
+		return 0
+	}
+	return id
+}
+
+// ageOf parses seconds, or returns 0.
+func ageOf(text string) time.Duration {
+	if d := secondsOf([]byte(text)); d != nil {
+		return *d
+	}
+	return 0
+}

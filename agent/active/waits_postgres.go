@@ -1,0 +1,84 @@
+package active
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strings"
+
+	"github.com/mooring-dev/mooring/agent/internal/waits"
+	"github.com/mooring-dev/mooring/agent/sqltext"
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+// postgresWaiters limits the calls of pg_blocking_pids, each of which briefly locks the whole lock table.
+const postgresWaiters = 100
+
+// postgresWaits follows some waiters to their roots, and adds the other long statements and open transactions. Any
+// account can read the PIDs, users, databases and applications.
+const postgresWaits = `/* mooring */ WITH RECURSIVE w(pid, blockers) AS (
+SELECT pid, (pg_blocking_pids(pid))[1:8] FROM (SELECT DISTINCT pid FROM pg_locks WHERE NOT granted LIMIT %d) s
+UNION SELECT pid, (pg_blocking_pids(pid))[1:8] FROM (SELECT DISTINCT unnest(blockers) AS pid FROM w) s)
+SELECT pid, array_to_string(blockers, ' ') AS blockers, state, usename, datname, host(client_addr), client_port,
+coalesce(nullif(application_name, ''), nullif(backend_type, 'client backend')) AS application,
+extract(epoch FROM now() - state_change) AS age, extract(epoch FROM now() - xact_start) AS transaction_age,
+CASE WHEN state = 'active' THEN wait_event_type || ':' || wait_event END AS wait, left(query, %d) AS query
+FROM w FULL JOIN pg_stat_activity a USING (pid)
+WHERE w.pid IS NOT NULL OR backend_type = 'client backend' AND xact_start < now() - interval '1 second'
+ORDER BY cardinality(blockers), xact_start LIMIT %d`
+
+const notePostgresStats = "the server hides wait events and statements: grant pg_read_all_stats to the probe's account"
+
+var postgresStates = map[string]string{
+	"active": state.SessionRunning, "fastpath function call": state.SessionRunning, "idle": state.SessionIdle,
+	"idle in transaction":           state.SessionIdleInTransaction,
+	"idle in transaction (aborted)": state.SessionIdleInTransaction,
+}
+
+func (s *postgres) readWaits(g *waits.Graph) error {
+	sql := fmt.Sprintf(postgresWaits, postgresWaiters, maxStatement, maxSessions)
+	result := s.pg.ExecParams(context.Background(), sql, nil, nil, nil, nil).Read()
+	if result.Err != nil {
+		return postgresFailure(result.Err, !s.pg.IsClosed())
+	}
+	blocked := 0
+	for _, values := range result.Rows {
+		row := map[string]string{}
+		for i, f := range result.FieldDescriptions[:min(len(values), len(result.FieldDescriptions))] {
+			row[f.Name] = string(values[i])
+		}
+		if row["query"] == "<insufficient privilege>" {
+			row["query"] = ""
+			g.Note(notePostgresStats)
+		}
+		n := postgresNode(row)
+		if g.Nodes[row["pid"]] = n; n.Blocked {
+			blocked++
+		}
+	}
+	if blocked >= postgresWaiters {
+		g.Note(noteTruncated)
+	}
+	if _, ok := g.Nodes["0"]; ok {
+		g.Note(notePrepared + "pg_prepared_xacts")
+	}
+	return nil
+}
+
+func postgresNode(row map[string]string) waits.Node {
+	s := state.Session{
+		ID: sessionID(row["pid"]), State: postgresStates[row["state"]], User: row["usename"], Database: row["datname"],
+		Application: row["application"], Age: ageOf(row["age"]), TransactionAge: ageOf(row["transaction_age"]),
+		Text: normalized(sqltext.PostgreSQL, row["query"]), Wait: row["wait"],
+	}
+	if row["client_port"] == "-1" {
+		s.Client = state.ClientLocal
+	} else if row["host"] != "" {
+		s.Client = net.JoinHostPort(row["host"], row["client_port"])
+	}
+	n := waits.Node{Session: bounded(s), Blocked: row["blockers"] != "", BlockedBy: strings.Fields(row["blockers"])}
+	if s.ID != 0 && s.Database != "" { // the recovery process has no database, and cannot be ended
+		n.EndCommand = fmt.Sprintf("SELECT pg_terminate_backend(%d);", s.ID)
+	}
+	return n
+}

@@ -1,0 +1,77 @@
+package activity
+
+import (
+	"cmp"
+	"maps"
+	"net"
+	"net/netip"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/internal/waits"
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+// join completes the sessions with the server's answer, and returns a copy of the answer that they complete in turn.
+func join(answer *waits.Graph, s Sample, sessions []Session) *waits.Graph {
+	index := map[state.Session]*Session{}
+	for i := range sessions {
+		for _, key := range joinKeys(sessions[i].Session, true) {
+			if _, taken := index[key]; taken {
+				index[key] = nil
+			} else {
+				index[key] = &sessions[i]
+			}
+		}
+	}
+	g := *answer
+	g.Nodes = maps.Clone(g.Nodes)
+	for name, n := range g.Nodes {
+		if s.NoText {
+			n.Text = ""
+		}
+		// A MongoDB transaction is not bound to the connection that last used it.
+		detached := s.Instance.Engine.Wire() == state.WireMongoDB && n.State != state.SessionRunning
+		for _, key := range joinKeys(n.Session, false) {
+			if own := index[key]; own != nil && !detached {
+				merge(&own.Session, &n.Session, max(0, s.Time.Sub(g.Time)))
+				break
+			}
+		}
+		g.Nodes[name] = n
+	}
+	return &g
+}
+
+// joinKeys returns what identifies a session. MySQL can report a host name, which leaves only the port and the user.
+func joinKeys(s state.Session, all bool) (keys []state.Session) {
+	if s.ID != 0 {
+		keys = append(keys, state.Session{ID: s.ID})
+	}
+	address, err := netip.ParseAddrPort(s.Client)
+	if err == nil {
+		keys = append(keys, state.Session{Client: address.String()})
+	}
+	if _, port, _ := net.SplitHostPort(s.Client); port != "" && s.User != "" && (all || err != nil) {
+		keys = append(keys, state.Session{Client: port, User: s.User})
+	}
+	return keys
+}
+
+// merge fills the gaps in two views of one session. The server's view is older by elapsed.
+func merge(own, server *state.Session, elapsed time.Duration) {
+	own.ID, own.Client = server.ID, cmp.Or(own.Client, server.Client)
+	own.User, own.Database = cmp.Or(own.User, server.User), cmp.Or(own.Database, server.Database)
+	own.Application = cmp.Or(own.Application, server.Application)
+	server.User, server.Database, server.Application, server.Client = own.User, own.Database, own.Application, own.Client
+	if own.Age > 0 && own.Age < elapsed {
+		return // it has moved on to another statement
+	}
+	if own.State == state.SessionUnknown && server.State != "" {
+		own.State, own.Age = server.State, server.Age+elapsed
+	}
+	if server.TransactionAge > 0 && (own.TransactionAge == 0 || own.TransactionAge < server.TransactionAge-time.Second) {
+		own.TransactionAge = server.TransactionAge + elapsed // the probe has missed its start
+	}
+	own.Text, own.Wait = cmp.Or(own.Text, server.Text), cmp.Or(server.Wait, own.Wait)
+	*server = *own
+}

@@ -1,0 +1,139 @@
+package activity
+
+import (
+	"cmp"
+	"maps"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+const (
+	// The recent load covers loadSteps periods of loadStep. The last one is incomplete.
+	loadStep  = 10 * time.Second
+	loadSteps = 7
+	// These limit the names of one dimension: in a step, in a report and in metrics.
+	maxSampled  = 256
+	maxReported = 50
+	maxExported = 20
+	// exportedIdle is how long an exported name keeps its place without load.
+	exportedIdle = 15 * time.Minute
+)
+
+// loadByName is the statement time in one dimension.
+type loadByName map[string]time.Duration
+
+// add counts d under name, or as other if the limit is reached. It returns the name that it has used.
+func (l *loadByName) add(name string, d time.Duration, limit int) string {
+	if *l == nil {
+		*l = loadByName{}
+	}
+	if _, ok := (*l)[name]; !ok && len(*l) >= limit {
+		name = state.LoadOther
+	}
+	(*l)[name] += d
+	return name
+}
+
+// top returns up to limit names by descending load, followed by the sum of the others.
+func (l loadByName) top(dimension string, limit int) (out []state.NamedLoad) {
+	other := state.NamedLoad{Dimension: dimension, Name: state.LoadOther}
+	heavier := func(a, b string) int { return cmp.Or(cmp.Compare(l[b], l[a]), cmp.Compare(a, b)) }
+	for _, name := range slices.SortedFunc(maps.Keys(l), heavier) {
+		if name == state.LoadOther || len(out) == limit {
+			other.Time += l[name]
+		} else {
+			out = append(out, state.NamedLoad{Dimension: dimension, Name: name, Time: l[name]})
+		}
+	}
+	if other.Time > 0 {
+		out = append(out, other)
+	}
+	return out
+}
+
+type step struct {
+	length time.Duration
+	load   [4]loadByName
+}
+
+// exported is the cumulative load of one dimension.
+type exported struct {
+	load loadByName
+	seen map[string]time.Time
+}
+
+// retain drops the idle names, or all of them if the dimension is not wanted.
+func (e *exported) retain(now time.Time, wanted bool) {
+	if !wanted {
+		*e = exported{}
+	} else if e.seen == nil {
+		e.seen = map[string]time.Time{}
+	}
+	for name, seen := range e.seen {
+		if now.Sub(seen) > exportedIdle {
+			delete(e.seen, name)
+			delete(e.load, name)
+		}
+	}
+}
+
+// loadSampler attributes each tick to the statements that run at its end, which costs the statements nothing.
+// Its arrays follow state.LoadDimensions.
+type loadSampler struct {
+	last   time.Time
+	steps  []step
+	totals [4]exported
+}
+
+func (l *loadSampler) add(now time.Time, sessions []Session, metrics string) {
+	passed := min(now.Sub(cmp.Or(l.last, now)), loadStep*loadSteps)
+	l.last = now
+	if n := len(l.steps); n == 0 || l.steps[n-1].length >= loadStep {
+		l.steps = append(l.steps[max(0, n+1-loadSteps):], step{})
+	}
+	current := &l.steps[len(l.steps)-1]
+	current.length += passed
+	for i, dimension := range state.LoadDimensions() {
+		l.totals[i].retain(now, strings.Contains(metrics, dimension))
+	}
+	for _, s := range sessions {
+		if passed <= 0 || s.State != state.SessionRunning && (!s.InFlight || s.Age >= WaitingAfter) {
+			continue
+		}
+		for i, name := range [...]string{s.User, s.Database, s.Application, hostOf(s.Client)} {
+			name = cmp.Or(name, state.LoadUnknown)
+			current.load[i].add(name, passed, maxSampled)
+			if t := &l.totals[i]; t.seen != nil {
+				t.seen[t.load.add(name, passed, maxExported)] = now
+			}
+		}
+	}
+}
+
+func (l *loadSampler) report(out *state.Sessions) {
+	for _, s := range l.steps {
+		out.LoadPeriod += s.length
+	}
+	for i, dimension := range state.LoadDimensions() {
+		sum := loadByName{}
+		for _, s := range l.steps {
+			for name, d := range s.load[i] {
+				sum[name] += d
+			}
+		}
+		out.Load = append(out.Load, sum.top(dimension, maxReported)...)
+		out.Totals = append(out.Totals, l.totals[i].load.top(dimension, maxExported)...)
+	}
+}
+
+// hostOf returns a client without its port.
+func hostOf(client string) string {
+	if host, _, err := net.SplitHostPort(client); err == nil {
+		return host
+	}
+	return client
+}

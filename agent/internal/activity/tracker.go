@@ -1,0 +1,123 @@
+// Package activity determines who uses an instance: its sessions, their blockers, their load and unexpected access.
+// It combines the statement probe's view with the server's own, and only reports the result.
+package activity
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/internal/waits"
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+const (
+	// MaxListed limits the sessions that an instance lists.
+	MaxListed = 200
+	// WaitingAfter is the age from which a sleeping statement may be waiting for a lock.
+	WaitingAfter = time.Second
+	// blockingGap is how long a chain can be absent and still be the same one, because waiters wake up briefly.
+	blockingGap = 3 * time.Second
+)
+
+// Session is a session as the statement probe sees it.
+type Session struct {
+	state.Session
+	Operation string
+	// InFlight is true if a request is unanswered. Inside unread TLS, it may need no answer.
+	InFlight bool
+	// Class is the wait class of a request that is older than WaitingAfter.
+	Class state.WaitClass
+}
+
+func (s Session) mayBeBlocked() bool {
+	return s.Class == state.WaitAsleep || s.Class == state.WaitUnattributed
+}
+
+// Server provides the lock waits that servers report. See active.Prober.Waits.
+type Server interface {
+	Waits(id string, wanted bool) (*waits.Graph, string)
+}
+
+// Sample is the input of one tick.
+type Sample struct {
+	Time     time.Time
+	Instance *state.Instance
+	Policy   state.SessionsPolicy
+	NoText   bool
+	// Sessions are in the order in which to list them. The counts are as in state.Sessions.
+	Sessions                    []Session
+	Omitted, Silent, Unreadable int
+}
+
+// Tracker follows one instance from tick to tick. The zero value is ready for use.
+type Tracker struct {
+	load loadSampler
+	// cleared is true once the server has reported no blocker. Until then, a silent session could be waiting.
+	cleared bool
+	// blockedSince and blockedUntil delimit the latest period with a blocker.
+	blockedSince, blockedUntil time.Time
+}
+
+// Update returns the sessions of a sample, which it modifies. server can be nil.
+func (t *Tracker) Update(s Sample, server Server) *state.Sessions {
+	listed := s.Sessions[:min(len(s.Sessions), MaxListed)]
+	out := &state.Sessions{Omitted: s.Omitted + len(s.Sessions) - len(listed), Silent: s.Silent, Unreadable: s.Unreadable}
+	if s.Instance.Engine.Wire() != state.WireRedis && !s.Instance.Engine.Gateway() {
+		out.Blocking, out.Notes = t.blockers(s, listed, server)
+		t.limitWait(s.Time, out.Blocking)
+	}
+	for _, x := range listed {
+		out.List = append(out.List, x.Session)
+	}
+	t.load.add(s.Time, s.Sessions, s.Policy.LoadMetrics)
+	t.load.report(out)
+	return out
+}
+
+// blockers prefers the server's answer, and guesses only if that is missing or incomplete.
+func (t *Tracker) blockers(s Sample, listed []Session, server Server) (b *state.Blocking, notes []string) {
+	asleep := slices.ContainsFunc(s.Sessions, Session.mayBeBlocked)
+	var answer *waits.Graph
+	var reason string
+	if server != nil {
+		answer, reason = server.Waits(s.Instance.ID, asleep || s.Silent > 0 && !t.cleared)
+	}
+	if answer != nil {
+		b, notes = join(answer, s, listed).Blocking(), slices.Clone(answer.Notes)
+		if b != nil && b.Longest > 0 && b.Longest < WaitingAfter {
+			b = nil
+		}
+		t.cleared = t.cleared || b == nil
+		if b == nil && len(notes) == 0 && slices.ContainsFunc(slices.Collect(maps.Values(answer.Nodes)), isStuck) {
+			notes = []string{"the server reports a lock wait, but not its blocker"}
+		}
+	} else if asleep {
+		notes = []string{"blockers can only be guessed: " + cmp.Or(reason, "the server is not queried")}
+	}
+	if b == nil && len(notes) > 0 {
+		b = guess(s.Time, s.Instance.Engine, listed).Blocking()
+	}
+	return b, notes
+}
+
+func isStuck(n waits.Node) bool { return n.Blocked && n.Age >= WaitingAfter }
+
+// limitWait limits the longest wait to the observed period, because an old statement may have just started to wait.
+func (t *Tracker) limitWait(now time.Time, b *state.Blocking) {
+	if b == nil {
+		return
+	}
+	if t.wasFree(now) {
+		t.blockedSince = b.Time
+	}
+	t.blockedUntil = now
+	observed := max(0, b.Time.Sub(t.blockedSince))
+	b.Longest = min(cmp.Or(b.Longest, observed), observed)
+}
+
+// wasFree reports whether the ticks before now have seen no blocker for blockingGap.
+func (t *Tracker) wasFree(now time.Time) bool {
+	return t.blockedUntil.IsZero() || now.Sub(t.blockedUntil) > blockingGap && t.load.last.After(t.blockedUntil)
+}

@@ -1,0 +1,72 @@
+package statement
+
+import (
+	"github.com/mooring-dev/mooring/agent/digest"
+	"github.com/mooring-dev/mooring/agent/internal/activity"
+	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/bpf"
+)
+
+// holdsDrop marks a DROP or TRUNCATE among the audit classes of a digest, which are kept even if its text is not.
+const holdsDrop state.Audit = 1 << 7
+
+// probePolicyOf is like policyOf, but adds the reports of DDL that a check of access needs.
+func (mo *Monitor) probePolicyOf(in *state.Instance) state.StatementsPolicy {
+	p := mo.policyOf(in)
+	if mo.sessionsPolicyOf(in).CheckAccess {
+		p.Audit |= state.AuditDDL
+	}
+	return p
+}
+
+func (mo *Monitor) watchAccess(instances []state.Instance) {
+	rules := map[string]activity.AccessRule{}
+	for i := range instances {
+		in := &instances[i]
+		if p := mo.sessionsPolicyOf(in); p.CheckAccess {
+			rules[in.ID] = activity.AccessRule{SessionsPolicy: p, Unaudited: mo.policyOf(in).Audit&^state.AuditSession == 0}
+		}
+	}
+	mo.records.access.Watch(rules)
+}
+
+func (mo *Monitor) reportAccess(in *state.InstanceStatus) {
+	const unseen = "DROP, TRUNCATE and privilege changes are not detected "
+	s := in.Sessions
+	switch s.Access, s.AccessTotals = mo.records.access.Take(in.ID); {
+	case s.AccessTotals == nil:
+	case mo.policyOf(&in.Instance).DigestsOff:
+		s.Notes = append(s.Notes, unseen+"while statements.digests is off")
+	case s.Unreadable > 0:
+		s.Notes = append(s.Notes, unseen+"in encrypted or compressed sessions that the agent cannot read")
+	}
+}
+
+// accessChecker receives the events that can be unexpected access.
+type accessChecker interface {
+	checkLogin(*bpf.Session)
+	// checkStatement takes a statement that the probe audits, and reports whether the policy audits it too.
+	checkStatement(*bpf.Record, digest.Known) bool
+}
+
+func (re *Records) checkLogin(s *bpf.Session) {
+	re.access.Login(s.ID, re.identity(s.ID, s.Connection, s.Client), s.At)
+}
+
+func (re *Records) checkStatement(r *bpf.Record, known digest.Known) bool {
+	// Failed statements count, because part of a text or of a DROP can have taken effect.
+	if drops := known.Holds&holdsDrop != 0; (drops || known.Privileges) && r.Operation != "prepare" {
+		s := re.identity(r.ID, r.Connection, r.Client)
+		s.Digest, s.Text = known.Digest, known.Text
+		if r.Error {
+			s.State = "failed"
+		}
+		if drops {
+			re.access.Statement(r.ID, state.AccessDrop, s, r.Ended)
+		}
+		if known.Privileges {
+			re.access.Statement(r.ID, state.AccessPrivilege, s, r.Ended)
+		}
+	}
+	return !re.access.Unaudited(r.ID)
+}

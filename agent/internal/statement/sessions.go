@@ -1,0 +1,167 @@
+package statement
+
+import (
+	"cmp"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/internal/activity"
+	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/bpf"
+)
+
+// sessionState is what a Monitor keeps to report sessions.
+type sessionState struct {
+	defaults  state.SessionsPolicy
+	server    activity.Server
+	instances map[string]*instanceSessions
+}
+
+type instanceSessions struct {
+	activity.Tracker
+	// recorded has the transactions that already have a record, by connection.
+	recorded map[uint64]uint64
+	// backends caches the results of backendPID.
+	backends map[int]uint64
+}
+
+// ConfigureSessions sets the policy of instances that have none, and the source of lock waits. Call it before Watch.
+func (mo *Monitor) ConfigureSessions(defaults state.SessionsPolicy, server activity.Server) {
+	mo.activity.defaults, mo.activity.server = defaults, server
+}
+
+func (mo *Monitor) sessionsPolicyOf(in *state.Instance) state.SessionsPolicy {
+	if in.Declared != nil && in.Declared.Sessions.Set {
+		return in.Declared.Sessions
+	}
+	return mo.activity.defaults
+}
+
+// reportSessions adds the sessions to the instances whose counters have been read.
+func (mo *Monitor) reportSessions(next *state.Snapshot, running map[string][]bpf.RunningStatement) error {
+	all, err := mo.probe.timer.Activity()
+	kept := make(map[string]*instanceSessions, len(next.Instances))
+	for i := range next.Instances {
+		in := &next.Instances[i]
+		own := cmp.Or(mo.activity.instances[in.ID], &instanceSessions{})
+		if kept[in.ID] = own; in.Statements == nil {
+			continue
+		}
+		connections := listOrder(in.Engine, all[in.ID])
+		sample := mo.sample(&in.Instance, connections, running[in.ID])
+		mo.recordLongTransactions(own, sample, connections)
+		if in.Engine == state.PostgreSQL {
+			mo.addBackendPIDs(own, sample.Sessions, connections)
+		}
+		in.Sessions = own.Update(sample, mo.activity.server)
+		mo.reportAccess(in)
+	}
+	mo.activity.instances = kept
+	return err
+}
+
+// listOrder sorts connections by age, and puts last those that may be idle. An idle Redis client holds nothing.
+func listOrder(engine state.Engine, all []bpf.Activity) []bpf.Activity {
+	if engine.Wire() == state.WireRedis {
+		all = slices.DeleteFunc(all, func(a bpf.Activity) bool { return a.Unreadable && !a.Running })
+	}
+	age := func(a bpf.Activity) time.Duration {
+		if !a.Running && a.Transaction == 0 {
+			return -1
+		}
+		return max(a.Age, a.TransactionAge)
+	}
+	slices.SortFunc(all, func(a, b bpf.Activity) int { return cmp.Or(cmp.Compare(age(b), age(a)), a.Client.Compare(b.Client)) })
+	return all
+}
+
+// sample describes the connections of an instance, in the same order.
+func (mo *Monitor) sample(in *state.Instance, all []bpf.Activity, running []bpf.RunningStatement) activity.Sample {
+	p := mo.policyOf(in)
+	out := activity.Sample{Time: time.Now(), Instance: in, Policy: mo.sessionsPolicyOf(in), NoText: p.NoText || p.DigestsOff}
+	classes := map[uint64]state.WaitClass{}
+	for _, r := range running {
+		classes[r.Connection] = state.TimeSplit(r.Waits).Largest()
+	}
+	for i, a := range all {
+		if a.Silent {
+			out.Silent++
+		} else if a.Unreadable {
+			out.Unreadable++
+		}
+		if i < activity.MaxListed || a.Running || a.Transaction != 0 {
+			out.Sessions = append(out.Sessions, mo.sessionOf(in, a, classes[a.Connection]))
+		} else {
+			out.Omitted++
+		}
+	}
+	return out
+}
+
+func (mo *Monitor) sessionOf(in *state.Instance, a bpf.Activity, class state.WaitClass) activity.Session {
+	s := activity.Session{Session: mo.records.identity(in.ID, a.Connection, a.Client), Operation: a.Operation}
+	s.State, s.InFlight, s.Age, s.TransactionAge = state.SessionUnknown, a.Running, a.Age, a.TransactionAge
+	if a.Running && a.Age >= activity.WaitingAfter {
+		s.Class = class
+	}
+	if a.Running && addsLoad(in.Engine, a.Operation) {
+		s.State, s.Wait = state.SessionRunning, string(s.Class)
+	} else if a.Transaction != 0 {
+		s.State = state.SessionIdleInTransaction
+	}
+	if a.Hash != 0 && !a.Unreadable {
+		known := mo.probe.digests.Describe(in.ID, mo.probe.timer.DigestOf(in.ID, a.Hash), a.Hash)
+		s.Digest, s.Text = known.Digest, known.Text
+	}
+	return s
+}
+
+// identity returns who is behind a connection.
+func (re *Records) identity(id string, connection uint64, client netip.AddrPort) state.Session {
+	s := re.recorder.Identity(id, connection, client)
+	if s.Client == "" && re.probe.timer.SeesClients() {
+		s.Client = state.ClientLocal
+	}
+	return s
+}
+
+func (mo *Monitor) recordLongTransactions(own *instanceSessions, s activity.Sample, connections []bpf.Activity) {
+	recorded := map[uint64]uint64{}
+	for i, x := range s.Sessions {
+		if a := connections[i]; s.Policy.LongTransaction > 0 && a.TransactionAge >= s.Policy.LongTransaction {
+			if recorded[a.Connection] = a.Transaction; own.recorded[a.Connection] != a.Transaction {
+				mo.records.recorder.LongTransaction(s.Instance.ID, a.Connection, a.Client, x.Session)
+			}
+		}
+	}
+	own.recorded = recorded
+}
+
+func (mo *Monitor) addBackendPIDs(own *instanceSessions, sessions []activity.Session, connections []bpf.Activity) {
+	backends := map[int]uint64{}
+	for i := range min(len(sessions), activity.MaxListed) {
+		pid := connections[i].PID
+		id, ok := own.backends[pid]
+		if !ok {
+			id = backendPID(mo.host.ProcRoot(), pid)
+		}
+		sessions[i].ID, backends[pid] = id, id
+	}
+	own.backends = backends
+}
+
+var innermostPID = regexp.MustCompile(`\nNSpid:.*\t(\d+)\n`)
+
+// backendPID returns the PID of a process inside its container, or 0 if it has exited.
+func backendPID(procRoot string, pid int) (id uint64) {
+	status, _ := os.ReadFile(filepath.Join(procRoot, strconv.Itoa(pid), "status"))
+	if m := innermostPID.FindSubmatch(status); m != nil {
+		id, _ = strconv.ParseUint(string(m[1]), 10, 32)
+	}
+	return id
+}

@@ -1,0 +1,130 @@
+// Package waits turns lock waits into trees that start at the sessions that block the others.
+package waits
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+// A chain shows at most maxTree sessions of one tree, and maxChain in all.
+const (
+	maxTree  = 20
+	maxChain = 60
+)
+
+// Node is a session in a Graph.
+type Node struct {
+	state.Session
+	// Blocked is true if the session waits for a lock, even if BlockedBy is empty.
+	Blocked    bool
+	BlockedBy  []string
+	EndCommand string
+}
+
+// Graph has the sessions of a server and their lock waits at one time.
+type Graph struct {
+	Time  time.Time
+	Nodes map[string]Node
+	// Guess is true if any wait was inferred. Notes describe what could not be read.
+	Guess bool
+	Notes []string
+}
+
+// NewGraph returns an empty graph.
+func NewGraph(now time.Time) *Graph { return &Graph{Time: now, Nodes: map[string]Node{}} }
+
+// Note adds a note once.
+func (g *Graph) Note(text string) {
+	if !slices.Contains(g.Notes, text) {
+		g.Notes = append(g.Notes, text)
+	}
+}
+
+// Block records that one session waits for another.
+func (g *Graph) Block(waiter, blocker string) {
+	if n := g.Nodes[waiter]; waiter != blocker && !slices.Contains(n.BlockedBy, blocker) {
+		n.Blocked, n.BlockedBy = true, append(n.BlockedBy, blocker)
+		g.Nodes[waiter] = n
+	}
+}
+
+// Waiters returns the sessions that wait directly for each blocker, oldest first.
+func (g *Graph) Waiters() map[string][]string {
+	waiters := map[string][]string{}
+	for _, key := range slices.SortedFunc(maps.Keys(g.Nodes), g.older) {
+		for _, blocker := range g.Nodes[key].BlockedBy {
+			waiters[blocker] = append(waiters[blocker], key)
+		}
+	}
+	return waiters
+}
+
+func (g *Graph) older(a, b string) int {
+	return cmp.Or(cmp.Compare(g.Nodes[b].Age, g.Nodes[a].Age), cmp.Compare(a, b))
+}
+
+// Blocking returns the trees of waits, or nil if there is no root. The server resolves a deadlock by itself.
+func (g *Graph) Blocking() *state.Blocking {
+	waiters := g.Waiters()
+	roots := g.roots(waiters)
+	if len(roots) == 0 {
+		return nil
+	}
+	// A session that waits for an unknown one is not the real root.
+	guess := g.Guess || slices.ContainsFunc(roots, func(key string) bool { return g.Nodes[key].Blocked })
+	b, seen := &state.Blocking{Time: g.Time, Guess: guess}, map[string]bool{}
+	for _, root := range roots {
+		links := g.appendTree(nil, span(root, waiters, seen), root, 0)
+		if !guess {
+			links[0].EndCommand = g.Nodes[root].EndCommand
+		}
+		b.Chain = append(b.Chain, links[:min(len(links), maxTree, maxChain-len(b.Chain))]...)
+	}
+	for key := range seen {
+		b.Waiting, b.Longest = b.Waiting+1, max(b.Longest, g.Nodes[key].Age)
+	}
+	return b
+}
+
+// roots returns the blockers that wait for no known session, starting with the one that blocks the most.
+func (g *Graph) roots(waiters map[string][]string) []string {
+	sizes := map[string]int{}
+	for key := range waiters {
+		if len(g.Nodes[key].BlockedBy) == 0 {
+			seen := map[string]bool{}
+			span(key, waiters, seen)
+			sizes[key] = len(seen)
+		}
+	}
+	return slices.SortedFunc(maps.Keys(sizes), func(a, b string) int {
+		return cmp.Or(cmp.Compare(sizes[b], sizes[a]), g.older(a, b))
+	})
+}
+
+// span returns the shallowest tree of a root's waiters that are not in seen, and adds them to seen.
+func span(root string, waiters map[string][]string, seen map[string]bool) map[string][]string {
+	tree := map[string][]string{}
+	for queue := []string{root}; len(queue) > 0; queue = queue[1:] {
+		for _, key := range waiters[queue[0]] {
+			if !seen[key] {
+				seen[key], tree[queue[0]] = true, append(tree[queue[0]], key)
+				queue = append(queue, key)
+			}
+		}
+	}
+	return tree
+}
+
+func (g *Graph) appendTree(links []state.ChainLink, tree map[string][]string, key string, depth int) []state.ChainLink {
+	s := g.Nodes[key].Session
+	s.State = cmp.Or(s.State, state.SessionUnknown)
+	links = append(links, state.ChainLink{Session: s, Depth: depth})
+	for _, waiter := range tree[key] {
+		links = g.appendTree(links, tree, waiter, depth+1)
+	}
+	return links
+}

@@ -1,0 +1,32 @@
+package record
+
+import (
+	"net/netip"
+
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+// Identity returns the user, database, application and client of a connection, as far as they are known.
+func (r *Recorder) Identity(id string, number uint64, client netip.AddrPort) state.Session {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	rec := r.attributed(id, number, client)
+	return state.Session{User: rec.User, Database: rec.Database, Application: rec.Application, Client: rec.Client}
+}
+
+// LongTransaction records a transaction that is still open, with its current or last statement.
+func (r *Recorder) LongTransaction(id string, number uint64, client netip.AddrPort, s state.Session) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	rec := r.attributed(id, number, client)
+	rec.Time, rec.Kind, rec.DurationSeconds = r.now(), KindTransaction, s.TransactionAge.Seconds()
+	rec.Digest, rec.Statement = s.Digest, s.Text
+	r.emit(id, rec, false)
+}
+
+func (r *Recorder) attributed(id string, number uint64, client netip.AddrPort) (rec Record) {
+	who := r.sessionOf(connection{id, number}, client)
+	who.client = client
+	who.attribute(&rec)
+	return rec
+}

@@ -1,0 +1,93 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/explain"
+	"github.com/mooring-dev/mooring/agent/internal/policy"
+	"github.com/mooring-dev/mooring/agent/internal/reject"
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+// SessionsConfig has the session settings of instances whose policy has none. See state.SessionsPolicy.
+type SessionsConfig policy.Sessions
+
+func (c SessionsConfig) parse() (state.SessionsPolicy, error) {
+	c.CheckAccess = c.CheckAccess || len(c.ExpectedUsers)+len(c.ExpectedNetworks) > 0
+	return policy.Sessions(c).Parse()
+}
+
+func sessionsPolicyOf(p *agentpb.SessionsPolicy) (state.SessionsPolicy, error) {
+	if p == nil {
+		return state.SessionsPolicy{}, nil
+	}
+	return policy.Sessions{
+		LongTransaction: p.GetLongTransaction().AsDuration(), LoadMetrics: p.GetLoadMetrics(),
+		CheckAccess: p.GetCheckAccess(), ExpectedUsers: p.GetExpectedUsers(), ExpectedNetworks: p.GetExpectedNetworks(),
+	}.Parse()
+}
+
+// Sessions implements agentpb.AgentServer.
+func (s *Server) Sessions(_ context.Context, r *agentpb.SessionsRequest) (*agentpb.SessionsReply, error) {
+	snap, err := s.snapshot()
+	if err != nil {
+		return nil, err
+	}
+	in, err := snap.Find(r.GetInstance())
+	if err != nil {
+		if s.fenced { // the error lists the instances of other namespaces
+			err = fmt.Errorf("%w %q", state.ErrUnknownInstance, r.GetInstance())
+		}
+		return nil, statusOf(reject.Invalid(err))
+	}
+	if in.Sessions == nil {
+		return nil, statusOf(reject.Refused(fmt.Errorf(
+			"the sessions of %q are unknown, because its statements are not monitored: see mooringctl status", in.ID)))
+	}
+	reply := sessionsToPB(in)
+	reply.Time = timeToPB(snap.Time)
+	return reply, nil
+}
+
+func sessionsToPB(in *state.InstanceStatus) *agentpb.SessionsReply {
+	s := in.Sessions
+	r := &agentpb.SessionsReply{
+		Instance: sanitizeUTF8(in.ID), Name: sanitizeUTF8(in.Name), Engine: string(in.Engine),
+		Omitted: int32(s.Omitted), LoadPeriod: durationpb.New(s.LoadPeriod),
+		Notes: slices.Concat(s.Notes, explain.UnknownSessions(in.Engine, s.Silent, s.Unreadable)),
+	}
+	for _, x := range s.List {
+		r.Sessions = append(r.Sessions, sessionToPB(x))
+	}
+	if b := s.Blocking; b != nil {
+		r.Blocking = &agentpb.Blocking{Time: timeToPB(b.Time), Guess: b.Guess, Waiting: int32(b.Waiting)}
+		for _, l := range b.Chain {
+			link := &agentpb.ChainLink{Session: sessionToPB(l.Session), Depth: int32(l.Depth), EndCommand: l.EndCommand}
+			r.Blocking.Chain = append(r.Blocking.Chain, link)
+		}
+	}
+	for _, l := range s.Load {
+		average := l.Time.Seconds() / s.LoadPeriod.Seconds()
+		r.Load = append(r.Load, &agentpb.SessionLoad{Dimension: l.Dimension, Name: sanitizeUTF8(l.Name), Sessions: average})
+	}
+	return r
+}
+
+func sessionToPB(s state.Session) *agentpb.Session {
+	r := &agentpb.Session{
+		Id: s.ID, State: s.State, User: s.User, Database: s.Database, Application: s.Application, Client: s.Client,
+		Digest: s.Digest, Text: sanitizeUTF8(s.Text), Wait: s.Wait,
+	}
+	if s.Age > 0 {
+		r.Age = durationpb.New(s.Age)
+	}
+	if s.TransactionAge > 0 {
+		r.TransactionAge = durationpb.New(s.TransactionAge)
+	}
+	return r
+}

@@ -1,0 +1,27 @@
+package exporter
+
+import "github.com/mooring-dev/mooring/agent/state"
+
+// engineCounters exports the counters that the active probe reads from a server.
+func engineCounters() family {
+	f, byName := family{name: "engine"}, map[state.EngineCounter]*metric{}
+	add := func(name state.EngineCounter, help string) {
+		byName[name] = counter("db_server_"+string(name)+"_total", help+" Requires the active probe.", instanceLabels()...)
+		f.metrics = append(f.metrics, byName[name])
+	}
+	add(state.CacheHits, "Pages found in the server's cache. For Redis and Valkey, keys found.")
+	add(state.CacheMisses, "Pages read into the server's cache. For Redis and Valkey, keys not found.")
+	add(state.LogBytes, "Bytes of WAL, redo log or journal written. On a PostgreSQL replica, bytes replayed.")
+	add(state.Checkpoints, "Checkpoints of MongoDB and PostgreSQL, which includes those that it skips while idle.")
+	add(state.Deadlocks, "Deadlocks that PostgreSQL or InnoDB has detected.")
+	f.collect = func(s *scrape) {
+		for i := range s.snap.Instances {
+			if in := &s.snap.Instances[i]; in.Active != nil {
+				for name, n := range in.Active.Counters {
+					s.set(byName[name], float64(n), labelValues(&in.Instance)...)
+				}
+			}
+		}
+	}
+	return f
+}
