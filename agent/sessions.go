@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -39,10 +40,10 @@ func (s *Server) Sessions(_ context.Context, r *agentpb.SessionsRequest) (*agent
 		return nil, err
 	}
 	in, err := snap.Find(r.GetInstance())
+	if errors.Is(err, state.ErrUnknownInstance) { // its text lists the instances of other namespaces
+		err = fmt.Errorf("%w %q: see mooringctl instances", state.ErrUnknownInstance, r.GetInstance())
+	}
 	if err != nil {
-		if s.fenced { // the error lists the instances of other namespaces
-			err = fmt.Errorf("%w %q", state.ErrUnknownInstance, r.GetInstance())
-		}
 		return nil, statusOf(reject.Invalid(err))
 	}
 	if in.Sessions == nil {

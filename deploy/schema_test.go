@@ -159,6 +159,8 @@ func TestOrdinaryObjectsAreTaken(t *testing.T) {
 			"{selector: {}, engine: mysql, probe: {secretRef: {name: a}, database: 'with a space'}}",
 			"{selector: {}, engine: mysql, statements: {top: 0, text: 'Off', slowThreshold: 0s, audit: [session, read, write, ddl, all]}}",
 			"{selector: {}, engine: mysql, statements: {top: 500, slowThreshold: 24h, foldNumberedTables: true}}",
+			"{selector: {}, engine: mysql, sessions: {longTransaction: 0s, loadMetrics: [user, client], expected: {}}}",
+			"{selector: {}, engine: mysql, sessions: {expected: {users: [app], networks: [10.2.0.0/16, 'fd00::/8']}}}",
 			"{selector: {}, engine: mysql, numa: Pack}",
 			"{selector: {}, engine: mysql, limits: {readIOPS: 10, writeBandwidth: 2Gi, egress: 1M}}",
 			"{selector: {}, engine: mysql, numa: Spread}",

@@ -90,8 +90,12 @@ func postgres() state.InstanceStatus {
 		},
 		Placement: &state.Placement{Policy: "pack", Node: 0},
 		Active:    probedReplica(),
-		Usage:     used(),
-		Advice:    &state.Advice{CPUMillicores: 1200, MemoryBytes: 5 << 30, Partner: "db/my-0/mysqld", Complement: 0.4},
+		Sessions: &state.Sessions{
+			Totals:       []state.NamedLoad{{Dimension: "user", Name: "app", Time: time.Minute}},
+			AccessTotals: map[string]uint64{state.AccessDrop: 1},
+		},
+		Usage:  used(),
+		Advice: &state.Advice{CPUMillicores: 1200, MemoryBytes: 5 << 30, Partner: "db/my-0/mysqld", Complement: 0.4},
 		Isolation: &state.Isolation{
 			Limits: []state.LimitStatus{
 				{Name: state.ReadIOPS, PerSecond: 2000, Applied: true, AtLimit: time.Minute}, {Name: state.Egress, PerSecond: 1 << 20},
@@ -192,6 +196,9 @@ func probedReplica() *state.Active {
 	yes, lag, bytes, age := true, 1500*time.Millisecond, int64(8192), 12*time.Second
 	return &state.Active{
 		Up: &yes, Role: state.RoleReplica, ReadOnly: &yes, Lag: &lag, LagBytes: &bytes, Replicating: &yes, HeartbeatAge: &age, HeartbeatPeriod: 10 * time.Second,
+		Counters: map[state.EngineCounter]uint64{
+			state.CacheHits: 900, state.CacheMisses: 100, state.LogBytes: 4096, state.Checkpoints: 3, state.Deadlocks: 1,
+		},
 		Probes: []state.ActiveProbe{{Kind: state.ProbeConnect, Took: time.Millisecond}, {Kind: state.ProbeRead, Took: 3 * time.Millisecond}},
 	}
 }

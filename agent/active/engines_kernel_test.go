@@ -42,6 +42,8 @@ func TestMySQLItself(t *testing.T) {
 			require.Empty(t, a.Probes[1].Err)
 			require.False(t, *a.ReadOnly)
 			require.Empty(t, a.Note)
+			p.Set(nil)
+			testBlockersInMySQL(t, s)
 		})
 	}
 }
@@ -166,6 +168,8 @@ func TestMongoDBPrimaryAndSecondary(t *testing.T) {
 			a = becomes(t, p, "s", func(a *state.Active) bool { return a.Lag != nil && *a.Lag < time.Second })
 			require.True(t, *a.ReadOnly)
 			require.Empty(t, a.Note)
+
+			testBlockersInMongoDB(t, servers[0])
 
 			apply := func(mode string) {
 				on := ruler(t, servers[1])

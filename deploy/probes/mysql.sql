@@ -13,12 +13,20 @@ GRANT REPLICATION CLIENT ON *.* TO mooring@localhost;
 -- MariaDB from 10.5 on, instead:
 -- GRANT REPLICA MONITOR ON *.* TO mooring@localhost;
 
+-- To name blockers. PROCESS also lets the account read the statements of other sessions.
+GRANT PROCESS ON *.* TO mooring@localhost;
+-- For metadata locks in MySQL, and in MariaDB 10.5 and later:
+-- GRANT SELECT ON performance_schema.threads TO mooring@localhost;
+-- GRANT SELECT ON performance_schema.metadata_locks TO mooring@localhost;
+-- MySQL 8.0 and later, as well:
+-- GRANT SELECT ON performance_schema.data_lock_waits TO mooring@localhost;
+-- GRANT SELECT ON performance_schema.events_statements_current TO mooring@localhost;
+
 -- Only for the fault table-lock; PROCESS lets it count who waits. For query-burst raise
 -- the limit above to one more than its sessions.
 -- GRANT SELECT, LOCK TABLES ON shop.* TO mooring@localhost;
 -- With blocks: All also this one, by which it is seen that no trigger extends the lock:
 -- GRANT TRIGGER ON shop.* TO mooring@localhost;
--- GRANT PROCESS ON *.* TO mooring@localhost;
 
 -- Only for write: Replicated.
 CREATE DATABASE mooring;

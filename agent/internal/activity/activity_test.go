@@ -1,0 +1,129 @@
+package activity
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/internal/waits"
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+func idle(user string, seconds time.Duration, text string) Session {
+	s := Session{Session: state.Session{User: user, State: state.SessionIdleInTransaction, Text: text}}
+	s.Age, s.TransactionAge = seconds*time.Second, seconds*time.Second
+	s.Operation = strings.Replace(strings.Fields(text)[0], "alter", "ddl", 1)
+	return s
+}
+
+func asleep(user string, seconds time.Duration, text string) Session {
+	s := idle(user, seconds, text)
+	s.State, s.Class, s.TransactionAge = state.SessionRunning, state.WaitAsleep, 0
+	return s
+}
+
+func sample(second int64, sessions ...Session) Sample {
+	return Sample{Time: time.Unix(second, 0), Instance: &state.Instance{Engine: state.MySQL}, Sessions: sessions}
+}
+
+func TestGuess(t *testing.T) {
+	const write, read = "update t set a = ?", "select * from t"
+	for want, sessions := range map[string][]Session{
+		"c0d1e1": {idle("a", 9, "delete from u"), idle("b", 8, read), idle("c", 7, write), asleep("d", 6, write), asleep("e", 5, write)},
+		"a0b1c2": {idle("a", 9, read), asleep("b", 8, "alter table t add c int"), asleep("c", 7, read)},
+		"a0b1":   {idle("a", 9, "select ?"), asleep("b", 8, read+" for update")},
+		"":       {asleep("a", 9, write), idle("b", 8, write), asleep("c", 7, read), asleep("d", 6, "select sleep(?)")},
+	} {
+		got := ""
+		if b := new(Tracker).Update(sample(1, sessions...), nil).Blocking; b != nil {
+			require.True(t, b.Guess)
+			for _, l := range b.Chain {
+				got += fmt.Sprint(l.User, l.Depth, l.EndCommand)
+			}
+		}
+		require.Equal(t, want, got)
+	}
+}
+
+type server struct {
+	graph  *waits.Graph
+	wanted bool
+}
+
+func (s *server) Waits(_ string, wanted bool) (*waits.Graph, string) {
+	s.wanted = wanted
+	return s.graph, ""
+}
+
+func TestTheServerDecides(t *testing.T) {
+	holder, waiter := idle("a", 90, "delete from t"), asleep("b", 80, "delete from t")
+	holder.Client = "10.0.0.1:7"
+	var tr Tracker
+	s := &server{graph: waits.NewGraph(time.Unix(1, 0))}
+	tr.Update(sample(1, holder), s)
+	require.False(t, s.wanted)
+	require.Nil(t, tr.Update(sample(1, holder, waiter), s).Blocking)
+	require.True(t, s.wanted)
+	s.graph.Note("grant PROCESS")
+	require.True(t, tr.Update(sample(1, holder, waiter), s).Blocking.Guess)
+
+	s.graph = waits.NewGraph(time.Unix(3, 0))
+	s.graph.Nodes["1"] = waits.Node{Session: state.Session{ID: 1, User: "a", Client: "app.example:7"}}
+	s.graph.Nodes["2"] = waits.Node{Session: waiter.Session, BlockedBy: []string{"1"}}
+	in := sample(3, holder)
+	in.NoText = true
+	b := tr.Update(in, s).Blocking
+	holder.ID = 1
+	require.Equal(t, holder.Session, b.Chain[0].Session)
+	require.Empty(t, b.Chain[1].Text)
+	require.Equal(t, 2*time.Second, b.Longest, "the statement is older than its wait")
+}
+
+func TestLoadIsBoundedAndComplete(t *testing.T) {
+	sessions := []Session{idle("idle", 1, "begin")}
+	for i := range 300 {
+		s := state.Session{State: state.SessionRunning, User: fmt.Sprint("u", i), Client: fmt.Sprint("10.0.0.1:", i)}
+		sessions = append(sessions, Session{Session: s})
+	}
+	var tr Tracker
+	var out *state.Sessions
+	for second := range int64(101) {
+		in := sample(second, sessions...)
+		in.Policy.LoadMetrics = "user"
+		out = tr.Update(in, nil)
+	}
+	require.Equal(t, 101, out.Omitted)
+	require.Equal(t, []state.NamedLoad{
+		{Dimension: "user", Name: "other", Time: 250 * out.LoadPeriod},
+		{Dimension: "database", Name: "unknown", Time: 300 * out.LoadPeriod},
+		{Dimension: "application", Name: "unknown", Time: 300 * out.LoadPeriod},
+		{Dimension: "client", Name: "10.0.0.1", Time: 300 * out.LoadPeriod},
+	}, out.Load[maxReported:])
+	require.Equal(t, []state.NamedLoad{{Dimension: "user", Name: "other", Time: 28000 * time.Second}}, out.Totals[maxExported:])
+	require.Empty(t, tr.Update(sample(101, sessions...), nil).Totals, "names are exported only on request")
+}
+
+func TestLogins(t *testing.T) {
+	var a Access
+	p := state.SessionsPolicy{ExpectedUsers: "app\nmooring", ExpectedNetworks: "10.2.0.0/16\nfd00::/8"}
+	a.Watch(map[string]AccessRule{"a": {SessionsPolicy: p}})
+	for _, tt := range [][3]string{
+		{"app", "10.2.3.4:1", ""}, {"app", "[fd00::1]:1", ""}, {"app", "[::ffff:10.2.0.1]:1", ""}, {"mooring", "local", ""},
+		{"App", "local", "login"}, {"app", "127.0.0.1:1", "login"}, {"", "10.3.0.1:1", "login"},
+		{"", "10.2.0.1:1", "unchecked"}, {"app", "", "unchecked"},
+	} {
+		a.Login("a", state.Session{User: tt[0], Client: tt[1]}, time.Time{})
+		events, _ := a.Take("a")
+		require.Equal(t, tt[2], append(events, state.AccessEvent{})[0].Kind, tt)
+	}
+	for i := range 1000 {
+		a.Login("a", state.Session{User: fmt.Sprint(i)}, time.Time{})
+	}
+	a.Watch(map[string]AccessRule{"a": {}})
+	events, totals := a.Take("a")
+	require.Equal(t, []state.AccessEvent{{Kind: "login", Count: 996}}, events[4:])
+	require.EqualValues(t, 1003, totals["login"])
+}
