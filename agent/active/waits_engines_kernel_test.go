@@ -41,7 +41,6 @@ func testBlockersInMongoDB(t *testing.T, s *dbserver.Server) {
 			b = readGraph(t, state.MongoDB, s).Blocking()
 			return b != nil && b.Chain[len(b.Chain)-1].Depth == depth
 		}, time.Minute, 100*time.Millisecond)
-		t.Logf("%+v", b)
 		require.Len(t, b.Chain, depth+1)
 		require.Equal(t, state.SessionIdleInTransaction, b.Chain[0].State)
 		return b

@@ -61,7 +61,7 @@ func probeSession(t *testing.T, e state.Engine, s *dbserver.Server) (_ session, 
 func readGraph(t *testing.T, e state.Engine, server *dbserver.Server) *waits.Graph {
 	s, logout := probeSession(t, e, server)
 	defer logout()
-	g := waits.NewGraph(time.Now())
+	g := waits.NewGraph(time.Now().Add(time.Hour)) // no deadline
 	require.NoError(t, s.(waitsReader).readWaits(g))
 	require.NotContains(t, fmt.Sprint(g), "secret")
 	return g
@@ -104,7 +104,6 @@ func (l lockLab) run(t *testing.T, c lockCase, fixes ...[2]string) (b *state.Blo
 		}
 		b = readGraph(t, l.engine, l.Server).Blocking()
 		require.NotNil(t, b)
-		t.Logf("%+v", b)
 		require.False(t, b.Guess)
 		require.Len(t, b.Chain, len(ids))
 		for i, link := range b.Chain {

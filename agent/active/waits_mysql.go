@@ -97,6 +97,9 @@ func (s *mysqlSession) readWaits(g *waits.Graph) error {
 
 // view runs a query, and adds the note if that is not allowed.
 func (w *mysqlWaits) view(note, format string, args ...any) (rows []map[string]string, ok bool) {
+	if w.err == nil && time.Since(w.Time) > timeout { // one more slow query would make the server appear to hang
+		w.err = &Failure{Reason: ReasonTimeout, Detail: "the lock views are too slow", Answered: true}
+	}
 	if w.err == nil {
 		if rows, ok, w.err = w.session.queryIfAllowed(format, args...); !ok {
 			w.Note(note)

@@ -89,7 +89,7 @@ func TestBlockersOfRealSessions(t *testing.T) {
 	require.Zero(t, mo.records.recorder.Stats().Untaken, "the check is not an audit")
 
 	spec := state.ProbeSpec{Secret: "s", Read: time.Second}
-	prober.Set([]active.Target{{ID: "a", Engine: in.Engine, PID: db.PID, PIDs: in.PIDs, Ports: in.Ports, Spec: spec}})
+	prober.Set([]active.Target{{ID: "a", Engine: in.Engine, PID: in.PIDs[0], PIDs: in.PIDs, Ports: in.Ports, Spec: spec}})
 	s = await(func(s *state.Sessions) bool { return s.Blocking != nil && !s.Blocking.Guess && s.Blocking.Waiting == 2 })
 	chain := s.Blocking.Chain
 	require.Equal(t, []uint64{uint64(old.PID()), uint64(holder.PID())}, []uint64{chain[0].ID, chain[2].ID})

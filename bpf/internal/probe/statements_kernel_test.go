@@ -30,6 +30,7 @@ func TestStatementsOfPostgres(t *testing.T) {
 		t.Run(string(mode), func(t *testing.T) {
 			lab := &postgresLab{db: db, mode: mode, timer: openTimer(t, mode)}
 			t.Run("a connection older than the probe counts", func(t *testing.T) { lab.older(t, admin) })
+			t.Run("silent sessions and transactions are listed", lab.activity)
 			t.Run("pgbench counts exactly", lab.pgbench)
 			t.Run("messages are classified", lab.messages)
 			t.Run("an error counts as one", lab.failures)
@@ -48,6 +49,7 @@ func TestStatementsOfPostgres(t *testing.T) {
 	t.Run("a kernel without BTF", func(t *testing.T) {
 		lab := &postgresLab{db: db, mode: ModeTracepoint, timer: openTimerWithoutBTF(t)}
 		t.Run("a connection older than the probe counts", func(t *testing.T) { lab.older(t, admin) })
+		t.Run("silent sessions and transactions are listed", lab.activity)
 		t.Run("messages are classified", lab.messages)
 		t.Run("an error counts as one", lab.failures)
 	})
