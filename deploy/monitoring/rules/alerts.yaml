@@ -5,17 +5,27 @@ groups:
     annotations:
       description: For 10 minutes, p99 statement latency has exceeded both 20 ms and
         four times its median of the last week, at more than 0.5 statements per second.
-      runbook: 'Run `mooringctl explain {{ $labels.instance }}` on the node. Then
-        check dashboard Mooring / Instance: panel "Load by digest" for a slow statement,
+        The latency of a policy's objective replaces the 20 ms.
+      runbook: 'Run `kubectl mooring diagnose -n {{ $labels.namespace }} {{ $labels.pod
+        }}`, or `mooringctl explain {{ $labels.instance }}` on the node. Then check
+        dashboard Mooring / Instance: panel "Load by digest" for a slow statement,
         panel "fsync latency" for the disk, panel "Throttled" for the CPU and panel
         "Client wait ratio" for a slow client.'
       summary: '{{ $labels.db_system_name }} {{ $labels.instance }} is slow: p99 is
         {{ $value | humanizeDuration }}'
-    expr: instance:db_server_operation_duration:p99_5m > 0.02 and instance:db_server_operation_duration:p99_5m
+    expr: instance:db_server_operation_duration:p99_5m > (max by (node, namespace,
+      pod, container, instance, db_system_name) (db_server_objective_latency_seconds)
+      or 0 * instance:db_server_operation_duration:p99_5m + 0.02) and instance:db_server_operation_duration:p99_5m
       > 4 * last_over_time(instance:db_server_operation_duration:p99_median1w[20m])
       and instance:db_server_operations:rate1m > 0.5
     for: 10m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBErrorRatioHigh
     annotations:
@@ -29,64 +39,100 @@ groups:
       > 0.5
     for: 10m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBLatencyBurnRateFast
     annotations:
-      description: The SLO allows 0.1% of statements to exceed 100 ms. Over both 1h
-        and 5m the share was more than 14.4 times that, with more than 100 slow statements
-        per hour. At this rate the 30-day error budget lasts two days. Logins, dumps,
-        loads, DDL, maintenance and cursors are excluded.
-      runbook: Run `mooringctl explain {{ $labels.instance }}` on the node. Then check
+      description: By default, the SLO allows 0.1% of statements to exceed 100 ms.
+        Over both 1h and 5m the share was more than 14.4 times that, with more than
+        100 slow statements per hour. At this rate the 30-day error budget lasts two
+        days. Logins, dumps, loads, DDL, maintenance and cursors are excluded.
+      runbook: Run `kubectl mooring diagnose -n {{ $labels.namespace }} {{ $labels.pod
+        }}`, or `mooringctl explain {{ $labels.instance }}` on the node. Then check
         panel "Mean duration by operation" of dashboard Mooring / Instance. For a
-        database that is slow by design, such as a reporting database, silence this
-        alert or change SLOBound in deploy/monitoring.
+        database that is slow by design, such as a reporting database, set spec.objective
+        in its DatabasePolicy.
       summary: '{{ $value | humanizePercentage }} of statements on {{ $labels.db_system_name
-        }} {{ $labels.instance }} take longer than 100 ms'
-    expr: 1 - db:slo_latency_good:ratio_rate1h > 0.0144 and 1 - db:slo_latency_good:ratio_rate5m
-      > 0.0144 and (1 - db:slo_latency_good:ratio_rate1h) * (sum by (node, namespace,
+        }} {{ $labels.instance }} miss the latency objective'
+    expr: 1 - db:slo_latency_good:ratio_rate1h > 14.4 * (1 - (max by (node, namespace,
+      pod, container, instance, db_system_name) (db_server_objective_target_ratio)
+      or 0 * db:slo_latency_good:ratio_rate1h + 0.999)) and 1 - db:slo_latency_good:ratio_rate5m
+      > 14.4 * (1 - (max by (node, namespace, pod, container, instance, db_system_name)
+      (db_server_objective_target_ratio) or 0 * db:slo_latency_good:ratio_rate5m +
+      0.999)) and (1 - db:slo_latency_good:ratio_rate1h) * (sum by (node, namespace,
       pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch"}[1h]))
       or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_count(rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[1h]))))
       * 3600 > 100
     for: 2m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: critical
   - alert: DBLatencyBurnRateSlow
     annotations:
-      description: The SLO allows 0.1% of statements to exceed 100 ms. Over both 6h
-        and 30m the share was more than 6 times that, with more than 10 slow statements
-        per hour. At this rate the 30-day error budget lasts five days. Logins, dumps,
-        loads, DDL, maintenance and cursors are excluded.
-      runbook: Run `mooringctl explain {{ $labels.instance }}` on the node. Then check
+      description: By default, the SLO allows 0.1% of statements to exceed 100 ms.
+        Over both 6h and 30m the share was more than 6 times that, with more than
+        10 slow statements per hour. At this rate the 30-day error budget lasts five
+        days. Logins, dumps, loads, DDL, maintenance and cursors are excluded.
+      runbook: Run `kubectl mooring diagnose -n {{ $labels.namespace }} {{ $labels.pod
+        }}`, or `mooringctl explain {{ $labels.instance }}` on the node. Then check
         panel "Mean duration by operation" of dashboard Mooring / Instance. For a
-        database that is slow by design, such as a reporting database, silence this
-        alert or change SLOBound in deploy/monitoring.
+        database that is slow by design, such as a reporting database, set spec.objective
+        in its DatabasePolicy.
       summary: '{{ $value | humanizePercentage }} of statements on {{ $labels.db_system_name
-        }} {{ $labels.instance }} take longer than 100 ms'
-    expr: 1 - db:slo_latency_good:ratio_rate6h > 0.0060 and 1 - db:slo_latency_good:ratio_rate30m
-      > 0.0060 and (1 - db:slo_latency_good:ratio_rate6h) * (sum by (node, namespace,
+        }} {{ $labels.instance }} miss the latency objective'
+    expr: 1 - db:slo_latency_good:ratio_rate6h > 6 * (1 - (max by (node, namespace,
+      pod, container, instance, db_system_name) (db_server_objective_target_ratio)
+      or 0 * db:slo_latency_good:ratio_rate6h + 0.999)) and 1 - db:slo_latency_good:ratio_rate30m
+      > 6 * (1 - (max by (node, namespace, pod, container, instance, db_system_name)
+      (db_server_objective_target_ratio) or 0 * db:slo_latency_good:ratio_rate30m
+      + 0.999)) and (1 - db:slo_latency_good:ratio_rate6h) * (sum by (node, namespace,
       pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch"}[6h]))
       or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_count(rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[6h]))))
       * 3600 > 10
     for: 15m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBLongTransaction
     annotations:
       description: A transaction has been open for more than 5 minutes. It holds locks
         and prevents cleanup of old row versions.
-      runbook: Find the session in pg_stat_activity (by xact_start) or information_schema.innodb_trx.
-        If it is a dump or backup, let it finish. Otherwise have its owner end it.
-        `mooringctl explain {{ $labels.instance }}` shows what else is waiting.
+      runbook: Find the session with `kubectl mooring sessions -n {{ $labels.namespace
+        }} {{ $labels.pod }}`. If it is a dump or backup, let it finish. Otherwise
+        have its owner end it. `mooringctl explain {{ $labels.instance }}` shows what
+        else is waiting.
       summary: A transaction on {{ $labels.db_system_name }} {{ $labels.instance }}
         has been open for {{ $value | humanizeDuration }}
     expr: db_server_transaction_open_age_seconds > 300
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBNoTraffic
     annotations:
       description: More than one request is in flight. For 5 minutes, throughput has
         been below 2 statements per second and below 5% of its peak in the last hour.
-      runbook: The server is hung, or is waiting for a lock or for clients. Run `mooringctl
+      runbook: The server is hung, or is waiting for a lock or for clients. Run `kubectl
+        mooring diagnose -n {{ $labels.namespace }} {{ $labels.pod }}`, or `mooringctl
         explain {{ $labels.instance }}` on the node. Then check the database's locks,
         disk and log.
       summary: '{{ $labels.db_system_name }} {{ $labels.instance }} has requests in
@@ -97,6 +143,12 @@ groups:
       > 1
     for: 5m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBLoginFailures
     annotations:
@@ -111,6 +163,30 @@ groups:
     expr: sum by (node, namespace, pod, container, instance, db_system_name) (increase(db_server_logins_total{result="failed"}[5m]))
       > 20
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
+      severity: warning
+  - alert: DBUnexpectedAccess
+    annotations:
+      description: In the last 5 minutes there was a login outside the policy's sessions.expected,
+        a DROP or TRUNCATE, or a privilege change. Mooring has not blocked it.
+      runbook: Run `kubectl mooring diagnose -n {{ $labels.namespace }} {{ $labels.pod
+        }}`, or `mooringctl explain {{ $labels.instance }}` on the node. The finding
+        names the user and the client. Check that the access was authorized.
+      summary: 'Unexpected access to {{ $labels.instance }}: {{ $labels.kind }}'
+    expr: sum by (node, namespace, pod, container, instance, kind) (increase(db_server_unexpected_access_total[5m]))
+      > 0
+    labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBSlowQueryBurst
     annotations:
@@ -129,6 +205,12 @@ groups:
       offset 5h) >= 0
     for: 10m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBResponseBlocked
     annotations:
@@ -146,6 +228,12 @@ groups:
       > 0.05
     for: 10m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
 - name: mooring-resources
   rules:
@@ -168,6 +256,12 @@ groups:
       > 0.1)
     for: 10m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBDiskSpace
     annotations:
@@ -185,6 +279,12 @@ groups:
       < 0.5
     for: 30m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBDiskNearlyFull
     annotations:
@@ -199,6 +299,12 @@ groups:
       > 0) < 0.05
     for: 5m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: critical
   - alert: DBThrottled
     annotations:
@@ -214,6 +320,12 @@ groups:
       > 0) > 0.25
     for: 15m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBOOMKilled
     annotations:
@@ -229,6 +341,12 @@ groups:
       > 0 or sum by (node, namespace, pod, container, instance) (increase(mooring_instance_oom_kills_total[10m]))
       > 0
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: critical
   - alert: DBNoisyNeighbor
     annotations:
@@ -244,6 +362,12 @@ groups:
       == 1
     for: 5m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBNotPlaced
     annotations:
@@ -258,6 +382,12 @@ groups:
       == 1
     for: 30m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBMemoryRemote
     annotations:
@@ -273,6 +403,12 @@ groups:
       < 0.8 and on (node, namespace, pod, container, instance) mooring_instance_info{cgroup_version="2"}
     for: 30m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
 - name: mooring-replication
   rules:
@@ -303,6 +439,12 @@ groups:
       and on (node) mooring_snapshot_present == 1
     for: 2m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: critical
   - alert: DBNotServing
     annotations:
@@ -318,6 +460,12 @@ groups:
       == 0
     for: 30m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: critical
   - alert: DBRoleFlapping
     annotations:
@@ -329,6 +477,12 @@ groups:
       summary: '{{ $labels.instance }} changed its role {{ $value }} times in 15 minutes'
     expr: changes(instance:db_role_primary:bool[15m]) > 2
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: critical
   - alert: DBTwoPrimaries
     annotations:
@@ -344,6 +498,12 @@ groups:
       > 2
     for: 1m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{db_cluster=''%s''})"
+        $labels.cluster | query }}{{ if eq (len $r) 1 }}{{ first $r | label "db_cluster"
+        }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{db_cluster=''%s''})"
+        $labels.cluster | query }}{{ if eq (len $r) 1 }}{{ first $r | label "grade"
+        }}{{ end }}'
       severity: critical
   - alert: DBWriteProbeFailing
     annotations:
@@ -360,6 +520,12 @@ groups:
       == 0 unless on (node, namespace, pod, container, instance) db_read_only == 1
     for: 3m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: critical
   - alert: DBProbeLoginStopped
     annotations:
@@ -372,6 +538,12 @@ groups:
         login
     expr: db_active_probe_stopped == 1
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBReplicationStopped
     annotations:
@@ -392,6 +564,12 @@ groups:
       == 0
     for: 5m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: critical
   - alert: DBReplicationLag
     annotations:
@@ -410,6 +588,12 @@ groups:
       == 1))
     for: 5m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
 - name: mooring-probe
   rules:
@@ -459,6 +643,12 @@ groups:
     expr: instance:db_probe_coverage:ratio5m < 0.99
     for: 10m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBProbeMapNearFull
     annotations:
@@ -513,6 +703,12 @@ groups:
     expr: mooring_fault_stuck > 0
     for: 1m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: critical
   - alert: MooringJournalDamaged
     annotations:
@@ -659,6 +855,12 @@ groups:
     expr: max by (namespace, policy) (mooring_controller_dead_instances) > 0
     for: 2m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%s/%s''})"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
+        $r | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%s/%s''})"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
+        $r | label "grade" }}{{ end }}'
       severity: critical
   - alert: MooringInstanceMayBeDead
     annotations:
@@ -673,6 +875,12 @@ groups:
     expr: max by (namespace, policy) (mooring_controller_unconfirmed_deaths) > 0
     for: 10m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%s/%s''})"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
+        $r | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%s/%s''})"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
+        $r | label "grade" }}{{ end }}'
       severity: critical
   - alert: MooringAgentsUnreachable
     annotations:
@@ -714,6 +922,16 @@ groups:
     for: 60m
     labels:
       severity: warning
+  - alert: MooringExperimentRunning
+    annotations:
+      description: An experiment has a fault in this database cluster, or had one
+        in the last 5 minutes.
+      runbook: Nothing. Route this alert to a receiver that discards it, and use it
+        to mute the cluster's other alerts.
+      summary: Cluster {{ $labels.db_cluster }} is under an experiment
+    expr: max by (namespace, db_cluster) (max_over_time(mooring_controller_cluster_under_experiment[4m]))
+    labels:
+      severity: none
   - alert: MooringResizeFailed
     annotations:
       description: An InstanceResize failed. An instance may have neither its new
@@ -743,4 +961,10 @@ groups:
     expr: max by (namespace, policy) (mooring_controller_lost_sizes) > 0
     for: 15m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%s/%s''})"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
+        $r | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%s/%s''})"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
+        $r | label "grade" }}{{ end }}'
       severity: warning

@@ -5,6 +5,10 @@ groups:
       instance, cluster) (mooring_instance_info), "cluster", "-", "cluster", ""),
       "cluster", "/", "namespace", "cluster"), "cluster", "$1", "cluster", "/(.*)")
     record: instance:mooring_cluster:info
+  - expr: group by (namespace, pod, policy, db_cluster, grade) (mooring_instance_routing_info)
+      or on (namespace, pod) group by (namespace, pod, policy, db_cluster, grade)
+      (last_over_time(mooring_instance_routing_info[20m]))
+    record: pod:mooring_routing:info
   - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!="auth"}[1m]))
       or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_count(rate(db_server_operation_duration_seconds{db_operation_name!="auth"}[1m])))
     record: instance:db_server_operations:rate1m
@@ -87,22 +91,38 @@ groups:
 - interval: 1m
   name: mooring-recording-slo
   rules:
-  - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[5m]))
+  - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_objective_operations_total{result="met"}[5m])
+      and db_server_objective_operations_total) / sum by (node, namespace, pod, container,
+      instance, db_system_name) (rate(db_server_objective_operations_total[5m]) and
+      db_server_objective_operations_total) or sum by (node, namespace, pod, container,
+      instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[5m]))
       / sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch"}[5m]))
       or histogram_fraction(0, 0.1, sum by (node, namespace, pod, container, instance,
       db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[5m])))
     record: db:slo_latency_good:ratio_rate5m
-  - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[30m]))
+  - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_objective_operations_total{result="met"}[30m])
+      and db_server_objective_operations_total) / sum by (node, namespace, pod, container,
+      instance, db_system_name) (rate(db_server_objective_operations_total[30m]) and
+      db_server_objective_operations_total) or sum by (node, namespace, pod, container,
+      instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[30m]))
       / sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch"}[30m]))
       or histogram_fraction(0, 0.1, sum by (node, namespace, pod, container, instance,
       db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[30m])))
     record: db:slo_latency_good:ratio_rate30m
-  - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[1h]))
+  - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_objective_operations_total{result="met"}[1h])
+      and db_server_objective_operations_total) / sum by (node, namespace, pod, container,
+      instance, db_system_name) (rate(db_server_objective_operations_total[1h]) and
+      db_server_objective_operations_total) or sum by (node, namespace, pod, container,
+      instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[1h]))
       / sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch"}[1h]))
       or histogram_fraction(0, 0.1, sum by (node, namespace, pod, container, instance,
       db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[1h])))
     record: db:slo_latency_good:ratio_rate1h
-  - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[6h]))
+  - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_objective_operations_total{result="met"}[6h])
+      and db_server_objective_operations_total) / sum by (node, namespace, pod, container,
+      instance, db_system_name) (rate(db_server_objective_operations_total[6h]) and
+      db_server_objective_operations_total) or sum by (node, namespace, pod, container,
+      instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[6h]))
       / sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch"}[6h]))
       or histogram_fraction(0, 0.1, sum by (node, namespace, pod, container, instance,
       db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[6h])))

@@ -5,6 +5,10 @@ groups:
       instance, cluster) (mooring_instance_info), "cluster", "-", "cluster", ""),
       "cluster", "/", "namespace", "cluster"), "cluster", "$1", "cluster", "/(.*)")
     record: instance:mooring_cluster:info
+  - expr: group by (namespace, pod, policy, db_cluster, grade) (mooring_instance_routing_info)
+      or on (namespace, pod) group by (namespace, pod, policy, db_cluster, grade)
+      (last_over_time(mooring_instance_routing_info[20m]))
+    record: pod:mooring_routing:info
   - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!="auth"}[1m]))
       or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_count(rate(db_server_operation_duration_seconds{db_operation_name!="auth"}[1m])))
     record: instance:db_server_operations:rate1m
@@ -87,22 +91,38 @@ groups:
 - interval: 1m
   name: mooring-recording-slo
   rules:
-  - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[5m]))
+  - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_objective_operations_total{result="met"}[5m])
+      and db_server_objective_operations_total) / sum by (node, namespace, pod, container,
+      instance, db_system_name) (rate(db_server_objective_operations_total[5m]) and
+      db_server_objective_operations_total) or sum by (node, namespace, pod, container,
+      instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[5m]))
       / sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch"}[5m]))
       or histogram_fraction(0, 0.1, sum by (node, namespace, pod, container, instance,
       db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[5m])))
     record: db:slo_latency_good:ratio_rate5m
-  - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[30m]))
+  - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_objective_operations_total{result="met"}[30m])
+      and db_server_objective_operations_total) / sum by (node, namespace, pod, container,
+      instance, db_system_name) (rate(db_server_objective_operations_total[30m]) and
+      db_server_objective_operations_total) or sum by (node, namespace, pod, container,
+      instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[30m]))
       / sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch"}[30m]))
       or histogram_fraction(0, 0.1, sum by (node, namespace, pod, container, instance,
       db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[30m])))
     record: db:slo_latency_good:ratio_rate30m
-  - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[1h]))
+  - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_objective_operations_total{result="met"}[1h])
+      and db_server_objective_operations_total) / sum by (node, namespace, pod, container,
+      instance, db_system_name) (rate(db_server_objective_operations_total[1h]) and
+      db_server_objective_operations_total) or sum by (node, namespace, pod, container,
+      instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[1h]))
       / sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch"}[1h]))
       or histogram_fraction(0, 0.1, sum by (node, namespace, pod, container, instance,
       db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[1h])))
     record: db:slo_latency_good:ratio_rate1h
-  - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[6h]))
+  - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_objective_operations_total{result="met"}[6h])
+      and db_server_objective_operations_total) / sum by (node, namespace, pod, container,
+      instance, db_system_name) (rate(db_server_objective_operations_total[6h]) and
+      db_server_objective_operations_total) or sum by (node, namespace, pod, container,
+      instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[6h]))
       / sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch"}[6h]))
       or histogram_fraction(0, 0.1, sum by (node, namespace, pod, container, instance,
       db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[6h])))
@@ -118,17 +138,27 @@ groups:
     annotations:
       description: For 10 minutes, p99 statement latency has exceeded both 20 ms and
         four times its median of the last week, at more than 0.5 statements per second.
-      runbook: 'Run `mooringctl explain {{ $labels.instance }}` on the node. Then
-        check dashboard Mooring / Instance: panel "Load by digest" for a slow statement,
+        The latency of a policy's objective replaces the 20 ms.
+      runbook: 'Run `kubectl mooring diagnose -n {{ $labels.namespace }} {{ $labels.pod
+        }}`, or `mooringctl explain {{ $labels.instance }}` on the node. Then check
+        dashboard Mooring / Instance: panel "Load by digest" for a slow statement,
         panel "fsync latency" for the disk, panel "Throttled" for the CPU and panel
         "Client wait ratio" for a slow client.'
       summary: '{{ $labels.db_system_name }} {{ $labels.instance }} is slow: p99 is
         {{ $value | humanizeDuration }}'
-    expr: instance:db_server_operation_duration:p99_5m > 0.02 and instance:db_server_operation_duration:p99_5m
+    expr: instance:db_server_operation_duration:p99_5m > (max by (node, namespace,
+      pod, container, instance, db_system_name) (db_server_objective_latency_seconds)
+      or 0 * instance:db_server_operation_duration:p99_5m + 0.02) and instance:db_server_operation_duration:p99_5m
       > 4 * last_over_time(instance:db_server_operation_duration:p99_median1w[20m])
       and instance:db_server_operations:rate1m > 0.5
     for: 10m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBErrorRatioHigh
     annotations:
@@ -142,64 +172,100 @@ groups:
       > 0.5
     for: 10m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBLatencyBurnRateFast
     annotations:
-      description: The SLO allows 0.1% of statements to exceed 100 ms. Over both 1h
-        and 5m the share was more than 14.4 times that, with more than 100 slow statements
-        per hour. At this rate the 30-day error budget lasts two days. Logins, dumps,
-        loads, DDL, maintenance and cursors are excluded.
-      runbook: Run `mooringctl explain {{ $labels.instance }}` on the node. Then check
+      description: By default, the SLO allows 0.1% of statements to exceed 100 ms.
+        Over both 1h and 5m the share was more than 14.4 times that, with more than
+        100 slow statements per hour. At this rate the 30-day error budget lasts two
+        days. Logins, dumps, loads, DDL, maintenance and cursors are excluded.
+      runbook: Run `kubectl mooring diagnose -n {{ $labels.namespace }} {{ $labels.pod
+        }}`, or `mooringctl explain {{ $labels.instance }}` on the node. Then check
         panel "Mean duration by operation" of dashboard Mooring / Instance. For a
-        database that is slow by design, such as a reporting database, silence this
-        alert or change SLOBound in deploy/monitoring.
+        database that is slow by design, such as a reporting database, set spec.objective
+        in its DatabasePolicy.
       summary: '{{ $value | humanizePercentage }} of statements on {{ $labels.db_system_name
-        }} {{ $labels.instance }} take longer than 100 ms'
-    expr: 1 - db:slo_latency_good:ratio_rate1h > 0.0144 and 1 - db:slo_latency_good:ratio_rate5m
-      > 0.0144 and (1 - db:slo_latency_good:ratio_rate1h) * (sum by (node, namespace,
+        }} {{ $labels.instance }} miss the latency objective'
+    expr: 1 - db:slo_latency_good:ratio_rate1h > 14.4 * (1 - (max by (node, namespace,
+      pod, container, instance, db_system_name) (db_server_objective_target_ratio)
+      or 0 * db:slo_latency_good:ratio_rate1h + 0.999)) and 1 - db:slo_latency_good:ratio_rate5m
+      > 14.4 * (1 - (max by (node, namespace, pod, container, instance, db_system_name)
+      (db_server_objective_target_ratio) or 0 * db:slo_latency_good:ratio_rate5m +
+      0.999)) and (1 - db:slo_latency_good:ratio_rate1h) * (sum by (node, namespace,
       pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch"}[1h]))
       or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_count(rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[1h]))))
       * 3600 > 100
     for: 2m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: critical
   - alert: DBLatencyBurnRateSlow
     annotations:
-      description: The SLO allows 0.1% of statements to exceed 100 ms. Over both 6h
-        and 30m the share was more than 6 times that, with more than 10 slow statements
-        per hour. At this rate the 30-day error budget lasts five days. Logins, dumps,
-        loads, DDL, maintenance and cursors are excluded.
-      runbook: Run `mooringctl explain {{ $labels.instance }}` on the node. Then check
+      description: By default, the SLO allows 0.1% of statements to exceed 100 ms.
+        Over both 6h and 30m the share was more than 6 times that, with more than
+        10 slow statements per hour. At this rate the 30-day error budget lasts five
+        days. Logins, dumps, loads, DDL, maintenance and cursors are excluded.
+      runbook: Run `kubectl mooring diagnose -n {{ $labels.namespace }} {{ $labels.pod
+        }}`, or `mooringctl explain {{ $labels.instance }}` on the node. Then check
         panel "Mean duration by operation" of dashboard Mooring / Instance. For a
-        database that is slow by design, such as a reporting database, silence this
-        alert or change SLOBound in deploy/monitoring.
+        database that is slow by design, such as a reporting database, set spec.objective
+        in its DatabasePolicy.
       summary: '{{ $value | humanizePercentage }} of statements on {{ $labels.db_system_name
-        }} {{ $labels.instance }} take longer than 100 ms'
-    expr: 1 - db:slo_latency_good:ratio_rate6h > 0.0060 and 1 - db:slo_latency_good:ratio_rate30m
-      > 0.0060 and (1 - db:slo_latency_good:ratio_rate6h) * (sum by (node, namespace,
+        }} {{ $labels.instance }} miss the latency objective'
+    expr: 1 - db:slo_latency_good:ratio_rate6h > 6 * (1 - (max by (node, namespace,
+      pod, container, instance, db_system_name) (db_server_objective_target_ratio)
+      or 0 * db:slo_latency_good:ratio_rate6h + 0.999)) and 1 - db:slo_latency_good:ratio_rate30m
+      > 6 * (1 - (max by (node, namespace, pod, container, instance, db_system_name)
+      (db_server_objective_target_ratio) or 0 * db:slo_latency_good:ratio_rate30m
+      + 0.999)) and (1 - db:slo_latency_good:ratio_rate6h) * (sum by (node, namespace,
       pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch"}[6h]))
       or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_count(rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[6h]))))
       * 3600 > 10
     for: 15m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBLongTransaction
     annotations:
       description: A transaction has been open for more than 5 minutes. It holds locks
         and prevents cleanup of old row versions.
-      runbook: Find the session in pg_stat_activity (by xact_start) or information_schema.innodb_trx.
-        If it is a dump or backup, let it finish. Otherwise have its owner end it.
-        `mooringctl explain {{ $labels.instance }}` shows what else is waiting.
+      runbook: Find the session with `kubectl mooring sessions -n {{ $labels.namespace
+        }} {{ $labels.pod }}`. If it is a dump or backup, let it finish. Otherwise
+        have its owner end it. `mooringctl explain {{ $labels.instance }}` shows what
+        else is waiting.
       summary: A transaction on {{ $labels.db_system_name }} {{ $labels.instance }}
         has been open for {{ $value | humanizeDuration }}
     expr: db_server_transaction_open_age_seconds > 300
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBNoTraffic
     annotations:
       description: More than one request is in flight. For 5 minutes, throughput has
         been below 2 statements per second and below 5% of its peak in the last hour.
-      runbook: The server is hung, or is waiting for a lock or for clients. Run `mooringctl
+      runbook: The server is hung, or is waiting for a lock or for clients. Run `kubectl
+        mooring diagnose -n {{ $labels.namespace }} {{ $labels.pod }}`, or `mooringctl
         explain {{ $labels.instance }}` on the node. Then check the database's locks,
         disk and log.
       summary: '{{ $labels.db_system_name }} {{ $labels.instance }} has requests in
@@ -210,6 +276,12 @@ groups:
       > 1
     for: 5m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBLoginFailures
     annotations:
@@ -224,6 +296,30 @@ groups:
     expr: sum by (node, namespace, pod, container, instance, db_system_name) (increase(db_server_logins_total{result="failed"}[5m]))
       > 20
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
+      severity: warning
+  - alert: DBUnexpectedAccess
+    annotations:
+      description: In the last 5 minutes there was a login outside the policy's sessions.expected,
+        a DROP or TRUNCATE, or a privilege change. Mooring has not blocked it.
+      runbook: Run `kubectl mooring diagnose -n {{ $labels.namespace }} {{ $labels.pod
+        }}`, or `mooringctl explain {{ $labels.instance }}` on the node. The finding
+        names the user and the client. Check that the access was authorized.
+      summary: 'Unexpected access to {{ $labels.instance }}: {{ $labels.kind }}'
+    expr: sum by (node, namespace, pod, container, instance, kind) (increase(db_server_unexpected_access_total[5m]))
+      > 0
+    labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBSlowQueryBurst
     annotations:
@@ -242,6 +338,12 @@ groups:
       offset 5h) >= 0
     for: 10m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBResponseBlocked
     annotations:
@@ -259,6 +361,12 @@ groups:
       > 0.05
     for: 10m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
 - name: mooring-resources
   rules:
@@ -281,6 +389,12 @@ groups:
       > 0.1)
     for: 10m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBDiskSpace
     annotations:
@@ -298,6 +412,12 @@ groups:
       < 0.5
     for: 30m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBDiskNearlyFull
     annotations:
@@ -312,6 +432,12 @@ groups:
       > 0) < 0.05
     for: 5m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: critical
   - alert: DBThrottled
     annotations:
@@ -327,6 +453,12 @@ groups:
       > 0) > 0.25
     for: 15m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBOOMKilled
     annotations:
@@ -342,6 +474,12 @@ groups:
       > 0 or sum by (node, namespace, pod, container, instance) (increase(mooring_instance_oom_kills_total[10m]))
       > 0
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: critical
   - alert: DBNoisyNeighbor
     annotations:
@@ -357,6 +495,12 @@ groups:
       == 1
     for: 5m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBNotPlaced
     annotations:
@@ -371,6 +515,12 @@ groups:
       == 1
     for: 30m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBMemoryRemote
     annotations:
@@ -386,6 +536,12 @@ groups:
       < 0.8 and on (node, namespace, pod, container, instance) mooring_instance_info{cgroup_version="2"}
     for: 30m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
 - name: mooring-replication
   rules:
@@ -416,6 +572,12 @@ groups:
       and on (node) mooring_snapshot_present == 1
     for: 2m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: critical
   - alert: DBNotServing
     annotations:
@@ -431,6 +593,12 @@ groups:
       == 0
     for: 30m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: critical
   - alert: DBRoleFlapping
     annotations:
@@ -442,6 +610,12 @@ groups:
       summary: '{{ $labels.instance }} changed its role {{ $value }} times in 15 minutes'
     expr: changes(instance:db_role_primary:bool[15m]) > 2
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: critical
   - alert: DBTwoPrimaries
     annotations:
@@ -457,6 +631,12 @@ groups:
       > 2
     for: 1m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{db_cluster=''%s''})"
+        $labels.cluster | query }}{{ if eq (len $r) 1 }}{{ first $r | label "db_cluster"
+        }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{db_cluster=''%s''})"
+        $labels.cluster | query }}{{ if eq (len $r) 1 }}{{ first $r | label "grade"
+        }}{{ end }}'
       severity: critical
   - alert: DBWriteProbeFailing
     annotations:
@@ -473,6 +653,12 @@ groups:
       == 0 unless on (node, namespace, pod, container, instance) db_read_only == 1
     for: 3m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: critical
   - alert: DBProbeLoginStopped
     annotations:
@@ -485,6 +671,12 @@ groups:
         login
     expr: db_active_probe_stopped == 1
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBReplicationStopped
     annotations:
@@ -505,6 +697,12 @@ groups:
       == 0
     for: 5m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: critical
   - alert: DBReplicationLag
     annotations:
@@ -523,6 +721,12 @@ groups:
       == 1))
     for: 5m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
 - name: mooring-probe
   rules:
@@ -572,6 +776,12 @@ groups:
     expr: instance:db_probe_coverage:ratio5m < 0.99
     for: 10m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: warning
   - alert: DBProbeMapNearFull
     annotations:
@@ -626,6 +836,12 @@ groups:
     expr: mooring_fault_stuck > 0
     for: 1m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
+        | label "grade" }}{{ end }}'
       severity: critical
   - alert: MooringJournalDamaged
     annotations:
@@ -772,6 +988,12 @@ groups:
     expr: max by (namespace, policy) (mooring_controller_dead_instances) > 0
     for: 2m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%s/%s''})"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
+        $r | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%s/%s''})"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
+        $r | label "grade" }}{{ end }}'
       severity: critical
   - alert: MooringInstanceMayBeDead
     annotations:
@@ -786,6 +1008,12 @@ groups:
     expr: max by (namespace, policy) (mooring_controller_unconfirmed_deaths) > 0
     for: 10m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%s/%s''})"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
+        $r | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%s/%s''})"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
+        $r | label "grade" }}{{ end }}'
       severity: critical
   - alert: MooringAgentsUnreachable
     annotations:
@@ -827,6 +1055,16 @@ groups:
     for: 60m
     labels:
       severity: warning
+  - alert: MooringExperimentRunning
+    annotations:
+      description: An experiment has a fault in this database cluster, or had one
+        in the last 5 minutes.
+      runbook: Nothing. Route this alert to a receiver that discards it, and use it
+        to mute the cluster's other alerts.
+      summary: Cluster {{ $labels.db_cluster }} is under an experiment
+    expr: max by (namespace, db_cluster) (max_over_time(mooring_controller_cluster_under_experiment[4m]))
+    labels:
+      severity: none
   - alert: MooringResizeFailed
     annotations:
       description: An InstanceResize failed. An instance may have neither its new
@@ -856,4 +1094,10 @@ groups:
     expr: max by (namespace, policy) (mooring_controller_lost_sizes) > 0
     for: 15m
     labels:
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%s/%s''})"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
+        $r | label "db_cluster" }}{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%s/%s''})"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
+        $r | label "grade" }}{{ end }}'
       severity: warning
