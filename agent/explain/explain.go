@@ -55,7 +55,7 @@ const (
 )
 
 // order is the rank of a kind among findings of one severity.
-var order = []string{KindOOM, KindRestart, KindThrottled, KindMemory, KindIO, KindLock, KindHeavy, KindQueue, KindClient,
+var order = []string{KindOOM, KindRestart, KindThrottled, KindPool, KindMemory, KindIO, KindLock, KindHeavy, KindQueue, KindClient,
 	KindBacklog, KindAbandoned, KindRunning, KindRemote, KindSlowDigest, KindNewDigest, KindTransaction, KindReplication,
 	KindErrors, KindCoverage}
 
@@ -141,6 +141,7 @@ func (v *view) findings() []Finding {
 	all = append(all, v.longRunning(all)...)
 	all = append(all, v.transactions(all)...)
 	all = append(all, v.slowDigests(all)...)
+	all = v.atGateway(all)
 	v.markLeadingCause(all)
 	slices.SortStableFunc(all, func(a, b Finding) int {
 		return cmp.Or(

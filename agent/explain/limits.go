@@ -54,6 +54,9 @@ const (
 	errorShare
 	errorFactor
 	errorCritical
+	poolQueue
+	peerCalls
+	gatewayExcess
 	unseenShare
 	limitCount
 )
@@ -124,6 +127,10 @@ var limits = [limitCount]Limit{
 	errorShare:    {"errors: share of statements", 0.01, "%", "applications cause some errors, such as duplicate keys"},
 	errorFactor:   {"errors, warning: share relative to baseline", 3, "x", "some applications have a steady error rate"},
 	errorCritical: {"errors, critical", 0.5, "%", "half of all statements fail"},
+
+	poolQueue:     {"exhausted pool: statements in progress above the pool size", 1, "", "a full pool without a queue delays no client"},
+	peerCalls:     {"slow shard: calls of a digest on each compared data node", 20, "", "fewer may all have hit a cold cache"},
+	gatewayExcess: {"slow gateway: minimum time above the data nodes", 0.01, "s", "more than a round trip between zones"},
 
 	unseenShare: {"incomplete data: share not observed", 0.01, "%", "smaller gaps do not affect the other metrics"},
 }

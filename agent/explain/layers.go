@@ -1,0 +1,229 @@
+package explain
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/trend"
+)
+
+// Member is an instance that may belong to a database with gateways or shards.
+type Member struct {
+	// Name is unique among the members.
+	Name string
+	// History must have been requested with its workload. It is nil if the agent did not respond.
+	History *agentpb.HistoryReply
+	// Selected members are always compared. Others are compared only if connections link them to a selected one.
+	Selected bool
+}
+
+// linked is a member with the members that it connects to.
+type linked struct {
+	Member
+	backends []*linked
+	// unlinked counts the addresses that it connects to and that belong to no member.
+	unlinked int
+}
+
+func (m *linked) workload() *agentpb.Workload { return m.History.GetWorkload() }
+func (m *linked) gateway() bool               { return state.Engine(m.History.GetEngine()).Gateway() }
+func (m *linked) total() trend.Counts         { return countsOf(m.workload().GetTotal()) }
+func (m *linked) length() time.Duration       { return m.workload().GetLength().AsDuration() }
+
+func countsOf(c *agentpb.CountedCalls) trend.Counts {
+	return trend.Counts{Calls: c.GetCalls(), Batched: c.GetBatched(), Busy: c.GetBusy().AsDuration()}
+}
+
+// CompareLayers compares the selected members, their gateways and the data nodes of those gateways. It returns nil
+// if there is neither a gateway nor a pair of data nodes with the same statements.
+func CompareLayers(members []Member) *agentpb.Layers {
+	l := &agentpb.Layers{}
+	var gateways, nodes []*linked
+	for _, m := range connected(link(members)) {
+		l.NotMeasured = append(l.NotMeasured, m.gaps()...)
+		switch {
+		case m.gateway():
+			gateways, l.Gateways = append(gateways, m), append(l.Gateways, m.row())
+		case m.History != nil:
+			nodes, l.DataNodes = append(nodes, m), append(l.DataNodes, m.row())
+		}
+	}
+	if lag := slowestShard(nodes); lag != nil {
+		l.SlowestShard, l.Findings = lag.node.Name, lag.findings()
+	} else if len(gateways) == 0 {
+		return nil
+	} else if len(nodes) > 1 {
+		l.NotMeasured = append(l.NotMeasured, "the slowest shard: the data nodes have too few readable statements in common")
+	}
+	// In a chain of gateways, only the first has the clients' time.
+	front := slices.DeleteFunc(slices.Clone(gateways), func(m *linked) bool {
+		return slices.ContainsFunc(gateways, func(g *linked) bool { return slices.Contains(g.backends, m) })
+	})
+	l.GatewayMean, l.DataMean = meanOf(front...), meanOf(nodes...)
+	for _, g := range gateways {
+		l.Findings = append(l.Findings, g.gatewayFindings()...)
+	}
+	return l
+}
+
+// link finds the members behind each gateway's connections.
+func link(members []Member) []*linked {
+	var all []*linked
+	accepted := map[uint64][]*linked{}
+	for _, member := range members {
+		m := &linked{Member: member}
+		all = append(all, m)
+		for _, e := range m.workload().GetEndpoints() {
+			accepted[e] = append(accepted[e], m)
+		}
+	}
+	for _, g := range all {
+		for _, b := range g.workload().GetBackends() {
+			if !slices.ContainsFunc(b.GetEndpoints(), func(e uint64) bool { return accepted[e] != nil }) {
+				g.unlinked++
+			}
+			for _, e := range b.GetEndpoints() {
+				for _, m := range accepted[e] {
+					if m != g && !slices.Contains(g.backends, m) {
+						g.backends = append(g.backends, m)
+					}
+				}
+			}
+		}
+	}
+	return all
+}
+
+// connected returns the selected members, the gateways in front of them, and everything behind those gateways.
+func connected(all []*linked) []*linked {
+	for grew := true; grew; {
+		grew = false
+		for _, m := range all {
+			if !m.Selected && slices.ContainsFunc(m.backends, func(b *linked) bool { return b.Selected }) {
+				m.Selected, grew = true, true
+			}
+		}
+	}
+	for _, m := range all {
+		if m.Selected {
+			m.selectBackends()
+		}
+	}
+	return slices.DeleteFunc(all, func(m *linked) bool { return !m.Selected })
+}
+
+func (m *linked) selectBackends() {
+	for _, b := range m.backends {
+		if !b.Selected {
+			b.Selected = true
+			b.selectBackends()
+		}
+	}
+}
+
+// meanOf returns the mean duration of the members' statements, or nil if there were none.
+func meanOf(members ...*linked) *durationpb.Duration {
+	var sum trend.Counts
+	for _, m := range members {
+		sum.Calls += m.total().Timed()
+		sum.Busy += m.total().Busy
+	}
+	if sum.Calls == 0 {
+		return nil
+	}
+	return durationpb.New(sum.Mean())
+}
+
+func (m *linked) row() *agentpb.LayerMember {
+	row := &agentpb.LayerMember{Name: m.Name, Engine: m.History.GetEngine(), Mean: meanOf(m)}
+	if m.length() > 0 {
+		row.StatementsPerSecond = new(float64(m.total().Calls) / m.length().Seconds())
+	}
+	for _, b := range m.backends {
+		row.Backends = append(row.Backends, b.Name)
+	}
+	slices.Sort(row.Backends)
+	return row
+}
+
+// gaps describes what is unknown about a member.
+func (m *linked) gaps() (out []string) {
+	w := m.workload()
+	switch {
+	case m.History == nil:
+		return []string{m.Name + ": its agent returned no history"}
+	case w == nil:
+		return []string{m.Name + ": its agent does not report connections; upgrade the agent"}
+	case w.GetError() != "":
+		out = append(out, fmt.Sprintf("the connections of %s: %s", m.Name, w.GetError()))
+	case m.unlinked > 0:
+		out = append(out, fmt.Sprintf("%d of the %d backends of %s: they are not among the compared instances",
+			m.unlinked, len(w.GetBackends()), m.Name))
+	case m.gateway() && len(m.backends) == 0:
+		out = append(out, fmt.Sprintf("the data nodes of %s: it has no open connection to any", m.Name))
+	}
+	if m.length() == 0 {
+		out = append(out, fmt.Sprintf("the statements of %s: they were not timed", m.Name))
+	}
+	return out
+}
+
+// gatewayFindings reports an exhausted pool, or else time that none of the gateway's backends explains.
+func (m *linked) gatewayFindings() []*agentpb.Finding {
+	own, behind := m.total(), m.slowestBackend()
+	evidence := fmt.Sprintf("mean %s at the gateway, and %s at its slowest backend", duration(own.Mean()), duration(behind))
+	for _, f := range m.History.GetFindings() {
+		if f.GetKind() == KindPool {
+			f = proto.CloneOf(f)
+			f.Title = m.Name + ": " + f.Title
+			if behind > 0 {
+				f.Evidence = append(f.Evidence, evidence)
+			}
+			return []*agentpb.Finding{f}
+		}
+	}
+	// Means alone mislead if the backends have other clients, or get several statements for each of the gateway's.
+	var explained time.Duration
+	for _, b := range m.backends {
+		explained += time.Duration(ratio(b.total().Busy.Seconds(), b.length().Seconds()) * float64(m.length()))
+	}
+	if behind == 0 || own.Mean()-behind < gatewayExcess.time() || !m.muchSlower(own, explained) {
+		return nil
+	}
+	f := m.finding(KindGateway, "statements spend most of their time in gateway "+m.Name+" or in the network behind it", evidence)
+	f.Next = "check the gateway's CPU limit, the pool of each user and database, and the network to the data nodes"
+	return []*agentpb.Finding{f}
+}
+
+// slowestBackend returns the highest mean among a gateway's backends, or 0 unless all of them are measured.
+func (m *linked) slowestBackend() (mean time.Duration) {
+	for _, b := range m.backends {
+		if m.unlinked > 0 || b.length() == 0 {
+			return 0
+		}
+		mean = max(mean, b.total().Mean())
+	}
+	return mean
+}
+
+// muchSlower reports whether some of the member's calls exceeded their expected total time by enough to matter.
+func (m *linked) muchSlower(c trend.Counts, expected time.Duration) bool {
+	excess := (c.Busy - expected).Seconds()
+	return c.Busy.Seconds() >= slowFactor.value()*expected.Seconds() &&
+		ratio(excess, float64(c.Timed())) >= slowExcess.value() && ratio(excess, m.length().Seconds()) >= addedLoad.value()
+}
+
+// finding returns a warning that covers all of the member's history, so its start is unknown.
+func (m *linked) finding(kind, title, evidence string) *agentpb.Finding {
+	f := &agentpb.Finding{Kind: kind, Severity: Warning.String(), Title: title, Evidence: []string{evidence}, SinceAtLeast: true}
+	if steps := m.History.GetSteps(); len(steps) > 0 {
+		f.Since = steps[0].GetStart()
+	}
+	return f
+}

@@ -1,0 +1,59 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+)
+
+// LayersText formats a comparison without its findings. It returns "" for nil.
+func LayersText(l *agentpb.Layers) string {
+	if l == nil {
+		return ""
+	}
+	var b strings.Builder
+	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "LAYER\tINSTANCE\tENGINE\tSTATEMENTS\tMEAN\tCONNECTED TO")
+	rows := func(layer string, members []*agentpb.LayerMember) {
+		for _, m := range members {
+			calls := "unknown"
+			if m.StatementsPerSecond != nil {
+				calls = rate(m.GetStatementsPerSecond())
+			}
+			fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", layer, m.GetName(), m.GetEngine(), calls, meanText(m.GetMean()),
+				cmp.Or(strings.Join(m.GetBackends(), ", "), "-"))
+		}
+	}
+	rows("gateway", l.GetGateways())
+	rows("data", l.GetDataNodes())
+	table.Flush()
+	fmt.Fprintf(&b, "Statement time: %s\n", LayersSummary(l))
+	for _, gap := range l.GetNotMeasured() {
+		fmt.Fprintf(&b, "Not measured: %s\n", gap)
+	}
+	return b.String()
+}
+
+// LayersSummary formats the mean of each layer and the slowest shard on one line.
+func LayersSummary(l *agentpb.Layers) string {
+	text := meanText(l.GetDataMean()) + " at the data nodes"
+	if len(l.GetGateways()) > 0 {
+		text = meanText(l.GetGatewayMean()) + " at the gateway, " + text
+	}
+	if name := l.GetSlowestShard(); name != "" {
+		text += "; the slowest is " + name
+	}
+	return text
+}
+
+func meanText(d *durationpb.Duration) string {
+	if d == nil {
+		return "unknown"
+	}
+	return duration(d.AsDuration())
+}
