@@ -1,11 +1,18 @@
 package digest
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/mooring-dev/mooring/agent/sqltext"
+)
 
 // operationOf derives the operation from the first SQL keyword of a normalized text, as the kernel does
 // (bpf/internal/probe/headers/keyword.h). It returns "other" for any other text. A statement record can supply the
 // operation later.
 func operationOf(normalized []byte) string {
+	if sqltext.IsBlock(sqltext.PostgreSQL, normalized) {
+		return "call"
+	}
 	text := strings.TrimLeft(string(normalized[:min(len(normalized), 32)]), " (")
 	end := strings.IndexFunc(text, func(r rune) bool { return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') })
 	if end >= 0 {

@@ -42,6 +42,8 @@
 // would otherwise reject the correct reading. If the remaining readings agree, the whole text is
 // normalized. Does reports the effects of all readings.
 //
+// If double quotes may enclose a string, their content is kept only where no string is legal (position.go).
+//
 // An identifier in backticks that is valid UTF-8 is read as UTF-8. See checkBackticks for the checks
 // that protect GBK sessions.
 //

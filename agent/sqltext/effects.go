@@ -67,6 +67,9 @@ func Does(d Dialect, text []byte) Deeds {
 	if gaveUp || w.blind {
 		w.does |= effectsAfterSemicolons(text)
 	}
+	if hasBlock(d, text, w.ends) {
+		w.does |= Writes
+	}
 	if w.first == "" {
 		w.does |= Unclear
 	}
@@ -134,7 +137,7 @@ func (w *classifier) recordEffect(s string, before kind) {
 		w.does |= Unclear // an error handler can run any statement
 	case w.first == "set" && globalScopes[s]:
 		w.does |= Defines
-	case w.first == "prepare" && w.n <= 3 && s == "from", w.first == "execute" && w.n == 2 && s == "immediate":
+	case w.first == "prepare" && w.n <= 3 && s == "from", w.last == "execute" && s == "immediate":
 		w.does |= Unclear // the statement is a string, or even a variable
 	}
 	w.again, w.last = false, s

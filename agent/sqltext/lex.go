@@ -56,6 +56,7 @@ type lexer struct {
 	dst                 []byte
 	base, border, limit int
 	classifier          *classifier
+	position            position
 }
 
 func (l *lexer) begin(d Dialect, text []byte) {

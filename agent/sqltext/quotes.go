@@ -49,6 +49,10 @@ func (l *lexer) doubleQuote(i int) int {
 		return l.name(i, '"')
 	}
 	e := l.str(i, '"', l.double)
+	if l.mustBeName(i, e) {
+		l.quotedName(l.text[i:e])
+		return e
+	}
 	l.literal()
 	return e
 }

@@ -34,7 +34,7 @@ func split(d Dialect, text []byte) (parts [][]byte, certain bool) {
 		}
 		start = end + 1
 	}
-	return parts, !isBlock(d, parts)
+	return parts, !closesBlock(d, parts)
 }
 
 // statementEnds returns the offsets of the semicolons between statements, if all readings agree on them.
@@ -62,8 +62,8 @@ func statementEnds(d Dialect, text []byte) (ends []int, certain bool) {
 
 var transactionStart = regexp.MustCompile(`^(begin$|(begin|start) (work|transaction|isolation|read)\b)`)
 
-// isBlock reports whether an END among the parts closes a block. In PostgreSQL, a final END can also commit.
-func isBlock(d Dialect, parts [][]byte) bool {
+// closesBlock reports whether an END among the parts closes a block. In PostgreSQL, a final END can also commit.
+func closesBlock(d Dialect, parts [][]byte) bool {
 	end := slices.IndexFunc(parts, func(part []byte) bool { return newScanner(d, part).accept("end", "until") })
 	if end < 0 {
 		return false

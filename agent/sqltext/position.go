@@ -1,0 +1,147 @@
+package sqltext
+
+import "bytes"
+
+// clause is the part of a statement that determines where the next name is.
+type clause uint8
+
+const (
+	inOther       clause = iota
+	inSelect             // the next FROM is followed by a table, unlike in TRIM(a FROM b)
+	inUpdate             // before SET
+	inAssignments        // after it
+	inInsert             // in the name of the table
+	inColumns            // in the list that follows it
+)
+
+var (
+	// tableStatements start the statements in which names are recognized. In others, such as COPY, PREPARE and
+	// REVOKE, the same keywords can precede a string.
+	tableStatements = set("select insert update delete replace merge with explain create alter drop truncate lock begin")
+	// afterAssignments end the assignments of an UPDATE.
+	afterAssignments = set("where from returning return output order limit")
+)
+
+// position tracks whether the grammar allows only a name at an offset of the text. It catches up with the lexer at
+// each double quote, so other texts cost nothing.
+type position struct {
+	at, depth int
+	clauses   [16]clause // by depth
+	last      uint64     // the start of the previous token if that is a word, packed like wNull
+	// started is true after a statement's first word, and known if that is in tableStatements.
+	started, known bool
+	// wantsName is true if the next token is a name, and afterName if the previous one may be.
+	wantsName, afterName bool
+	// lost is true once servers can disagree on the tokens.
+	lost bool
+}
+
+const (
+	wDistinct = 'd' | 'i'<<8 | 's'<<16 | 't'<<24 | 'i'<<32 | 'n'<<40 | 'c'<<48 | 't'<<56
+	wOn       = 'o' | 'n'<<8
+	wFor      = 'f' | 'o'<<8 | 'r'<<16
+)
+
+// mustBeName reports whether the double-quoted text[i:e] is a name in every session that accepts the statement.
+func (l *lexer) mustBeName(i, e int) bool {
+	if l.blind || l.code || l.doubt || l.unclosed || e-i > longestName || bytes.IndexByte(l.text[i:e], '\\') >= 0 {
+		return false
+	}
+	p, ahead := &l.position, l.lookahead()
+	for p.at < i && !p.lost {
+		p.step(&ahead)
+	}
+	if p.lost || p.at != i || !p.known {
+		return false
+	}
+	qualifies := e+1 < len(l.text) && l.text[e] == '.' &&
+		(classes[l.text[e+1]] == cWord || l.text[e+1] == '"' || l.text[e+1] == '*')
+	return p.wantsName || qualifies
+}
+
+// step consumes one token, comment or space.
+func (p *position) step(l *lexer) {
+	i, c := p.at, l.text[p.at]
+	switch p.at = l.comment(i); {
+	case p.at > i:
+	case classes[c] == cWord || classes[c] == cDigit:
+		p.at = wordEnd(l.text, i)
+		if !l.hint {
+			p.word(l.text, i)
+		}
+	default:
+		p.at = l.skipOne(i)
+		if !l.hint && classes[c] != cSpace {
+			p.sign(c)
+		}
+	}
+	p.lost = p.lost || l.blind || l.code && !l.hint
+}
+
+// word consumes the word or number that starts at i.
+func (p *position) word(text []byte, i int) {
+	var buf [16]byte
+	w, in := lower(buf[:0], text[i:min(p.at, i+len(buf))]), &p.clauses[p.depth]
+	wanted, last := p.wantsName, p.last
+	p.wantsName, p.afterName, p.last = false, classes[text[i]] == cWord, load(w, 0)
+	if !p.started {
+		p.started, p.known = true, tableStatements[string(w)]
+	}
+	if *in == inColumns || *in == inInsert && !wanted || *in == inAssignments && afterAssignments[string(w)] {
+		*in = inOther
+	}
+	if i > 0 && (text[i-1] == '.' || text[i-1] == '@' || text[i-1] == ':') {
+		return // not a keyword
+	}
+	switch string(w) {
+	case "select", "delete":
+		*in = inSelect
+	case "from":
+		if *in == inSelect && last != wDistinct {
+			*in, p.wantsName = inOther, true
+		}
+	case "values", "value":
+		if *in == inInsert {
+			*in = inOther
+		}
+	case "join", "table":
+		p.wantsName = true
+	case "into":
+		if *in != inSelect {
+			*in, p.wantsName = inInsert, true
+		}
+	case "update":
+		if *in != inSelect && last != wOn && last != wFor {
+			*in, p.wantsName = inUpdate, true
+		}
+	case "set":
+		if *in == inUpdate {
+			*in, p.wantsName = inAssignments, true
+		}
+	}
+}
+
+// sign consumes the punctuation or quoted text that starts with c.
+func (p *position) sign(c byte) {
+	in, afterName := &p.clauses[p.depth], p.afterName
+	p.wantsName, p.afterName, p.last = false, c == '"' || c == '`', 0
+	switch classes[c] {
+	case cSemicolon:
+		*p = position{at: p.at}
+	case cDot:
+		p.wantsName = afterName
+	case cComma:
+		p.wantsName = *in == inAssignments || *in == inColumns
+	case cClose:
+		p.depth = max(0, p.depth-1)
+	case cOpen:
+		if p.lost = p.depth+1 == len(p.clauses); p.lost {
+			return
+		}
+		p.depth++
+		p.clauses[p.depth] = inOther
+		if *in == inInsert && afterName && c == '(' {
+			*in, p.clauses[p.depth], p.wantsName = inOther, inColumns, true
+		}
+	}
+}
