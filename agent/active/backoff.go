@@ -8,10 +8,18 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
+// minGreeting is the size of the shortest greeting of a MySQL server.
+const minGreeting = 55
+
 // timedOut records a timeout. The request stays in flight until afterTimeout closes the connection.
 func (w *worker) timedOut() time.Duration {
 	kind := w.call.kind
-	w.failed(kind, timeout, &Failure{Reason: ReasonTimeout, Detail: "no response within 2s"})
+	f := &Failure{Reason: ReasonTimeout, Detail: "no response within 2s"}
+	w.failed(kind, timeout, f)
+	// Before a greeting, no password was sent, so the login can be abandoned.
+	if received := maxReply - w.conn.left.Load(); w.session == nil && received < minGreeting && w.triesAnotherPort(f) {
+		return w.backoff()
+	}
 	if kind == state.ProbeRead {
 		w.down()
 		w.reportHung()

@@ -97,8 +97,8 @@ func Address(procRoot string, pid int, ports []uint16) (netip.AddrPort, error) {
 	return addrs[0], nil
 }
 
-// listenAddresses returns the addresses for the server's lowest port, which is the client port if there are
-// several. It prefers loopback, because MySQL never blocks that host. Other processes in the network
+// listenAddresses returns the addresses for the lowest of the given ports.
+// It prefers loopback, because MySQL never blocks that host. Other processes in the network
 // namespace may listen on the same port at another address, so only the server's own sockets count. A
 // second address, if any, is the fallback for when IPv6 is disabled.
 func listenAddresses(proc string, ports []uint16) ([]netip.AddrPort, error) {

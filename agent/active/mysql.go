@@ -18,10 +18,22 @@ import (
 
 // loginMySQL logs in to MySQL, MariaDB and other engines that use MySQL replication.
 func loginMySQL(conn net.Conn, t Target, l *Login) (session, error) {
+	s, err := connectMySQL(conn, t, l)
+	if err == nil {
+		err = s.prepare()
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// connectMySQL logs in without sending a statement.
+func connectMySQL(conn net.Conn, t Target, l *Login) (*mysqlSession, error) {
 	cfg := mysql.NewConfig()
 	cfg.User, cfg.Passwd, cfg.DBName = l.Username, unsafeString(l.Password), t.Spec.Database
 	cfg.Net, cfg.Addr, cfg.DialFunc = "tcp", "127.0.0.1:3306", dialOnce(conn)
-	if c, ok := conn.(*limitedConn); ok && unixSocket(c.Conn) {
+	if unixSocket(conn) {
 		// Over a unix socket, caching_sha2_password does not need the server's public key.
 		cfg.Net, cfg.Addr = "unix", "/"
 	}
@@ -44,11 +56,7 @@ func loginMySQL(conn net.Conn, t Target, l *Login) (session, error) {
 	if err != nil {
 		return nil, mysqlFailure(err, false)
 	}
-	s := &mysqlSession{conn: c, heartbeat: t.Spec.Write == state.WriteReplicated}
-	if err := s.prepare(); err != nil {
-		return nil, err
-	}
-	return s, nil
+	return &mysqlSession{conn: c, heartbeat: t.Spec.Write == state.WriteReplicated}, nil
 }
 
 // mysqlSession is a session with MySQL or MariaDB.
@@ -427,6 +435,8 @@ func mysqlFailure(err error, loggedIn bool) error {
 		f.Reason = ReasonDenied
 	case 1146, 1049, 1054:
 		f.Reason = ReasonSchema
+	case 1043, 1235: // a bad handshake, or an unsupported feature
+		f.Reason = ReasonProtocol
 	case 3159: // require_secure_transport
 		f.Reason = ReasonTLS
 	case 1053, 1077:

@@ -14,19 +14,30 @@ type oceanBase struct {
 	*mysqlSession
 	// userTenant is true for a login to a user tenant, and false for the sys tenant.
 	userTenant bool
+	// oracle is true for a tenant in Oracle mode.
+	oracle bool
 }
 
 func loginOceanBase(conn net.Conn, t Target, l *Login) (session, error) {
-	s, err := loginMySQL(conn, t, l)
+	login := &oracleLogin{Conn: conn, done: t.Spec.TLS == state.TLSVerifyCA}
+	my, err := connectMySQL(login, t, l)
+	login.done = true
+	switch {
+	case err != nil:
+		return nil, explainOracleTLS(err, t)
+	case login.oracle:
+		err = my.set("autocommit=1")
+	default:
+		err = my.prepare()
+	}
 	if err != nil {
 		return nil, err
 	}
-	my := s.(*mysqlSession)
 	if err := my.set(fmt.Sprintf("ob_query_timeout=%d", serverTimeout.Microseconds())); err != nil {
 		return nil, err
 	}
 	_, tenant, _ := strings.Cut(l.Username, "@")
-	return oceanBase{my, tenant != "" && tenant != "sys"}, nil
+	return oceanBase{my, tenant != "" && tenant != "sys", login.oracle}, nil
 }
 
 const (
@@ -35,14 +46,18 @@ const (
 	// does not wait for other servers. An SCN is Unix time in nanoseconds.
 	logStreams = "/* mooring */ SELECT LS_ID AS id, ROLE AS role, ACCESS_MODE AS mode, UNIX_TIMESTAMP(NOW(6)) - END_SCN / 1000000000 AS age " +
 		"FROM oceanbase.V$OB_LOG_STAT WHERE TENANT_ID > 1000 AND MOD(TENANT_ID, 2) = 0"
-	noteStreams = "the role cannot be read: this requires OceanBase 4 and SELECT on oceanbase.V$OB_LOG_STAT"
+	noteStreams = "the role cannot be read: this requires OceanBase 4 and SELECT on oceanbase.V$OB_LOG_STAT (SYS.V$OB_LOG_STAT in Oracle mode)"
 	noteSys     = "the sys tenant sees the servers of all tenants, so there is no single role: log in to the tenant that you want to monitor"
 	noteSeveral = "several servers lead the tenant's log streams, so there is no single role"
 )
 
 // Read implements session.
 func (s oceanBase) Read() (reading, error) {
-	streams, err := s.query(logStreams)
+	sql := logStreams
+	if s.oracle {
+		sql = oracleLogStreams
+	}
+	streams, err := s.query(sql)
 	var f *Failure
 	if errors.As(err, &f) && f.Answered {
 		return reading{partial: f, note: noteStreams}, nil

@@ -213,6 +213,8 @@ func postgresFailure(err error, answered bool) error {
 		f.Reason = ReasonSchema
 	case "57P03", "57P01", "57P02":
 		f.Reason = ReasonStarting
+	case "08P01", "0A000": // a protocol violation, or an unsupported feature
+		f.Reason = ReasonProtocol
 	case "53300":
 		f.Reason = ReasonBusy
 	case "57014", "55P03":

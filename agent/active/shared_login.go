@@ -62,6 +62,9 @@ func (p *Prober) Lend(ctx context.Context, pid int) (*Loan, error) {
 		return nil, fmt.Errorf("read the login of instance %q: %w", t.ID, err)
 	}
 	t.TCP = p.refusals.usesTCP(t.ID) || p.socketHangs(t.ID)
+	if w := p.workerOf(t.ID); w != nil {
+		t = w.ports.narrow(t)
+	}
 	l := &Loan{Target: t, Login: *login, secret: p.refusals.fingerprint(login)}
 	if err := p.checkVerified(t.ID, l.secret); err != nil {
 		login.wipe()

@@ -119,6 +119,9 @@ func ownSockets(proc string, t Target) ([]string, error) {
 
 // isClientSocket reports whether a socket's file name indicates the engine's client protocol.
 func isClientSocket(t Target, base string) bool {
+	if t.Engine == state.OceanBase {
+		return base == "sql.sock" // its other sockets are for scripts and RPC
+	}
 	switch t.Engine.Wire() {
 	case state.WirePostgreSQL:
 		return strings.HasPrefix(base, postgresSocket) || strings.HasPrefix(base, dialectOf(t.Engine).socket)

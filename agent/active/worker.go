@@ -45,6 +45,9 @@ type worker struct {
 	// writeAt is when the next heartbeat is due. writeFails counts consecutive failed heartbeats.
 	writeAt    time.Time
 	writeFails int
+	// overTCP is true if the latest attempt to connect has opened a TCP connection.
+	overTCP bool
+	ports   portSearch
 
 	mu     sync.Mutex
 	wanted Target
@@ -199,7 +202,8 @@ func (w *worker) open(ctx context.Context, t Target) (*limitedConn, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	t.TCP = w.prober.refusals.usesTCP(t.ID)
-	conn, err := w.prober.dial(ctx, t)
+	conn, err := w.prober.dial(ctx, w.ports.narrow(t))
+	w.overTCP = err == nil && !unixSocket(conn)
 	if err != nil {
 		return nil, err
 	}
@@ -226,13 +230,18 @@ func (w *worker) connect(ctx context.Context, e engine) *Failure {
 	if err != nil && ctx.Err() == nil {
 		f := asFailure(err)
 		w.failed(state.ProbeConnect, time.Since(began), f)
-		if f.Reason == ReasonTLS {
+		switch {
+		case w.triesAnotherPort(f):
+		case f.Reason == ReasonTLS:
 			w.tlsFailed(false)
-		} else {
+		case f.Reason == ReasonProtocol:
+			w.unknown(noteProtocol)
+		default:
 			w.down()
 		}
 		return f
 	}
+	w.portReplied()
 	w.succeeded(state.ProbeConnect, time.Since(began))
 	return nil
 }
@@ -276,6 +285,7 @@ func (w *worker) await(ctx context.Context) time.Duration {
 	if c.out.session != nil {
 		if w.session == nil {
 			w.loginSucceeded()
+			w.portReplied()
 		}
 		w.session = c.out.session
 	}
@@ -299,6 +309,9 @@ func (w *worker) readFailed(c *call) time.Duration {
 		return w.target.Spec.Read
 	}
 	w.failed(c.kind, c.took, f)
+	if w.triesAnotherPort(f) {
+		return w.backoff()
+	}
 	login := w.session == nil
 	if !f.Answered || login || f.Reason == ReasonAuth {
 		w.disconnect()
@@ -326,6 +339,9 @@ func (w *worker) readFailed(c *call) time.Duration {
 		return max(w.backoff(), authPause)
 	case ReasonTLS:
 		w.tlsFailed(w.prober.engines[w.target.Engine].greet != nil)
+		return w.backoff()
+	case ReasonProtocol:
+		w.unknown(noteProtocol)
 		return w.backoff()
 	case ReasonTimeout:
 		w.down()

@@ -711,7 +711,7 @@ func TestADriverThatPanicsIsAFailedProbe(t *testing.T) {
 	f.answers = func() (reading, error) { panic("makeslice: len out of range") }
 	probing(t, f, spec(), func(t *testing.T, p *Prober) {
 		after(10 * time.Second)
-		require.False(t, *p.Results()["a"].Up)
+		require.Nil(t, p.Results()["a"].Up, "the server has replied, so it is not known to be down")
 		require.NotContains(t, of(p, state.ProbeRead).Err, "makeslice")
 		require.NotZero(t, of(p, state.ProbeRead).Failures[ReasonProtocol])
 	})
