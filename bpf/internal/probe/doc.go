@@ -34,7 +34,8 @@
 //
 // The first keyword determines the operation; docs/measurements.md has the table. The probe skips whitespace, "(",
 // ";", a byte order mark and up to eight comments of 500 bytes (one of 128 in system call mode). MySQL's
-// executable comments count as text. Redis GEOSEARCHSTORE and GEORADIUS with STORE count as reads.
+// executable comments count as text. Redis GEOSEARCHSTORE and GEORADIUS with STORE count as reads. A PL/SQL block
+// is a call, except in system call mode, where only the agent's classification brings it into an audit of writes.
 //
 // A request counts once under an operation. Each Sync and each Query of PostgreSQL ends a request, except in system
 // call mode. A PostgreSQL batch has the operation of its last statement, and a Redis pipeline that of its first
@@ -138,8 +139,8 @@
 //     but not for a USE that follows another statement in the same text.
 //   - A transaction that starts and ends in one text, unless the text ends with its COMMIT or ROLLBACK and arrives
 //     in one receive.
-//   - In system call mode, COM_STMT_PREXECUTE counts as "other". For OBProxy, an error after rows and the OK that
-//     follows it must fit in the last 1,024 bytes.
+//   - In system call mode, COM_STMT_PREXECUTE counts as "other", without its rows. For OBProxy, an error after rows and
+//     the OK that follows it must fit in the last 1,024 bytes.
 //
 // MongoDB:
 //

@@ -103,6 +103,10 @@ func TestStatementText(t *testing.T) {
 	for text, want := range map[string]string{
 		"SELECT 1": "select", "select\t1": "select", "SeLeCt": "select", "WITH a AS (SELECT 1) SELECT": "select",
 		"VALUES (1)": "select", "TABLE t": "select", "declare c cursor for select 1": "select",
+		"BEGIN p(1); END;": "call", "begin\n\t-- a\n ?:=f(?);END;": "call", "BEGIN work(1); END;": "call", `BEGIN "P"; END;`: "call",
+		"BEGIN transaction_log; END;": "call", "DECLARE n BINARY_INTEGER; BEGIN p; END;": "call", "DECLARE CURSOR c IS SELECT": "call",
+		"BEGIN /* a */ ; p": "txn", "BEGIN WORK;": "txn", "BEGIN READ ONLY\x00": "txn", "BEGIN /*T! PESSIMISTIC */": "txn",
+		"BEGIN ISOLATION LEVEL": "txn", "BEGIN\x00\x00\x00": "txn", `DECLARE "c_1" NO SCROLL CURSOR`: "select",
 		"(SELECT 1) UNION (SELECT 2)": "select", ";;select 1": "select", "  \r\n\t select": "select",
 		strings.Repeat(" ", 60) + "select": "select",
 		"/* update */ select 1":            "select", "/**/insert": "insert", "/* * / */delete from t": "delete",

@@ -208,15 +208,16 @@ static __always_inline void exit_accept(const struct server *server, const struc
 {
 	__u64 key = connection_key(args->first), place = regs % STACK_SIZE;
 	struct connection *listener;
-	__u32 zero = 0;
+	__u32 zero = 0, flags = CONN_SERVER;
 
 	if (fd < 0)
 		return;
 	/* The agent's self-test also accepts a connection, so this is set early. */
 	bpf_map_update_elem(&regs_place, &zero, &place, BPF_ANY);
+	if (has_rule(server->slot, RULE_GREETS))
+		flags |= CONN_UNGREETED;
 	listener = bpf_map_lookup_elem(&connections, &key);
-	set_connection(fd, server,
-		       listener && (listener->flags & CONN_IGNORED) ? CONN_IGNORED : CONN_SERVER);
+	set_connection(fd, server, listener && (listener->flags & CONN_IGNORED) ? CONN_IGNORED : flags);
 }
 
 static __always_inline void exit_bind(const struct server *server, const struct arguments *args)
@@ -248,7 +249,7 @@ int on_syscall(__u64 *ctx)
 	if (!set || (kind >= CALL_READ && !(set->follow & FOLLOW_READS)))
 		return 0;
 	server = server_by(set);
-	if (!server || (kind >= CALL_READ && has_trait(server->protocol, TRAIT_SOCKET_CALLS)))
+	if (!server || (kind >= CALL_READ && !server->reads))
 		return 0;
 	if (!syscall_arguments(&args, ctx[0]))
 		return 0;

@@ -33,6 +33,8 @@ const (
 	ruleRunDelay
 	ruleDiskWaits
 	ruleSendWaits
+	rulePolls
+	ruleGreets
 )
 
 // auditClasses lists the operations of each class.
@@ -86,7 +88,9 @@ func (s *watchedServer) rules() queryCoreServerRules {
 		Budget: textBudget,
 		Flags: s.abilities | flagsOf(map[uint32]bool{
 			ruleNoText: s.NoText, ruleSessions: s.Audit&AuditSession != 0, ruleTLSText: s.tls.reading(), rulePooled: s.Pooled,
+			rulePolls: s.Polls, ruleGreets: s.Greets,
 		}),
+		OtherSocket: pathEnd(s.OtherSocket),
 		RingShare:   s.ringShare,
 		Connections: s.connections,
 	}

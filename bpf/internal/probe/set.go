@@ -188,7 +188,7 @@ func (s *Statements) apply(previous map[string]*watchedServer, fresh map[string]
 		} else {
 			settings.Follow |= followPIDs
 		}
-		if server.Protocol.reads() {
+		if server.reads() {
 			settings.Follow |= followReads
 		}
 	}
@@ -315,7 +315,7 @@ func (s *Statements) markSockets(fresh map[string]bool, known map[uint32]queryCo
 			if !fresh[server.ID] && (server.CgroupID != 0 || tracked) {
 				continue
 			}
-			roles, err := tables.roles(pid, portSet(server.Ports))
+			roles, err := tables.roles(pid, portSet(server.Ports), pathEnd(server.OtherSocket))
 			if err != nil {
 				*errs = append(*errs, err)
 				continue
@@ -346,7 +346,7 @@ func (s *Statements) markSocket(server *watchedServer, d descriptor, role uint32
 	if role == connServer {
 		var old queryCoreConnection
 		if err := m.Lookup(&key, &old); err == nil && old.Slot == server.slot &&
-			old.Flags&(connIgnored|connListener) == 0 && (old.Flags&connServer != 0 || !server.Protocol.reads()) {
+			old.Flags&(connIgnored|connListener) == 0 && (old.Flags&connServer != 0 || !server.reads()) {
 			return nil
 		}
 	}

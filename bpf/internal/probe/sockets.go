@@ -2,6 +2,7 @@ package probe
 
 import (
 	"bufio"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -60,6 +61,15 @@ type localEnd struct {
 	port    uint16
 	named   bool
 	listens bool
+	pathEnd uint64
+}
+
+// pathEnd returns the last eight bytes of a socket's path as the kernel compares them, or 0 for a shorter path.
+func pathEnd(path string) uint64 {
+	if len(path) < 8 {
+		return 0
+	}
+	return binary.LittleEndian.Uint64([]byte(path[len(path)-8:]))
 }
 
 // role returns what a socket is to a server of these ports: connListener, connServer
@@ -86,9 +96,9 @@ func newSocketTables(proc kernel.ProcFS) *socketTables {
 }
 
 // roles returns the open socket descriptors of a process with the role of each. On
-// the server side are those whose own end is one of ports, or a named Unix socket.
-// A process that has gone has none.
-func (t *socketTables) roles(pid int, ports map[uint16]bool) (map[int]uint32, error) {
+// the server side are those whose own end is one of ports, or a named Unix socket
+// whose pathEnd is not other. A process that has gone has none.
+func (t *socketTables) roles(pid int, ports map[uint16]bool, other uint64) (map[int]uint32, error) {
 	fds, err := socketsOf(t.proc, pid)
 	if errors.Is(err, fs.ErrNotExist) || len(fds) == 0 && err == nil {
 		return nil, nil
@@ -106,7 +116,7 @@ func (t *socketTables) roles(pid int, ports map[uint16]bool) (map[int]uint32, er
 	roles := make(map[int]uint32, len(fds))
 	for fd, inode := range fds {
 		roles[fd] = connIgnored
-		if end, ok := table[inode]; ok {
+		if end, ok := table[inode]; ok && (other == 0 || end.pathEnd != other) {
 			roles[fd] = end.role(ports)
 		}
 	}
@@ -210,7 +220,7 @@ func readUnix(r io.Reader, table socketTable) error {
 		if err != nil {
 			continue
 		}
-		table[inode] = localEnd{named: len(fields) > 7, listens: flags&accepting != 0}
+		table[inode] = localEnd{named: len(fields) > 7, listens: flags&accepting != 0, pathEnd: pathEnd(lines.Text())}
 	}
 	return lines.Err()
 }

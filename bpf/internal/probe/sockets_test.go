@@ -56,7 +56,7 @@ func TestSocketRoles(t *testing.T) {
 	postgres := map[uint16]bool{5432: true}
 
 	t.Run("a socket is on the server side by its own end", func(t *testing.T) {
-		roles, err := newSocketTables(kernel.ProcFS{Root: root}).roles(10, postgres)
+		roles, err := newSocketTables(kernel.ProcFS{Root: root}).roles(10, postgres, 0)
 		require.NoError(t, err)
 		require.Equal(t, map[int]uint32{
 			3:  connListener,
@@ -74,26 +74,26 @@ func TestSocketRoles(t *testing.T) {
 		tables := newSocketTables(kernel.ProcFS{Root: root})
 		fakeProcess(t, root, 12, map[int]string{3: "socket:[102]"})
 		require.NoError(t, os.RemoveAll(filepath.Join(root, "12", "net")))
-		_, err := tables.roles(10, postgres)
+		_, err := tables.roles(10, postgres, 0)
 		require.NoError(t, err)
-		roles, err := tables.roles(12, postgres)
+		roles, err := tables.roles(12, postgres, 0)
 		require.NoError(t, err)
 		require.Equal(t, map[int]uint32{3: connServer}, roles)
 	})
 	t.Run("without IPv6 there is no table of it", func(t *testing.T) {
 		fakeProcess(t, root, 13, map[int]string{3: "socket:[102]"})
 		require.NoError(t, os.Remove(filepath.Join(root, "13", "net", "tcp6")))
-		roles, err := newSocketTables(kernel.ProcFS{Root: root}).roles(13, postgres)
+		roles, err := newSocketTables(kernel.ProcFS{Root: root}).roles(13, postgres, 0)
 		require.NoError(t, err)
 		require.Equal(t, map[int]uint32{3: connServer}, roles)
 	})
 	t.Run("a process without sockets needs no table", func(t *testing.T) {
-		roles, err := newSocketTables(kernel.ProcFS{Root: root}).roles(11, postgres)
+		roles, err := newSocketTables(kernel.ProcFS{Root: root}).roles(11, postgres, 0)
 		require.NoError(t, err)
 		require.Empty(t, roles)
 	})
 	t.Run("a process that has ended has no sockets", func(t *testing.T) {
-		roles, err := newSocketTables(kernel.ProcFS{Root: root}).roles(99, postgres)
+		roles, err := newSocketTables(kernel.ProcFS{Root: root}).roles(99, postgres, 0)
 		require.NoError(t, err)
 		require.Empty(t, roles)
 		require.False(t, kernel.ProcFS{Root: root}.Alive(99))

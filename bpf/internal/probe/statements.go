@@ -45,9 +45,9 @@ const (
 	ProtocolMongo
 )
 
-// reads reports whether the protocol's servers may use read and write on sockets. System call mode otherwise
+// reads reports whether the server may use read and write on sockets. System call mode otherwise
 // ignores these calls.
-func (p Protocol) reads() bool { return p != ProtocolPostgres }
+func (w *Watched) reads() bool { return w.Protocol != ProtocolPostgres || w.Reads }
 
 // Watched is one server whose statements are timed.
 type Watched struct {
@@ -61,6 +61,13 @@ type Watched struct {
 	PIDs []int
 	// Ports are the TCP ports on which the server accepts statements. Sockets with other local ports are ignored.
 	Ports []uint16
+	// Greets is true for a MySQL server whose Ports may include some with another protocol. A new TCP connection is
+	// then ignored if the client sends before the server's greeting.
+	Greets bool
+	// OtherSocket is the name of a Unix socket with another protocol. Its last eight bytes are compared.
+	OtherSocket string
+	// Reads is true if a server of PostgreSQL's protocol uses read and write on its sockets, as Pgpool-II does.
+	Reads bool
 	// Slow is the duration from which a statement is recorded. Failed statements are also recorded, unless it is
 	// 0.
 	Slow time.Duration
@@ -141,7 +148,7 @@ type watchedServer struct {
 }
 
 func (s *watchedServer) value() queryCoreServer {
-	return queryCoreServer{Slot: s.slot, Protocol: uint8(s.Protocol)}
+	return queryCoreServer{Slot: s.slot, Protocol: uint8(s.Protocol), Reads: uint8(boolean(s.reads()))}
 }
 
 // OpenStatements loads and attaches the programs, which are idle until Set names a server. If the kernel rejects a

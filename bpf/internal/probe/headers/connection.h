@@ -33,6 +33,10 @@ enum query_phase {
 #define CONN_UNTRACKED (1U << 12)    /* RESULT_UNREAD was reported: see session.h */
 #define CONN_UNCOMMITTED (1U << 13)  /* the end of the transaction may undo a change to the session */
 #define CONN_LOSS_PENDING (1U << 14) /* RESULT_UNREAD has yet to be reported */
+#define CONN_UNGREETED (1U << 15)    /* a server with RULE_GREETS has not sent its greeting */
+
+/* The size of the shortest greeting. That of MySQL's X Protocol is much shorter. */
+#define GREETING_MIN 55
 
 /* The flags that a new request keeps. A descriptor that receives is not a listener. */
 #define CONN_KEPT_FLAGS (0xffffU & ~CONN_LISTENER)

@@ -61,7 +61,7 @@ static __always_inline int ends_previous(struct connection *c, __u64 at, __u64 n
 	}
 	if (!n && !c->waiting_since && protocol_check(c, WAITS_FOR_CLIENT))
 		c->waiting_since = bpf_ktime_get_ns();
-	/* Redis detects a disconnected client by receiving. */
+	/* Redis and TiDB detect a disconnected client by receiving. */
 	if (!n && protocol_check(c, REPLY_PENDING))
 		return 0;
 	return finishes_on_receive(c);
@@ -234,6 +234,8 @@ static __always_inline int process_send(struct connection *c, __u64 key, __u64 a
 	/* A server that is still reading a pipeline may resume in the middle of a message. */
 	starts = first && (!c->first || (c->flags & REQ_OPEN));
 	if (c->phase == PHASE_IDLE) {
+		if (n >= GREETING_MIN)
+			c->flags &= ~CONN_UNGREETED;
 		count_stream(c, 0, n);
 		if (is_unparsed(c))
 			count_missed_request(c, at, extent);

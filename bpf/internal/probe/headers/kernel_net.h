@@ -57,6 +57,7 @@ struct tcp_sock {
 	__u32 copied_seq; /* the sequence numbers up to which the application has read and written */
 	__u32 write_seq;
 	__u32 snd_una; /* the first byte that is not acknowledged */
+	__u64 bytes_acked;
 };
 
 /* include/linux/fs.h */
@@ -75,7 +76,14 @@ struct socket {
 };
 
 /* include/net/af_unix.h: an accepted socket shares its listener's addr. */
-struct unix_address;
+struct sockaddr_un {
+	__u16 sun_family;
+};
+
+struct unix_address {
+	int len; /* of name, including the zero byte after a path */
+	struct sockaddr_un name[0];
+};
 
 struct unix_sock {
 	struct unix_address *addr;

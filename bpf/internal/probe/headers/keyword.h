@@ -276,6 +276,84 @@ QUERY_FUNCTION __u64 skip_front(__u64 text, __u64 end, __u32 mysql)
 	return text;
 }
 
+#ifndef QUERY_LEGACY
+/* The longest name or indentation that is skipped to recognize a block. */
+#define TEXT_RUN 128
+
+/* skip_run skips whitespace or, with name set, the bytes up to whitespace, a comment, "," or ";". */
+__noinline __u64 skip_run(__u64 text, __u64 end, __u32 name)
+{
+	const __u64 blanks = 1ULL << ' ' | 0x1fULL << '\t';
+	__u64 stops = name ? blanks | 1 | 1ULL << '/' | 1ULL << ',' | 1ULL << ';' : ~blanks;
+
+	for (int i = 0; i < TEXT_RUN && text < end; i++, text++) {
+		__u8 b = 0;
+
+		query_read(&b, 1, text);
+		if (b < 64 ? stops >> b & 1 : !name)
+			break;
+	}
+	return text;
+}
+
+/* skip_gap skips whitespace and comments. Unlike skip_front, it stops at ";". */
+static __always_inline __u64 skip_gap(__u64 text, __u64 end, __u32 mysql)
+{
+#pragma nounroll
+	for (int i = 0; i < TEXT_ROUNDS; i++) {
+		__u8 b;
+
+		text = skip_run(text, end, 0);
+		b = text_word(text, end);
+		if (b != '/' && b != '-' && b != '#' && b != '*')
+			break;
+		text = skip_front(text, end, mysql);
+	}
+	return text;
+}
+
+/* KEYWORD identifies a word by its first seven letters and its length. */
+#define KEYWORD(a, b, c, d, e, f, g, length) EIGHT(a, b, c, d, e, f, g, length)
+
+/*
+ * continues_block reports whether the word at text, which follows BEGIN or the name after DECLARE, belongs
+ * to a block and not to a transaction or a cursor. See sqltext.IsBlock.
+ */
+__noinline int continues_block(__u64 text, __u64 end)
+{
+	__u64 size = skip_run(text, end, 1) - text, word = text_word(text, end) | EACH_BYTE(0x20);
+
+	switch ((word & ((1ULL << 8 * (size < 7 ? size : 7)) - 1)) | size << 56) {
+	case 0:
+	case KEYWORD('w', 'o', 'r', 'k', 0, 0, 0, 4):
+	case KEYWORD('r', 'e', 'a', 'd', 0, 0, 0, 4):
+	case KEYWORD('n', 'o', 't', 0, 0, 0, 0, 3):
+	case KEYWORD('t', 'r', 'a', 'n', 's', 'a', 'c', 11):
+	case KEYWORD('i', 's', 'o', 'l', 'a', 't', 'i', 9):
+	case KEYWORD('d', 'e', 'f', 'e', 'r', 'r', 'a', 10):
+	case KEYWORD('o', 'p', 't', 'i', 'm', 'i', 's', 10):
+	case KEYWORD('p', 'e', 's', 's', 'i', 'm', 'i', 11):
+	case KEYWORD('c', 'u', 'r', 's', 'o', 'r', 0, 6):
+	case KEYWORD('n', 'o', 0, 0, 0, 0, 0, 2):
+	case KEYWORD('s', 'c', 'r', 'o', 'l', 'l', 0, 6):
+	case KEYWORD('b', 'i', 'n', 'a', 'r', 'y', 0, 6):
+	case KEYWORD('a', 's', 'e', 'n', 's', 'i', 't', 10):
+	case KEYWORD('i', 'n', 's', 'e', 'n', 's', 'i', 11):
+		return 0;
+	}
+	return 1;
+}
+
+/* is_block reports whether the given number of words at text start a block of Oracle's PL/SQL. */
+static __always_inline int is_block(__u64 text, __u64 end, __u32 mysql, const int words)
+{
+#pragma unroll
+	for (int i = 0; i < words; i++)
+		text = skip_gap(skip_run(text, end, 1), end, mysql);
+	return continues_block(text, end);
+}
+#endif
+
 /* operation_of classifies the statement from text up to end, which starts with word. */
 QUERY_FUNCTION __u32 operation_of(__u64 word, __u64 text, __u64 end, __u32 mysql)
 {
@@ -291,6 +369,12 @@ QUERY_FUNCTION __u32 operation_of(__u64 word, __u64 text, __u64 end, __u32 mysql
 		word = text_word(text, end);
 	}
 	word |= EACH_BYTE(0x20);
+#ifndef QUERY_LEGACY
+	if ((__u32)word == W4('b', 'e', 'g', 'i') && end - text > sizeof("begin;"))
+		return is_block(text, end, mysql, 1) ? QUERY_CALL : QUERY_TXN;
+	if ((__u32)word == W4('d', 'e', 'c', 'l'))
+		return is_block(text, end, mysql, 2) ? QUERY_CALL : QUERY_SELECT;
+#endif
 	return sets_privilege(word, text, end) ? QUERY_DDL : word_operation(word);
 }
 

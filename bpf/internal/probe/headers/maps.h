@@ -11,7 +11,8 @@
 struct server {
 	__u32 slot; /* never reused while the programs are loaded */
 	__u8 protocol;
-	__u8 _pad[3];
+	__u8 reads; /* it may use read and write on sockets */
+	__u8 _pad[2];
 };
 _Static_assert(sizeof(struct server) == 8, "server is shared with Go");
 
@@ -123,6 +124,7 @@ struct server_rules {
 	__u64 slow; /* ns from which a statement is recorded; or 0 */
 	__u64 secret; /* of the hash of texts: see mix */
 	__u64 tick; /* ns per jiffy */
+	__u64 other_socket; /* last bytes of the path of a Unix socket with another protocol; or 0 */
 	__u32 slot;
 	__u32 audit;  /* bit o is set: record statements of operation o */
 	__u32 budget; /* texts and uncounted records per second: see charge_budget */
@@ -130,7 +132,7 @@ struct server_rules {
 	__u32 ring_share;  /* bytes: see ring_has_space */
 	__u32 connections; /* limit of server_traffic.connections; 0 is none */
 };
-_Static_assert(sizeof(struct server_rules) == 48, "rules is shared with Go");
+_Static_assert(sizeof(struct server_rules) == 56, "rules is shared with Go");
 
 #define RULE_NO_TEXT 1
 #define RULE_SESSIONS 2 /* logins and logouts are audited */
@@ -139,6 +141,8 @@ _Static_assert(sizeof(struct server_rules) == 48, "rules is shared with Go");
 #define RULE_RUN_DELAY 16 /* the kernel counts how long threads wait for a CPU */
 #define RULE_DISK_WAITS 32 /* query_waits.bpf.c is attached */
 #define RULE_SEND_WAITS 64 /* waits in a blocking send are visible */
+#define RULE_POLLS 128	   /* it receives in the middle of a long reply */
+#define RULE_GREETS 256	   /* a connection without a greeting has another protocol */
 
 /* server_traffic has the counters that belong to no operation, at index slot % SERVERS. */
 struct server_traffic {

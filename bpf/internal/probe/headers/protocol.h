@@ -26,18 +26,17 @@ enum protocol_trait {
 	TRAIT_NEEDS_SYNC = 1 << 6,       /* connections start with CONN_UNSYNCED */
 	TRAIT_LONG_ERRORS = 1 << 7,      /* an error can fill a whole send */
 	TRAIT_SPEAKS_FIRST = 1 << 8,     /* the server can reject a client before it receives anything */
-	TRAIT_SOCKET_CALLS = 1 << 9,     /* the server never uses read or write on a socket */
-	TRAIT_MAIN_THREAD = 1 << 10,     /* the first thread accepts, executes and closes */
-	TRAIT_BLOCKING_SENDS = 1 << 11,  /* the server's sockets block */
-	TRAIT_PARALLEL_WORKERS = 1 << 12, /* backends and their workers signal each other */
-	TRAIT_TWO_LOGS = 1 << 13,        /* a commit may flush a redo log and a binary log */
+	TRAIT_MAIN_THREAD = 1 << 9,      /* the first thread accepts, executes and closes */
+	TRAIT_BLOCKING_SENDS = 1 << 10,  /* the server's sockets block */
+	TRAIT_PARALLEL_WORKERS = 1 << 11, /* backends and their workers signal each other */
+	TRAIT_TWO_LOGS = 1 << 12,        /* a commit may flush a redo log and a binary log */
 };
 
 /* Each row has the number, the prefix of the entry points, and the traits. */
 #define PROTOCOLS(row, ...)                                                                          \
 	row(QUERY_POSTGRES, pg,                                                                      \
 	    TRAIT_SQL | TRAIT_POSTGRES_SYNTAX | TRAIT_NEEDS_SYNC | TRAIT_LONG_ERRORS |               \
-	    TRAIT_SOCKET_CALLS | TRAIT_PARALLEL_WORKERS, __VA_ARGS__)                                \
+	    TRAIT_PARALLEL_WORKERS, __VA_ARGS__)                                                     \
 	row(QUERY_MYSQL, mysql,                                                                      \
 	    TRAIT_SQL | TRAIT_USE | TRAIT_SPEAKS_FIRST | TRAIT_TWO_LOGS, __VA_ARGS__)                \
 	row(QUERY_REDIS, redis,                                                                      \

@@ -42,12 +42,17 @@ static __always_inline int still_watched(__u32 slot)
 	return r && r->slot == slot;
 }
 
-/* has_tls_text reports whether probes on a server's libssl supply the plaintext. */
-static __always_inline int has_tls_text(__u32 slot)
+static __always_inline int has_rule(__u32 slot, __u32 rule)
 {
 	struct server_rules *r = rules_of(slot);
 
-	return r && (r->flags & RULE_TLS_TEXT);
+	return r && (r->flags & rule);
+}
+
+/* has_tls_text reports whether probes on a server's libssl supply the plaintext. */
+static __always_inline int has_tls_text(__u32 slot)
+{
+	return has_rule(slot, RULE_TLS_TEXT);
 }
 
 static __always_inline struct server_traffic *traffic_of(__u32 slot)

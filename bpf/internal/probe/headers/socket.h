@@ -26,6 +26,20 @@ static __always_inline void save_client(struct connection *c, struct sock *sk)
 	c->port = bpf_ntohs(sk->__sk_common.skc_dport);
 }
 
+/* lacks_greeting reports whether a server with RULE_GREETS has sent no greeting on the TCP socket at c->temp. */
+__noinline int lacks_greeting(connection_arg of)
+{
+	struct connection *c = connection_from_arg(of);
+	struct tcp_sock *tcp;
+	__u32 pending;
+
+	if (!c || !c->family || !has_rule(c->slot, RULE_GREETS))
+		return 0;
+	tcp = (void *)c->temp;
+	pending = BPF_CORE_READ(tcp, write_seq) - BPF_CORE_READ(tcp, snd_una);
+	return BPF_CORE_READ(tcp, bytes_acked) + pending < GREETING_MIN;
+}
+
 /* new_connection adds the connection of a server's socket. It returns NULL if the map is full. */
 static __always_inline struct connection *new_connection(__u64 key, struct sock *sk,
 							 const struct server *server)
@@ -44,8 +58,12 @@ static __always_inline struct connection *new_connection(__u64 key, struct sock 
 	if (has_trait(c->protocol, TRAIT_NEEDS_SYNC))
 		c->flags = CONN_UNSYNCED; /* until its login or a whole request was seen */
 	save_client(c, sk);
+	c->temp = (__u64)sk;
 	/* The verifier may treat key as a pointer. Reloading it from the map gives a scalar. */
 	asm volatile("" ::: "memory");
+	if (lacks_greeting(connection_to_arg(c)))
+		c->flags |= CONN_UNGREETED;
+	c->temp = 0;
 	return c;
 }
 
@@ -224,6 +242,20 @@ static __always_inline struct query_settings *settings_for(struct sock *sk)
 	return set && set->follow && may_be_server(sk, set) ? set : NULL;
 }
 
+/* is_client_socket reports whether a Unix socket's address is one at which a server accepts its clients. */
+__noinline int is_client_socket(__u64 address, __u32 slot)
+{
+	struct unix_address *a = (void *)address;
+	struct server_rules *r = rules_of(slot);
+	__u64 last = 0;
+
+	if (!a || !r || !r->other_socket)
+		return a != NULL;
+	address += bpf_core_field_offset(a->name) + BPF_CORE_READ(a, len) - 1 - sizeof(last);
+	bpf_probe_read_kernel(&last, sizeof(last), (void *)address);
+	return last != r->other_socket;
+}
+
 /* server_side reports whether a socket was accepted from a watched listener. */
 static __always_inline int server_side(struct sock *sk, __u32 slot)
 {
@@ -231,7 +263,7 @@ static __always_inline int server_side(struct sock *sk, __u32 slot)
 	struct unix_sock *local = (void *)sk;
 
 	if (family == AF_UNIX)
-		return BPF_CORE_READ(local, addr) != NULL;
+		return is_client_socket((__u64)BPF_CORE_READ(local, addr), slot);
 	if (family != AF_INET && family != AF_INET6)
 		return 0;
 	return watched_port(slot, sk->__sk_common.skc_num);

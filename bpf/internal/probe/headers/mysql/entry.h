@@ -46,11 +46,13 @@ static __always_inline int mysql_read_request(struct connection *c, __u64 at, __
 	return 0;
 }
 
-/* mysql_count_rows counts the packets in the reply to a fetch, including the terminator. */
+/* mysql_count_rows finds the rows of a prexecute, or counts the packets of a fetch with their terminator. */
 static __always_inline int mysql_count_rows(struct connection *c, __u64 at, __u64 extent, __u64 n)
 {
 	__u64 next;
 
+	if (unlikely(c->mysql.flags & MYSQL_PREXECUTES) && c->phase == PHASE_REPLY && extent >= n)
+		return mysql_read_prexecuted(connection_to_arg(c), at, at + n);
 	if (!(c->mysql.flags & MYSQL_FETCH) || c->phase != PHASE_REPLY || extent < n)
 		return 0;
 	next = mysql_count_packets(connection_to_arg(c), at + c->mysql.row_remaining, at + n);
@@ -59,9 +61,17 @@ static __always_inline int mysql_count_rows(struct connection *c, __u64 at, __u6
 }
 #endif
 
+/* TiDB sends a shorter reply at once (defaultWriterSize in pkg/server/internal/packetio.go). */
+#define MYSQL_LONG_REPLY 16384
+
 static __always_inline int mysql_read_reply(struct connection *c, __u64 key, __u64 at, __u64 extent,
 					    __u64 n, int first, int starts __maybe_unused)
 {
+	if (unlikely(c->out >= MYSQL_LONG_REPLY) && !(c->flags & CONN_COMPRESSED) &&
+	    !(c->mysql.flags & MYSQL_PREPARES) && has_rule(c->slot, RULE_POLLS)) {
+		c->mysql.flags |= MYSQL_POLLED;
+		c->status = STATUS_UNKNOWN; /* until a send ends with a terminator */
+	}
 	return mysql_reply(c, key, at, extent < n ? extent : n, first, extent >= n);
 }
 
@@ -70,6 +80,8 @@ static __always_inline int mysql_check(const struct connection *c, enum protocol
 	switch (condition) {
 	case WANTS_MORE_BYTES:
 		return c->mysql.flags & MYSQL_BODY_PENDING;
+	case REPLY_PENDING:
+		return (c->mysql.flags & MYSQL_POLLED) && c->status == STATUS_UNKNOWN && !c->error;
 	case RESETS_SESSION:
 		return c->mysql.flags & MYSQL_RESET;
 	case WAITS_FOR_CLIENT: /* an encrypted command may need no reply, and the next can come at any time */

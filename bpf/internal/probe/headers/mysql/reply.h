@@ -186,9 +186,9 @@ static __always_inline int mysql_reply(struct connection *c, __u64 key, __u64 at
 	}
 	if (!head[4] && (c->mysql.flags & MYSQL_PREPARES)) {
 		mysql_prepared(c, key, little_endian(head + 5));
-		return 0;
-	}
-	if (!head[4] && c->operation != QUERY_FETCH) { /* the rows of a cursor also start with 0 */
+		if (!(c->mysql.flags & MYSQL_PREXECUTES))
+			return 0;
+	} else if (!head[4] && c->operation != QUERY_FETCH) { /* the rows of a cursor also start with 0 */
 		mysql_ok(c, head, at);
 		if (n == 4 + (little_endian(head) & MYSQL_MAX_PAYLOAD))
 			return 0;
@@ -210,6 +210,51 @@ static __always_inline int mysql_is_proxy_ok(const struct connection *c, __u64 a
 }
 
 #ifndef QUERY_LEGACY
+/* The sizes of an OK packet that mysql_find_ok considers. It may end with a message and session state. */
+#define MYSQL_OK_MIN 11
+#define MYSQL_OK_MAX 512
+
+/* mysql_find_ok returns the address of an OK packet that starts at or after at and ends at end, or 0. */
+__noinline __u64 mysql_find_ok(__u64 at, __u64 end)
+{
+	for (__u64 size = MYSQL_OK_MIN; size <= MYSQL_OK_MAX && size <= end - at; size++) {
+		__u64 head = 0;
+
+		query_read(&head, 5, end - size);
+		if ((head & ~0xff000000ULL) == size - 4)
+			return end - size;
+	}
+	return 0;
+}
+
+/*
+ * mysql_read_prexecuted reads the OK packet that ends the reply to COM_STMT_PREXECUTE, after a header,
+ * definitions and rows. A row can look the same, so each send replaces the result of the previous one.
+ */
+__noinline int mysql_read_prexecuted(connection_arg of, __u64 at, __u64 end)
+{
+	struct connection *c = connection_from_arg(of);
+	__u8 head[16] = {};
+
+	if (!c || c->error)
+		return 0;
+	if (c->mysql.flags & MYSQL_OB20) {
+		at += ob20_first(at, end - at);
+		end -= OB20_CHECKSUM;
+	}
+	if (c->first == c->sent)
+		at++; /* the header also looks like an OK packet */
+	c->rows = 0;
+	c->status = STATUS_UNKNOWN;
+	at = at < end ? mysql_find_ok(at, end) : 0;
+	if (at && query_read_max(head, 16, end - at, at))
+		mysql_ok(c, head, at);
+	c->mysql.flags &= ~MYSQL_MORE_RESULTS;
+	if (c->operation == QUERY_SELECT)
+		c->rows = 0; /* the number that the client asked to prefetch */
+	return 0;
+}
+
 /* mysql_packet counts the packet at address at and returns its end. Its length may span two sends. */
 static __always_inline __u64 mysql_packet(struct connection *c, __u64 at, __u64 end)
 {

@@ -49,6 +49,9 @@ enum mysql_command {
 /* The size of an SSLRequest. A login is longer. */
 #define MYSQL_SSL_REQUEST 32
 
+/* The attributes of a login have at most 64 KiB. Text, as in HTTP, reads as a larger size. */
+#define MYSQL_LOGIN_MAX 0x1ffff
+
 /* OceanBase reads a login in pieces of this size, so that it never reads past an SSLRequest. */
 #define MYSQL_LOGIN_PIECE (4 + MYSQL_SSL_REQUEST)
 
@@ -397,7 +400,7 @@ static __always_inline void mysql_command(void *ctx, struct connection *c, __u64
 		return;
 	case COM_STMT_PREXECUTE:
 		mysql_prexecute(ctx, c, key, little_endian(head + 1), text, at + n);
-		c->mysql.flags |= MYSQL_PREPARES; /* the reply starts with its ID */
+		c->mysql.flags |= MYSQL_PREPARES | MYSQL_PREXECUTES; /* the reply starts with its ID */
 		return;
 	case COM_STMT_EXECUTE:
 	case COM_STMT_BULK_EXECUTE:
@@ -523,6 +526,7 @@ static __always_inline int mysql_proxied(struct connection *c, const __u8 *head,
 	    (word == W4('P', 'R', 'O', 'X') || word == W4('\r', '\n', '\r', '\n'))) {
 		c->mysql.flags |= n == 4 ? MYSQL_PROXY_HEADER : MYSQL_PROXY_START;
 		c->mysql.proxy_size = 0;
+		c->flags &= ~CONN_UNGREETED;
 		return 1;
 	}
 	if (n == 4)
@@ -541,6 +545,14 @@ static __always_inline int mysql_start(struct connection *c, __u64 *at, __u64 *n
 
 	if (*n < 4 || !query_read_max(head, 11, *n, *at) || mysql_proxied(c, head, *n))
 		return 0;
+	/* Anything but a login before the greeting is another protocol, such as HTTP. */
+	if (unlikely(c->flags & CONN_UNGREETED)) {
+		c->flags &= ~CONN_UNGREETED;
+		if (head[3] != 1 || head[2] > MYSQL_LOGIN_MAX >> 16) {
+			c->flags |= CONN_IGNORED;
+			return 0;
+		}
+	}
 	if (ob20_is_frame(head)) {
 		c->mysql.flags |= MYSQL_OB20 | MYSQL_BODY_PENDING;
 		return 0;
@@ -560,7 +572,7 @@ static __always_inline int mysql_start(struct connection *c, __u64 *at, __u64 *n
 	c->mysql.remaining = little_endian(head) & MYSQL_MAX_PAYLOAD;
 	if (head[3]) {
 		/* TLS probes that attach during a session may see the rest of a command first. */
-		if (!(c->flags & CONN_CLEARTEXT) &&
+		if (!(c->flags & CONN_CLEARTEXT) && head[2] <= MYSQL_LOGIN_MAX >> 16 &&
 		    (c->flags & (CONN_TLS_TEXT | CONN_TLS_REQUESTED)) != CONN_TLS_TEXT)
 			mysql_login(c, head, *n);
 		*at += 4;

@@ -17,6 +17,8 @@
 #define MYSQL_PROXY_START (1 << 8)  /* the receive starts such a header */
 #define MYSQL_CHANGE_USER (1 << 9)  /* the request is COM_CHANGE_USER */
 #define MYSQL_RESET (1 << 10)       /* the request is COM_RESET_CONNECTION */
+#define MYSQL_PREXECUTES (1 << 11)  /* the request is COM_STMT_PREXECUTE */
+#define MYSQL_POLLED (1 << 12)      /* the server may receive before the reply is complete */
 
 struct mysql_state {
 	__u16 flags;
