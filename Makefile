@@ -182,7 +182,7 @@ RELEASED = $(lastword $(RELEASES))
 test-release: TESTCACHE = off
 test-release: GOFLAGS += -count=1
 test-release: ## every slow suite, without cached results; takes several hours
-	$(MAKE) test-race matrix install-matrix servers-test drivers-test diagnosis-test loss-test monitoring test-crash systemd-test test-crash-v1 soak accuracy fuzz
+	$(MAKE) test-race matrix install-matrix servers-test drivers-test diagnosis-test gateways-test loss-test monitoring test-crash systemd-test test-crash-v1 soak accuracy fuzz
 	$(MAKE) demo
 	$(MAKE) demo ARCH=arm64 KERNEL=6.12
 	$(MAKE) demo ARCH=arm64 KERNEL=6.1
@@ -255,6 +255,10 @@ diagnosis-test: vm build ## wait classes and findings of explain under faults, o
 	go test -tags $(TAGS),drivers -count 1 -timeout 20m -v -run '^TestDiagnosis$$' ./cmd/test/drivertest
 	VMTEST_KERNEL=$(KERNEL) VMTEST_TIMEOUT=20m \
 	  go test -tags $(TAGS),drivers -count 1 -timeout 20m -v -exec $(CURDIR)/bin/vmtest -run '^TestDiagnosisInVM$$' ./cmd/test/drivertest
+
+gateways-test: build ## real PgBouncer, Pgpool-II, sharded MongoDB and openGauss's connector; needs micromamba
+	@$(SETUP) gateways
+	go test -tags $(TAGS),drivers -count 1 -timeout 20m -v -run '^TestGateways$$' ./cmd/test/drivertest
 
 autoscale-test: autoscale-rig ## automatic growth of MariaDB's memory and of a volume, with a real API server
 	bin/autoscale

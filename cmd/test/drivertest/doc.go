@@ -7,4 +7,6 @@
 //
 // TestDiagnosis and TestDiagnosisInVM (make diagnosis-test) slow down loaded servers. They check the wait class of the
 // added time and the first finding of mooringctl explain.
+//
+// TestGateways (make gateways-test) runs PgBouncer, Pgpool-II, a sharded MongoDB and openGauss's connector.
 package drivertest

@@ -11,7 +11,7 @@ usage() {
 	cat <<USAGE
 usage: setup.sh build | vm | kernel VERSION | control | containerd | browser | kube |
                 kubernetes VERSION | node SUITE | profile NAME | operators | servers | engines | patroni |
-                drivers | all
+                drivers | gateways | all
   vm              QEMU, the guest's Debian tree and the 6.1 kernel
   kernel VERSION  another kernel: 5.10, 6.1 or 6.12
                   Append arm64 to vm or kernel for an emulated arm64 guest.
@@ -31,6 +31,7 @@ usage: setup.sh build | vm | kernel VERSION | control | containerd | browser | k
   engines         MySQL and MongoDB from conda-forge; needs micromamba
   patroni         a Debian 12 tree with Patroni, etcd and PostgreSQL
   drivers         vm, engines, and database drivers for Python, Node.js and Java with their runtimes
+  gateways        vm, engines, PgBouncer, Pgpool-II and openGauss's Go connector
   all             build and vm
 The cache directory is \$MOORING_CACHE, else \$XDG_CACHE_HOME/mooring, else ~/.cache/mooring.
 Packages come from the Debian mirror that apt uses on this host, else from mmdebstrap's default.
@@ -98,6 +99,10 @@ readonly engine_releases=(mysql-8.0 mysql-8.4 mysql-9 mongodb-7.0 mongodb-8)
 readonly driver_conda_packages=(python=3.13 django=6 psycopg=3 sqlalchemy=2 pymysql=1 pymongo=4 redis-py=7 nodejs=22 openjdk=17)
 readonly driver_npm_packages=(postgres@3 mysql2@3 redis@6)
 readonly driver_debian_packages=(libpostgresql-jdbc-java libmariadb-java)
+
+# Poolers with the libraries that the guest's tree lacks, and a client with openGauss's connector.
+readonly gateway_packages=(pgbouncer pgpool2 libpgpool2 libevent-2.1-7 libc-ares2 libmemcached11 libhashkit2)
+readonly gauss_module=${servers_module%/*}/drivertest/testdata/gaussdb
 
 say() { printf 'setup: %s\n' "$*"; }
 
@@ -590,6 +595,18 @@ drivers() {
 	printf '%s\n' "$stamp" >"$place/.stamp"
 }
 
+gateways() {
+	local stamp made=$work/gateways
+	engines
+	vm
+	stamp=$(stamp_of "${gateway_packages[@]}" "$(cat "$gauss_module"/*)")
+	! stamp_is "$cache/gateways" "$stamp" || return 0
+	say "unpacking ${gateway_packages[*]} into $cache/gateways"
+	unpack "$made" "${gateway_packages[@]}"
+	CGO_ENABLED=0 go build -C "$gauss_module" -trimpath -o "$made/usr/bin/gaussdb" .
+	put "$made" "$cache/gateways" "$stamp"
+}
+
 servers() {
 	local suite
 	rootfs
@@ -689,6 +706,7 @@ servers/1) locked servers ;;
 engines/1) locked engines ;;
 patroni/1) locked server_tree bookworm patroni ;;
 drivers/1) locked drivers ;;
+gateways/1) locked gateways ;;
 all/1) locked all ;;
 *)
 	usage >&2
