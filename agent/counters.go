@@ -66,7 +66,8 @@ func (s *Server) Explain(_ context.Context, r *agentpb.ExplainRequest) (*agentpb
 	if err != nil {
 		return nil, statusOf(err)
 	}
-	return pageToPB(explain.Explain(h, explain.Options{Now: time.Now(), Since: since}).WithNeighbors(in.Isolation)), nil
+	page := explain.Explain(h, explain.Options{Now: time.Now(), Since: since}).WithNeighbors(in.Isolation)
+	return s.agent.withLayers(pageToPB(page), snap, in), nil
 }
 
 // countersToPB converts the counters of the instance whose ID is only, or of all instances if that is

@@ -30,11 +30,11 @@ func TestEveryFieldChangesTheOutline(t *testing.T) {
 		"Instances.Autoscale.Memory": "Reason Evidence",
 
 		"Faults": "Kind Instance Params Started Deadline Ended LeaseUntil",
-		"Instances": "Operations Statements Active Usage UsageBefore PeerTraffic Advice OwnCPUs Moving LastMove Disk " +
+		"Instances": "Operations Statements Active Usage UsageBefore PeerTraffic Gateway Advice OwnCPUs Moving LastMove Disk " +
 			"DiskNodes RuntimeSpec WeeklyMillicores",
 		"Instances.Isolation.Limits": "AtLimit",
 		"Instances.Instance": "Name Namespace Pod Container Source MainPID MainStarted PIDs Ports DataDir DataDevice NetNS " +
-			"HostNetwork HostLink",
+			"HostNetwork HostLink ClientPort",
 		"Instances.Instance.Cgroup": "Version Path Paths",
 		"Instances.Placement":       "Policy",
 		"Instances.Resources": "CPUBurstMillicores CPUUsage CPUThrottled MemoryUsageBytes MemoryInUseBytes OOMKills " +

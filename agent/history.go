@@ -41,6 +41,9 @@ func (s *Server) History(_ context.Context, r *agentpb.HistoryRequest) (*agentpb
 		return nil, statusOf(err)
 	}
 	reply := historyToPB(h, since, until)
+	if r.GetWorkload() {
+		reply.Workload = s.agent.workloadOf(h, since, until)
+	}
 	reply.Probe = activeToPB(probe)
 	return reply, nil
 }

@@ -207,7 +207,7 @@ func TestProbesAreForTheEnginesThatAgentsProbe(t *testing.T) {
 		if active.Able(f.Engine) {
 			require.Empty(t, errs, f.Engine)
 		} else {
-			require.ErrorContains(t, errs.ToAggregate(), "not supported for "+string(f.Engine), f.Engine)
+			require.Regexp(t, `not supported for [\w, -]*\b`+string(f.Engine), errs.ToAggregate(), f.Engine)
 		}
 	}
 }

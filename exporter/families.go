@@ -19,6 +19,7 @@ func families(classicBounds []time.Duration, protocol int) []family {
 		transactions(),
 		digests(),
 		instances(),
+		gateways(),
 		resources(),
 		usage(),
 		ioLatency(classicBounds),

@@ -90,6 +90,7 @@ func postgres() state.InstanceStatus {
 		},
 		Placement: &state.Placement{Policy: "pack", Node: 0},
 		Active:    probedReplica(),
+		Gateway:   &state.Gateway{Backends: []state.Backend{{Address: "10.0.0.7:5432", Connections: 2}}, Waiting: 18},
 		Usage:     used(),
 		Advice:    &state.Advice{CPUMillicores: 1200, MemoryBytes: 5 << 30, Partner: "db/my-0/mysqld", Complement: 0.4},
 		Isolation: &state.Isolation{

@@ -23,6 +23,7 @@ func (v *view) checked() []string {
 		duration(s.Total.Mean()), duration(s.P99), digits(s.Load(s.Total.Active())), errorsText(s))
 	add(s.Statements, "sessions: up to %d connections, %d in flight (oldest %s), %d transactions open (oldest %s)", s.Connections, s.InFlight,
 		duration(s.OldestInFlight), s.OpenTransactions, duration(s.OldestTransaction))
+	add(s.PoolSize > 0, "pool: up to %d server connections, %d clients waiting", s.PoolSize, s.PoolWaiting+s.Unaccepted)
 	add(s.Total.Time.Total() > 0, "statement time: %s", splitText(s.Total.Time))
 	add(len(s.Running) > 0 && s.LoadSplit.Total() > 0, "load, including running statements: %s", splitText(s.LoadSplit))
 	for _, r := range v.running() {
@@ -78,10 +79,12 @@ func (v *view) notMeasured() []string {
 	add(!s.Waits[trend.RunQueue].Known, "CPU wait: run queue delay is not measured on this node")
 	add(!s.Waits[trend.IO].Known, "I/O stalls: io.pressure is unavailable (requires CONFIG_PSI and cgroup v2)")
 	add(!s.Waits[trend.Memory].Known, "memory stalls: memory.pressure is unavailable (requires CONFIG_PSI and cgroup v2)")
-	add(!s.Fsync.Known && !s.Block.Known, "fsync and block I/O latency: not measured on this node")
+	gateway := state.Engine(v.h.Engine).Gateway()
+	add(gateway && s.PoolSize == 0, "the connection pool: no connection to a data node was found")
+	add(!s.Fsync.Known && !s.Block.Known && !gateway, "fsync and block I/O latency: not measured on this node")
 	add(!s.Limits.LocalKnown, "remote NUMA memory: the instance is not pinned to one NUMA node")
 	add(s.Limits.LocalWithCache, "impact of remote NUMA memory: cgroup v1 includes page cache, which pinning does not migrate")
-	lagUnknown := !s.Replication.Known && !s.Replication.Stopped
+	lagUnknown := !s.Replication.Known && !s.Replication.Stopped && !gateway
 	add(lagUnknown && s.Replication.ProbeFailing, "replication: the active probe is failing (see mooringctl instances)")
 	lagUnknown = lagUnknown && !s.Replication.ProbeFailing
 	add(lagUnknown && s.Replication.Role == "", "replication: the instance has no active probe, or reports no role")

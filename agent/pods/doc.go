@@ -33,6 +33,9 @@
 // A server keeps its ID when another one starts or stops in its cgroup (see Identity). In a pod, the server
 // that was there first remains the instance.
 //
+// A gateway never changes the ID, name, processes or cgroup status of a database. In a database's cgroup, it is an
+// additional instance with a shared cgroup.
+//
 // # Cost
 //
 // A scan reads the executable link of every process. For processes of a known engine, it also reads the

@@ -45,6 +45,9 @@ func (v *view) assignIDs() {
 		}
 	}
 	for _, srv := range v.servers {
+		if srv.engine.Gateway() {
+			continue
+		}
 		path, in := srv.cgroup.Path, state.Instance{Cgroup: srv.cgroup, Ports: srv.ports}
 		now[path] = append(now[path], Identity{
 			Cgroup: path, PID: srv.pid, Started: v.known[srv.pid].start, Engine: srv.engine, PortID: in.PortID(),
@@ -58,6 +61,7 @@ func (v *view) assignIDs() {
 		}
 		v.identities = append(append(v.identities, servers...), reserved...)
 	}
+	v.assignGatewayIDs()
 	slices.SortFunc(v.identities, func(a, b Identity) int { return cmp.Compare(a.ID, b.ID) })
 }
 

@@ -1,6 +1,7 @@
 package pods
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,8 +22,13 @@ func (v *view) instance(srv server, whole bool) (state.Instance, error) {
 		NetNS: srv.netns, HostNetwork: srv.netns == v.hostNetNS, HostLink: v.link(srv),
 	}
 	var err error
-	if in.DataDir, in.DataDevice, err = v.proc.dataDir(v.ctx, srv.pid, srv.engine); err != nil {
+	if in.ClientPort, err = v.clientPort(srv); err != nil {
 		return state.Instance{}, err
+	}
+	if !srv.engine.Gateway() {
+		if in.DataDir, in.DataDevice, err = v.proc.dataDir(v.ctx, srv.pid, srv.engine); err != nil {
+			return state.Instance{}, err
+		}
 	}
 	st, err := v.stat(srv.pid)
 	if err != nil {
@@ -36,6 +42,18 @@ func (v *view) instance(srv server, whole bool) (state.Instance, error) {
 	in.PIDs, in.Cgroup.Shared = f.partition()
 	in.Cgroup.Paths = f.ownPaths(in.Cgroup.Shared == "")
 	return in, nil
+}
+
+// clientPort returns the client port of an engine that has only one, or 0 if it is unknown.
+func (v *view) clientPort(srv server) (uint16, error) {
+	if !srv.engine.HasPortFlag() {
+		return 0, nil
+	}
+	args, err := v.proc.args(srv.pid)
+	if port := cmp.Or(srv.engine.PortInArgs(args), srv.engine.Traits().Port); slices.Contains(srv.ports, port) {
+		return port, err
+	}
+	return 0, err
 }
 
 // family separates an instance's processes from other processes in its cgroup.
@@ -64,7 +82,8 @@ func (v *view) family(srv server, whole bool) (*family, error) {
 	}
 	path := srv.cgroup.Path
 	for _, other := range v.servers {
-		if isAtOrBelow(other.cgroup.Path, path) {
+		// To a database, a gateway is a process like any other.
+		if isAtOrBelow(other.cgroup.Path, path) && (srv.engine.Gateway() || !other.engine.Gateway()) {
 			f.servers++
 		}
 	}
@@ -157,7 +176,7 @@ func (f *family) owns(pid int) bool {
 // descendants are excluded.
 func (f *family) descends(pid int) bool {
 	for range maxAncestors {
-		if f.mains[pid] {
+		if f.mains[pid] || pid == f.srv.pid {
 			return pid == f.srv.pid
 		}
 		st, err := f.stat(pid)

@@ -44,13 +44,15 @@ func namePods(instances []state.Instance, containers map[string]podContainer) {
 	for i := range instances {
 		in := &instances[i]
 		if c, ok := containers[ContainerID(in.Cgroup.Path)]; ok && in.Pod == "" {
-			in.Name, in.Namespace, in.Pod, in.Container = c.pod, c.namespace, c.pod, c.container
+			in.Name, in.Namespace, in.Pod, in.Container = c.pod+nameSuffix(in.Engine), c.namespace, c.pod, c.container
 			named = append(named, in)
 		}
-		servers[[2]string{in.Namespace, in.Pod}]++
+		if !in.Engine.Gateway() {
+			servers[[2]string{in.Namespace, in.Pod}]++
+		}
 	}
 	for _, in := range named {
-		if servers[[2]string{in.Namespace, in.Pod}] > 1 {
+		if servers[[2]string{in.Namespace, in.Pod}] > 1 && !in.Engine.Gateway() {
 			in.Name += "/" + in.Container
 		}
 	}

@@ -77,20 +77,21 @@ func (o Options) withDefaults() Options {
 }
 
 // Merge combines the results of both sources without modifying them. If both list a cgroup, the
-// Kubernetes result wins, even if the standalone source found more servers in it.
+// Kubernetes result wins, even if the standalone source found more servers in it. A database does not hide a gateway.
 func Merge(k8s, standalone Result) Result {
 	type key struct {
 		version int
 		path    string
+		gateway bool
 	}
 	taken := make(map[key]bool, len(k8s.Instances))
 	out := Result{UnknownListeners: max(k8s.UnknownListeners, standalone.UnknownListeners), Missing: slices.Clone(k8s.Missing)}
 	for _, in := range k8s.Instances {
-		taken[key{in.Cgroup.Version, in.Cgroup.Path}] = true
+		taken[key{in.Cgroup.Version, in.Cgroup.Path, in.Engine.Gateway()}] = true
 		out.Instances = append(out.Instances, in)
 	}
 	for _, in := range standalone.Instances {
-		if !taken[key{in.Cgroup.Version, in.Cgroup.Path}] {
+		if !taken[key{in.Cgroup.Version, in.Cgroup.Path, in.Engine.Gateway()}] {
 			out.Instances = append(out.Instances, in)
 		}
 	}

@@ -61,7 +61,7 @@ type view struct {
 	servers   []server
 	// ids contains the standalone ID of each server, by PID.
 	ids map[int]string
-	// mains contains the main PID of each server.
+	// mains is true for the main PID of each server, except gateways.
 	mains     map[int]bool
 	listening map[uint64]*listeners
 	// local are the listening unix sockets of each network namespace, ascending.

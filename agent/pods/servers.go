@@ -69,7 +69,7 @@ func (v *view) findServers() error {
 			continue
 		}
 		st, err := v.stat(p.pid)
-		if err != nil || engineOf[st.parent] == name {
+		if err != nil || engineOf[st.parent] == name && !v.isSupervised(name, st.parent, engineOf) {
 			continue
 		}
 		c := &candidate{userProcess: p, start: st.start, known: last[p.pid]}
@@ -252,7 +252,7 @@ func (v *view) accept(c *candidate) {
 		return
 	}
 	v.servers = append(v.servers, srv)
-	v.mains[c.pid] = true
+	v.mains[c.pid] = !srv.engine.Gateway()
 }
 
 func (v *view) cgroupOf(pid int) (state.Cgroup, error) {

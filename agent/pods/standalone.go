@@ -33,7 +33,7 @@ func (s *Standalone) Instances(ctx context.Context) (Result, error) {
 			continue
 		}
 		in.Source = "standalone"
-		in.ID, in.Name = v.ids[srv.pid], displayName(srv.cgroup.Path)
+		in.ID, in.Name = v.ids[srv.pid], displayName(srv.cgroup.Path)+nameSuffix(srv.engine)
 		out.Instances = append(out.Instances, in)
 	}
 	sortInstances(out.Instances)

@@ -29,6 +29,7 @@ const (
 
 	portAt, cookieAt                  = 4, 44 // in struct inet_diag_msg
 	clientPortAt, clientAt            = 6, 24
+	localAt, inodeAt                  = 8, 68
 	unackedAt, rttAt, retransmittedAt = 24, 68, 100
 	deliveredAt                       = 192
 )
@@ -43,6 +44,9 @@ type socket struct {
 	retransmitted uint32
 	// delivered counts acknowledged segments. It is 0 before Linux 4.18.
 	delivered uint32
+	local     netip.Addr
+	// inode is 0 until the connection is accepted.
+	inode uint32
 }
 
 // Sockets returns the socket cookies of the established connections to an instance's ports, by client
@@ -80,29 +84,33 @@ func established(procRoot string, in *state.Instance) ([]socket, error) {
 		return nil, nil
 	}
 	var sockets []socket
-	var err error
-	ask := func() { sockets, err = dumpPorts(in.Ports) }
+	err := inNetwork(procRoot, in, func() (err error) { sockets, err = dumpPorts(in.Ports); return err })
+	return sockets, err
+}
+
+// inNetwork calls list in an instance's network namespace, unless the instance has exited.
+func inNetwork(procRoot string, in *state.Instance, list func() error) (err error) {
 	if in.HostNetwork {
-		ask()
+		err = list()
 	} else {
 		ns, openErr := os.Open(procRoot + "/" + strconv.Itoa(in.MainPID) + "/ns/net")
 		if ended(openErr) {
-			return nil, nil
+			return nil
 		}
 		if openErr != nil {
-			return nil, fmt.Errorf("open network namespace of process %d: %w", in.MainPID, openErr)
+			return fmt.Errorf("open network namespace of process %d: %w", in.MainPID, openErr)
 		}
 		defer ns.Close()
 		osthread.Discard(func() {
 			if err = unix.Setns(int(ns.Fd()), unix.CLONE_NEWNET); err == nil {
-				ask()
+				err = list()
 			}
 		})
 	}
 	if err != nil {
-		return nil, fmt.Errorf("ask for connections: %w", err)
+		return fmt.Errorf("ask for connections: %w", err)
 	}
-	return sockets, nil
+	return nil
 }
 
 // summarise aggregates the connections and adds their retransmissions since the previous survey. It
@@ -150,13 +158,14 @@ func (port diagRequest) Serialize() []byte {
 // maxDumps is the maximum number of per-port dumps. With more ports, one unfiltered dump is used.
 const maxDumps = 4
 
-// dumpPorts lists the connections to the given ports in the calling thread's network namespace.
+// dumpPorts lists the connections to the given ports in the calling thread's network namespace. Without
+// ports, it lists all connections.
 func dumpPorts(ports []uint16) ([]socket, error) {
 	out, wanted := []socket{}, make(map[uint16]bool, len(ports))
 	for _, port := range ports {
 		wanted[port] = true
 	}
-	if len(ports) > maxDumps {
+	if len(ports) > maxDumps || len(ports) == 0 {
 		ports = []uint16{0} // all ports
 	}
 	for _, port := range ports {
@@ -169,7 +178,7 @@ func dumpPorts(ports []uint16) ([]socket, error) {
 				bad = err
 				return false
 			}
-			if s.port == port || port == 0 && wanted[s.port] {
+			if s.port == port || port == 0 && wanted[s.port] || len(wanted) == 0 {
 				out = append(out, s)
 			}
 			return true
@@ -191,7 +200,9 @@ func parseSocket(msg []byte) (socket, error) {
 		return socket{}, fmt.Errorf("message of %d bytes about a socket is too short", len(msg))
 	}
 	s := socket{
-		client: clientOf(msg),
+		client: netip.AddrPortFrom(addressAt(msg, clientAt), binary.BigEndian.Uint16(msg[clientPortAt:])),
+		local:  addressAt(msg, localAt),
+		inode:  binary.NativeEndian.Uint32(msg[inodeAt:]),
 		port:   binary.BigEndian.Uint16(msg[portAt:]),
 		cookie: uint64(binary.NativeEndian.Uint32(msg[cookieAt:])) | uint64(binary.NativeEndian.Uint32(msg[cookieAt+4:]))<<32,
 	}
@@ -214,11 +225,10 @@ func parseSocket(msg []byte) (socket, error) {
 	return s, nil
 }
 
-// clientOf reads the remote address and port from struct inet_diag_msg.
-func clientOf(msg []byte) netip.AddrPort {
-	addr := netip.AddrFrom16([16]byte(msg[clientAt:])).Unmap()
+// addressAt reads an address from struct inet_diag_msg.
+func addressAt(msg []byte, at int) netip.Addr {
 	if msg[0] == unix.AF_INET {
-		addr = netip.AddrFrom4([4]byte(msg[clientAt:]))
+		return netip.AddrFrom4([4]byte(msg[at:]))
 	}
-	return netip.AddrPortFrom(addr, binary.BigEndian.Uint16(msg[clientPortAt:]))
+	return netip.AddrFrom16([16]byte(msg[at:])).Unmap()
 }

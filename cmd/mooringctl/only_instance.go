@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// namedOrOnlyInstance returns the instance named in args or, without arguments, the only instance on the node.
+// namedOrOnlyInstance returns the instance named in args or, without arguments, the node's only database.
 func namedOrOnlyInstance(ctx context.Context, a agentpb.AgentClient, args []string) (string, error) {
 	if len(args) > 0 {
 		return args[0], nil
@@ -18,7 +20,12 @@ func namedOrOnlyInstance(ctx context.Context, a agentpb.AgentClient, args []stri
 	if err != nil {
 		return "", err
 	}
-	switch all := s.GetInstances(); len(all) {
+	all := s.GetInstances()
+	isGateway := func(in *agentpb.Instance) bool { return state.Engine(in.GetEngine()).Gateway() }
+	if databases := slices.DeleteFunc(slices.Clone(all), isGateway); len(databases) == 1 {
+		all = databases
+	}
+	switch len(all) {
 	case 0:
 		return "", errors.New("no database instances found on this node: check `mooringctl status`")
 	case 1:

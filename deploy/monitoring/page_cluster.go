@@ -12,8 +12,8 @@ func clusterPage() Dashboard {
 				stat("Members", "short", 4, sum(members(clusterInfo))),
 				stat("Primaries", "short", 4, sum(members(primary)), exactlyOne()...).about("Galera and Redis Cluster normally have several primaries. " + probes),
 				stat("Worst replication lag", "s", 4, "max("+members("db_replication_lag_seconds")+")", lowerIsBetter(10, 30)...).about(probes),
-				stat("Operations/s", "ops", 4, sum(members(rate1m))),
-				stat("Load", "short", 4, sum(members(load5m))).about("Average number of statements in progress (average active sessions)."),
+				stat("Operations/s", "ops", 4, sum(members(rate1m+braces(atDataNodes)))),
+				stat("Load", "short", 4, sum(members(load5m+braces(atDataNodes)))).about("Average number of statements in progress (average active sessions)."),
 				stat("Worst p99", "s", 4, "max("+members(p99)+")", lowerIsBetter(0.1, 1)...),
 			}},
 			{"Members", []Panel{
@@ -27,6 +27,7 @@ func clusterPage() Dashboard {
 					column(tableLabels(members(blockedShare)), "Client wait", "percentunit", lowerIsBetter(0.3, 0.5)...),
 				).orUnknown().linked(toInstance()).about(aboutUnread),
 			}},
+			gatewayRow(),
 			{"Roles and replication (active probes)", []Panel{
 				lines("Primary", "short", 12, each(primary)).upTo(1).about("1 while the instance reports that it is primary. " + probes),
 				lines("Availability", "short", 12, each("db_up")).upTo(1).about(probes),

@@ -20,7 +20,7 @@ func digestPage() Dashboard {
 					about("Normalized text without literals. Special digests: other (not tracked individually), unsampled (text not read), tls (encrypted), none (no text) and batch (pipelines with unknown members)."),
 			}},
 			{"Over time", []Panel{
-				lines("Load", "short", 12, q(load, name)).stacked().linked(toInstance()).about("Average number of these statements in progress."),
+				lines("Load", "short", 12, q(load, name)).linked(toInstance()).about("Average number of these statements in progress."),
 				lines("Calls/s", "ops", 12, q(withBatched(calls, rate(batched, chosenDigest, byOne, window)), name)).linked(toInstance()),
 				lines("Mean duration", "s", 12, q(share(seconds, calls), name)).linked(toInstance()),
 				lines("Share of the instance's load", "percentunit", 12,
@@ -30,7 +30,7 @@ func digestPage() Dashboard {
 				lines("Errors/s", "ops", 12, q(knownDigestErrors(rate("db_query_digest_errors_total", chosenDigest, byOne, window), byOne), name)).
 					orUnknown().about(aboutUnread),
 				lines("Finished statements by wait class", "short", 12,
-					q(rate("db_query_digest_time_seconds_total", chosenDigest, "wait_class", window), "{{wait_class}}")).stacked().about(aboutWaitClasses),
+					q(rate("db_query_digest_time_seconds_total", and(chosenDigest, atDataNodes), "wait_class", window), "{{wait_class}}")).stacked().about(aboutWaitClasses),
 				lines("Abandoned/s", "ops", 12, q(rate("db_query_digest_abandoned_total", chosenDigest, byOne, window), name)).
 					about("Calls whose client was gone before the reply."),
 			}},

@@ -10,6 +10,7 @@ func top(n int, expr string) string { return fmt.Sprintf("topk(%d, %s)", n, expr
 // fleetPage gives an overview of all databases, to find those that need attention.
 func fleetPage() Dashboard {
 	in := func(metric string) string { return metric + braces(inFleet) }
+	once := func(metric string) string { return metric + braces(and(inFleet, atDataNodes)) }
 	byCluster := func(how, expr string) string {
 		return fmt.Sprintf(`%s by (cluster) ((%s) * on (%s) group_left (cluster) %s)`, how, expr, byInstance, clusterInfo)
 	}
@@ -18,16 +19,16 @@ func fleetPage() Dashboard {
 		Rows: []Row{
 			{"Overview", []Panel{
 				stat("Instances", "short", 4, fmt.Sprintf("count(mooring_instance_info{%s})", inFleet)),
-				stat("Operations/s", "ops", 4, fmt.Sprintf("sum(%s)", in(rate1m))),
-				errorStat(inFleet),
+				stat("Operations/s", "ops", 4, fmt.Sprintf("sum(%s)", once(rate1m))),
+				errorStat(and(inFleet, atDataNodes)),
 				stat("Slowest p99", "s", 4, fmt.Sprintf("max(%s)", in(p99)), lowerIsBetter(0.1, 1)...),
 				stat("Alerts firing", "short", 4, `count(ALERTS{alertname=~"(DB|Mooring).+",alertstate="firing"}) or vector(0)`, lowerIsBetter(1, 5)...),
 				stat("Agents not scraped", "short", 4, "count(up{"+agentJob+"} == 0) or vector(0)", lowerIsBetter(1, 2)...),
 			}},
 			{"Clusters and instances", []Panel{
 				table("Clusters", 12,
-					column(byCluster("sum", in(rate1m)), "Operations/s", "ops"),
-					column(byCluster("sum", in(load5m)), "Load", "short"),
+					column(byCluster("sum", once(rate1m)), "Operations/s", "ops"),
+					column(byCluster("sum", once(load5m)), "Load", "short"),
 					column(byCluster("max", in(p99)), "Worst p99", "s", lowerIsBetter(0.1, 1)...),
 					column(byCluster("max", in(errorRatio))+" unless "+byCluster("max", unreadable(inFleet, bySystem)),
 						"Highest error ratio", "percentunit", lowerIsBetter(0.01, 0.05)...),
@@ -42,7 +43,7 @@ func fleetPage() Dashboard {
 				).orUnknown().linked(toInstance()).tall(10).about(aboutUnread),
 			}},
 			{"Over time", []Panel{
-				lines("Operations/s by engine", "ops", 12, q(fmt.Sprintf("sum by (db_system_name) (%s)", in(rate1m)), "{{db_system_name}}")).stacked(),
+				lines("Operations/s by engine", "ops", 12, q(fmt.Sprintf("sum by (db_system_name) (%s)", once(rate1m)), "{{db_system_name}}")).stacked(),
 				lines("Load, top 10", "short", 12, q(top(10, in(load5m)), "{{instance}}")).linked(toInstance()),
 				lines("p99, top 10", "s", 12, q(top(10, in(p99)), "{{instance}}")).linked(toInstance()),
 				lines("Error ratio, top 10", "percentunit", 12, q(top(10, knownErrorRatio(inFleet)), "{{instance}}")).

@@ -76,9 +76,9 @@ func (le *Ledger) Current(snap *state.Snapshot) []state.InstanceStatus {
 
 // counts reports whether an instance counts toward the capacity thresholds. Undeclared pods do not: any
 // user who can create pods could otherwise block all growth with a fake database that has a node-sized
-// limit. Without a controller there are no declarations, so every instance counts.
+// limit. Without a controller there are no declarations, so every database counts.
 func (le *Ledger) counts(in *state.Instance) bool {
-	return !le.declaredOnly || in.Declared != nil || !pods.InPod(in.Cgroup.Path)
+	return !in.MonitoredOnly() && (!le.declaredOnly || in.Declared != nil || !pods.InPod(in.Cgroup.Path))
 }
 
 // Pool computes the node's committed capacity. Instances with a shared or unreadable cgroup are left out.

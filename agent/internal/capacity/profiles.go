@@ -102,7 +102,9 @@ func (p *Profiles) Report(next *state.Snapshot) {
 		p.advised, p.advice = next.Time, map[string]*state.Advice{}
 		p.weekly = map[string][]uint32{}
 		for i := range next.Instances {
-			p.weekly[next.Instances[i].ID] = p.book.WeeklyCPU(next.Instances[i].ID)
+			if in := &next.Instances[i]; !in.MonitoredOnly() {
+				p.weekly[in.ID] = p.book.WeeklyCPU(in.ID)
+			}
 		}
 		for _, x := range p.book.Advise(Subjects(next), "", false) {
 			a := p.advice[x.Instance]

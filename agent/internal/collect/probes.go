@@ -98,7 +98,7 @@ func (pr *Probes) targets(instances []state.Instance) ([]active.Target, error) {
 	var targets []active.Target
 	for i := range instances {
 		in := &instances[i]
-		t := active.Target{ID: in.ID, Engine: in.Engine, PID: in.MainPID, PIDs: in.PIDs, Ports: in.Ports}
+		t := active.Target{ID: in.ID, Engine: in.Engine, PID: in.MainPID, PIDs: in.PIDs, Ports: in.ClientPorts()}
 		switch {
 		case in.Declared != nil:
 			t.Namespace, t.Spec = in.Namespace, in.Declared.Probe
@@ -116,9 +116,12 @@ func (pr *Probes) targets(instances []state.Instance) ([]active.Target, error) {
 // loginID returns the key of an instance's entry in the logins file. An ID depends on the order in which a cgroup's
 // servers have started, so a port or a cgroup path also selects an instance, provided that it fits no other.
 func loginID(in *state.Instance, all []state.Instance, entries map[string]state.ProbeSpec) string {
+	if in.Engine.Gateway() {
+		return in.ID
+	}
 	var inCgroup, onPort int
 	for i := range all {
-		if other := &all[i]; other.Cgroup.Path == in.Cgroup.Path {
+		if other := &all[i]; other.Cgroup.Path == in.Cgroup.Path && !other.Engine.Gateway() {
 			inCgroup++
 			if other.PortID() == in.PortID() {
 				onPort++

@@ -27,7 +27,8 @@ type Usage struct {
 	reader   *resource.Reader
 	surveyor *resource.Surveyor
 	// peers is the only field that other goroutines may use.
-	peers resource.PeerTracker
+	peers    resource.PeerTracker
+	gateways resource.GatewayTracker
 	// latency is nil if neither the block probe nor the fsync probe works. probes has the reasons.
 	latency *bpf.IOLatency
 	probes  []state.IOProbe
@@ -65,9 +66,9 @@ func (u *Usage) Report(before, next *state.Snapshot) {
 	}
 }
 
-// ReportPeers adds each instance's network measurements to a snapshot that already has its faults.
+// ReportPeers adds each instance's network measurements to a snapshot that already has its statements and faults.
 func (u *Usage) ReportPeers(next *state.Snapshot) error {
-	var errs []error
+	errs := []error{u.gateways.Report(u.host.ProcRoot(), next, time.Now())}
 	for i := range next.Instances {
 		in := &next.Instances[i]
 		var err error
@@ -231,6 +232,9 @@ func (u *Usage) watch(groups *cgroup.FS, next *state.Snapshot) error {
 	u.watched = map[string][]uint64{}
 	for i := range next.Instances {
 		in := &next.Instances[i]
+		if in.Engine.Gateway() {
+			continue // it has no data, and its processes can also belong to a database
+		}
 		watches := ioWatches(in, groupDirs(groups, in))
 		maps.Copy(all, watches)
 		u.watched[in.ID] = slices.Sorted(maps.Keys(watches))

@@ -45,7 +45,7 @@ func NewInspector(h *host.Host, loads *load.Handler, commands *Commands, logins 
 func (ins *Inspector) inspect(kind chaos.Kind, snap *state.Snapshot, in *state.InstanceStatus) chaos.Target {
 	t := chaos.Target{Instance: in.Instance, Sealed: func() bool { return ins.usesTLS(in.ID) }}
 	for i := range snap.Instances {
-		if o := &snap.Instances[i].Instance; o.ID != in.ID {
+		if o := &snap.Instances[i].Instance; o.ID != in.ID && !o.MonitoredOnly() {
 			t.Others = append(t.Others, *o)
 		}
 	}
@@ -115,7 +115,7 @@ func (ins *Inspector) charge(g *cgroup.Group, in *state.InstanceStatus) chaos.Ch
 	if groups, err := g.Processor(); err == nil {
 		c.Processor = groups
 	}
-	if addr, err := active.Address(ins.host.ProcRoot(), in.MainPID, in.Ports); err == nil {
+	if addr, err := active.Address(ins.host.ProcRoot(), in.MainPID, in.ClientPorts()); err == nil {
 		c.Address = addr
 	}
 	c.Login = ins.logins.Asks(in.MainPID) && in.Engine.Traits().Workloads

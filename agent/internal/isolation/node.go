@@ -36,7 +36,8 @@ type node struct {
 func (n *node) refresh(snap *state.Snapshot) {
 	n.snap, n.pods, n.instances = snap, n.list(), map[string]*state.InstanceStatus{}
 	for i := range snap.Instances {
-		if in := &snap.Instances[i]; in.PodUID != "" && (n.instances[in.PodUID] == nil || in.Declared != nil) {
+		if in := &snap.Instances[i]; in.PodUID != "" && !in.MonitoredOnly() &&
+			(n.instances[in.PodUID] == nil || in.Declared != nil) {
 			n.instances[in.PodUID] = in
 		}
 	}
@@ -102,7 +103,7 @@ func stackAt(link string) []string {
 func (n *node) SharesFileSystem(podUID, device string) bool {
 	for i := range n.snap.Instances {
 		in := &n.snap.Instances[i]
-		if in.PodUID == podUID {
+		if in.PodUID == podUID || in.MonitoredOnly() {
 			continue
 		}
 		devices, ok := n.mounted[in.MainPID]

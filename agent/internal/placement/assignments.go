@@ -145,7 +145,7 @@ func (as *assignments) confined(all []state.InstanceStatus) []numa.Workload {
 	var placed []numa.Workload
 	for i := range all {
 		in := all[i]
-		if in.Cgroup.Shared != "" {
+		if in.Cgroup.Shared != "" || in.MonitoredOnly() && !as.isManual(in.Cgroup.ID) {
 			continue
 		}
 		// Use the target nodes: during a migration, the cpuset also includes the previous ones.

@@ -64,10 +64,10 @@ func (d dialect) trim(text []byte) []byte {
 }
 
 // dialectOf returns the SQL dialect of an engine. Some PostgreSQL-compatible engines have a MySQL mode
-// in which double quotes delimit strings. The agent cannot detect the mode, so it redacts all
-// double-quoted text for them, including identifiers.
+// in which double quotes delimit strings. The agent cannot detect the mode, so it redacts
+// double-quoted text for them wherever a string is legal. A pooler can be in front of such an engine.
 func dialectOf(e state.Engine) dialect {
-	if e.Traits().QuotedStrings {
+	if e.Traits().QuotedStrings || e.Gateway() && e.Wire() == state.WirePostgreSQL {
 		return dialect(sqltext.PostgreSQL | sqltext.QuotedStrings)
 	}
 	switch e.Wire() {

@@ -58,7 +58,7 @@ func (mo *Monitor) policyOf(in *state.Instance) state.StatementsPolicy {
 	if in.Declared != nil && in.Declared.Statements.Set {
 		return in.Declared.Statements
 	}
-	return mo.defaults
+	return hideTextsOfSidecar(mo.defaults, in, mo.instances)
 }
 
 // Watch sets the instances that the probe observes.
@@ -74,7 +74,7 @@ func (mo *Monitor) Watch(instances []state.Instance) error {
 		if protocolOf(in.Engine) == 0 {
 			continue
 		}
-		w = append(w, watched(in, mo.policyOf(in)))
+		w = append(w, withoutGateways(watched(in, mo.policyOf(in)), in, instances))
 	}
 	w = mo.dropConflicting(w)
 	// Update the digest table before the kernel, so that no event arrives for an unknown server.
@@ -143,6 +143,8 @@ func byPriority(instances []state.Instance) []*state.Instance {
 			return 0
 		case in.Source == "kubernetes":
 			return 1
+		case in.Engine.Gateway():
+			return 3
 		}
 		return 2
 	}
@@ -188,32 +190,14 @@ func protocolOf(e state.Engine) bpf.Protocol {
 	return 0
 }
 
-// clientPorts returns the ports on which a server uses its client protocol. It excludes other protocols
-// by their default ports: 33060 (MySQL X Protocol), 33061 (Group Replication), and the client port plus
-// 10000 (Redis Cluster bus).
-func clientPorts(in *state.Instance) []uint16 {
-	ports := slices.DeleteFunc(slices.Clone(in.Ports), func(p uint16) bool {
-		switch in.Engine.Wire() {
-		case state.WireMySQL:
-			return p == 33060 || p == 33061
-		case state.WireRedis:
-			return p > 10000 && slices.Contains(in.Ports, p-10000)
-		}
-		return false
-	})
-	if len(ports) == 0 {
-		return in.Ports // the user has configured these as client ports
-	}
-	return ports
-}
-
 // watched converts an instance and its policy to the probe's configuration.
 func watched(in *state.Instance, p state.StatementsPolicy) bpf.Watched {
 	w := bpf.Watched{
-		ID: in.ID, PIDs: in.PIDs, Ports: clientPorts(in), Protocol: protocolOf(in.Engine),
+		ID: in.ID, PIDs: in.PIDs, Ports: in.ClientPorts(), Protocol: protocolOf(in.Engine),
 		Slow: p.Slow, Audit: auditClass(p.Audit), NoText: p.DigestsOff, TLSText: p.TLSText, Polls: in.Engine == state.TiDB,
-		Pooled: in.Engine.Pooled(),
+		Pooled: in.Engine.Pooled(), Reads: in.Engine.Gateway(), OtherSocket: otherSocket(in.Engine),
 	}
+	w.Greets = w.Protocol == bpf.ProtocolMySQL && len(w.Ports) > 1
 	if in.Cgroup.Version == 2 && in.Cgroup.Shared == "" {
 		w.CgroupID = in.Cgroup.ID
 	}

@@ -205,6 +205,9 @@ func quorumRules(p *v1alpha1.DatabasePolicy, cluster []inventory.Member, n int) 
 		limit, err := inventory.ScaledCount(most, n, 0)
 		return []quorumRule{{"instances", "maxAffected " + most.String(), eachPod, func(int) int { return limit }}}, err
 	}
+	if state.Engine(p.Spec.Engine).Gateway() {
+		return []quorumRule{{"gateways", "half", eachPod, func(n int) int { return n / 2 }}}, nil // they need no majority
+	}
 	topology := operators.TopologyOf(state.Engine(p.Spec.Engine))
 	primaries, zoned, nonVoters := 0, false, false
 	for _, m := range cluster {

@@ -75,6 +75,9 @@ func NewMember(p *v1alpha1.DatabasePolicy, pod *corev1.Pod) Member {
 		OperatorRole:       p.Spec.Role == nil && op.RoleLabel != "",
 		onlyPrimaryLabeled: op.PrimaryValue != "" && source.Label == op.RoleLabel,
 	}
+	if forGateways(p) {
+		m = Member{Pod: pod, Cluster: p.Name} // a gateway has no role and no vote in its operator's cluster
+	}
 	if p.Spec.ClusterLabel != "" {
 		m.Cluster = pod.Labels[p.Spec.ClusterLabel]
 	}
@@ -103,7 +106,7 @@ func Matches(p *v1alpha1.DatabasePolicy, pod *corev1.Pod) bool {
 		}
 	}
 	s, err := Selector(p)
-	return err == nil && s.Matches(labels.Set(pod.Labels)) && !operators.Auxiliary(pod.Labels)
+	return err == nil && s.Matches(labels.Set(pod.Labels)) && mayDeclare(p, pod)
 }
 
 // Members lists the pods that a policy matches and that have not terminated, sorted by name.
@@ -130,7 +133,7 @@ func ListMembers(ctx context.Context, reader client.Reader, p *v1alpha1.Database
 	}
 	var all []Member
 	for i := range pods.Items {
-		if pod := &pods.Items[i]; wanted(pod) && !operators.Auxiliary(pod.Labels) {
+		if pod := &pods.Items[i]; wanted(pod) && mayDeclare(p, pod) {
 			all = append(all, NewMember(p, pod))
 		}
 	}

@@ -225,6 +225,9 @@ func CheckResizeRoles(p *v1alpha1.DatabasePolicy, z *v1alpha1.InstanceResize, al
 // PrimaryCondition reports whether each database cluster has a recognizable primary. It is nil if no cluster is
 // expected to have one.
 func PrimaryCondition(p *v1alpha1.DatabasePolicy, all []Member) *metav1.Condition {
+	if forGateways(p) {
+		return nil
+	}
 	led, size := withPrimary(all), map[replicaSet]int{}
 	for _, m := range all {
 		size[m.replicaSet()]++

@@ -25,7 +25,7 @@ type host struct {
 // hostOf builds a host from an agent's status. It returns nil unless the status has both CPU and memory
 // capacity.
 func hostOf(node string, s *agentpb.StatusReply) *host {
-	h := &host{node: node, instances: slices.Clone(s.GetInstances())}
+	h := &host{node: node, instances: inventory.ManagedInstances(s)}
 	for _, p := range s.GetPool().GetPlaces() {
 		if i := slices.Index([]string{"cpu", "memory"}, p.GetResource()); i >= 0 && p.NumaNode == nil {
 			h.places[i], h.committed[i] = p, p.GetCommitted()

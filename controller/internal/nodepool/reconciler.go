@@ -198,7 +198,7 @@ func (r *Reconciler) findNotAdmitted(ctx context.Context, t *statusBuilder, node
 	if t.p.Spec.Admits == nil {
 		return nil
 	}
-	for _, in := range s.GetInstances() {
+	for _, in := range inventory.ManagedInstances(s) {
 		if in.GetPod() == "" {
 			continue
 		}

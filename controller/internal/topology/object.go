@@ -135,7 +135,7 @@ func zoneResource(name string, all, taken int64, quantity func(int64) resource.Q
 func committed(s *agentpb.StatusReply) (cpu, memory []int64) {
 	nodes := s.GetNodes()
 	cpu, memory = make([]int64, len(nodes)), make([]int64, len(nodes))
-	for _, in := range s.GetInstances() {
+	for _, in := range inventory.ManagedInstances(s) {
 		r := in.GetResources()
 		bytes := r.GetMemoryLimitBytes()
 		if bytes == 0 {

@@ -148,7 +148,9 @@ func scanNode(ctx context.Context, c *plugin.Client, s *plugin.Session, agent *c
 		for _, m := range f["mooring_instance_info"].GetMetric() {
 			if Label(m, "namespace") == pod.Namespace && Label(m, "pod") == pod.Name {
 				server := adopt.Server{Engine: state.Engine(Label(m, "db_system_name")), Container: Label(m, "container")}
-				pod.Servers = append(pod.Servers, server)
+				if !server.Engine.Gateway() { // it needs no policy
+					pod.Servers = append(pod.Servers, server)
+				}
 			}
 		}
 	}

@@ -1,0 +1,50 @@
+package statement
+
+import (
+	"slices"
+
+	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/bpf"
+)
+
+// otherSocket returns the default name of an engine's unix socket for another protocol, or "".
+func otherSocket(e state.Engine) string {
+	switch {
+	case e == state.OceanBase:
+		return "lua.sock"
+	case e == state.Pgpool:
+		return ".s.PGSQL.9898"
+	case e == state.ProxySQL:
+		return "proxysql_admin.sock"
+	case e.Wire() == state.WireMySQL:
+		return "mysqlx.sock"
+	}
+	return ""
+}
+
+// withoutGateways leaves the processes of the gateways in a database's cgroup to those gateways. The database is
+// then watched by its remaining processes.
+func withoutGateways(w bpf.Watched, in *state.Instance, all []state.Instance) bpf.Watched {
+	for i := range all {
+		if g := &all[i]; g.ID != in.ID && g.Engine.Gateway() && slices.Contains(w.PIDs, g.MainPID) {
+			w.CgroupID = 0
+			w.PIDs = slices.DeleteFunc(slices.Clone(w.PIDs), func(pid int) bool { return slices.Contains(g.PIDs, pid) })
+		}
+	}
+	return w
+}
+
+// hideTextsOfSidecar keeps a gateway from showing the texts that the policy of its pod hides.
+func hideTextsOfSidecar(p state.StatementsPolicy, in *state.Instance, all []state.Instance) state.StatementsPolicy {
+	if !in.MonitoredOnly() {
+		return p
+	}
+	for i := range all {
+		if db := &all[i]; db.Declared != nil && (db.Namespace == in.Namespace && db.Pod == in.Pod ||
+			db.NetNS == in.NetNS && !in.HostNetwork) {
+			p.NoText = p.NoText || db.Declared.Statements.NoText
+			p.DigestsOff = p.DigestsOff || db.Declared.Statements.DigestsOff
+		}
+	}
+	return p
+}

@@ -1,0 +1,25 @@
+package statement
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+func TestGatewayInTheContainerOfADatabase(t *testing.T) {
+	all := []state.Instance{
+		{ID: "db", Pod: "a", Engine: state.PostgreSQL, MainPID: 2, PIDs: []int{1, 2, 3}, Cgroup: state.Cgroup{Version: 2, ID: 7},
+			Declared: &state.Declared{Statements: state.StatementsPolicy{Set: true, NoText: true}}},
+		{ID: "sidecar", Pod: "a", Engine: state.PgBouncer, MainPID: 3, PIDs: []int{3}},
+		{ID: "apart", Pod: "b", Engine: state.PgBouncer, MainPID: 4, PIDs: []int{4}, NetNS: 2},
+	}
+	w := withoutGateways(watched(&all[0], state.StatementsPolicy{}), &all[0], all)
+	require.Zero(t, w.CgroupID)
+	require.Equal(t, []int{1, 2}, w.PIDs)
+	require.Equal(t, []int{1, 2, 3}, all[0].PIDs, "faults still see the whole container")
+
+	require.True(t, hideTextsOfSidecar(state.StatementsPolicy{}, &all[1], all).NoText)
+	require.False(t, hideTextsOfSidecar(state.StatementsPolicy{}, &all[2], all).NoText)
+}

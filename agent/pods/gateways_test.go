@@ -1,0 +1,79 @@
+package pods
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+func listener(pid, parent int, group, exe string, ports ...uint16) fakeProcess {
+	p := child(pid, parent, group, "/usr/bin/"+exe)
+	p.tcp = map[uint64]uint16{}
+	for _, port := range ports {
+		p.tcp[uint64(pid)<<16|uint64(port)] = port
+	}
+	return p
+}
+
+func TestGatewayDoesNotChangeItsDatabase(t *testing.T) {
+	for name, c := range map[string]struct {
+		db, gateway string
+		labels      map[string]string
+	}{
+		"sidecar":                     {groupOf(0), groupOf(1), named("postgresql")},
+		"sidecar in an unlabeled pod": {groupOf(0), groupOf(1), nil},
+		"same container":              {groupOf(0), groupOf(0), named("postgresql")},
+		"same service":                {unit, unit, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			scan := func(exe string) []state.Instance {
+				n := newFakeNode(t, "v2").add(postgres(100, 1, c.db, 5432), listener(90, 1, c.gateway, exe, 6432))
+				return Merge(scanPods(t, n, podWith(c.labels, nil, "postgres", "pooler")), instances(t, n)).Instances
+			}
+			want, all := scan("unknown")[0], scan("pgbouncer")
+			require.Len(t, all, 2)
+			i := slices.IndexFunc(all, func(in state.Instance) bool { return in.MonitoredOnly() })
+			gateway, db := all[i], all[1-i]
+			require.Equal(t, []any{want.ID, want.Name, want.PIDs, want.Cgroup.Shared == ""},
+				[]any{db.ID, db.Name, db.PIDs, db.Cgroup.Shared == ""})
+			require.Equal(t, c.gateway+":pgbouncer:6432", gateway.ID)
+			require.Equal(t, db.Name+"/pgbouncer", gateway.Name)
+			require.Equal(t, []int{90}, gateway.PIDs)
+			require.Equal(t, c.db == c.gateway, gateway.Cgroup.Shared != "")
+			require.Empty(t, gateway.PodUID+gateway.DataDir)
+		})
+	}
+}
+
+func TestProxySQLBelowItsSupervisor(t *testing.T) {
+	n := newFakeNode(t, "v2").add(listener(90, 1, unit, "proxysql"), listener(91, 90, unit, "proxysql", 6032, 6033))
+	in := only(t, instances(t, n))
+	require.Equal(t, 91, in.MainPID)
+	require.Empty(t, in.Cgroup.Shared)
+}
+
+func TestClientPorts(t *testing.T) {
+	for _, c := range []struct {
+		args         []string
+		others, want []uint16
+	}{
+		{[]string{"tidb-server"}, []uint16{3999}, []uint16{4000}},
+		{[]string{"tidb-server", "--config=a"}, []uint16{10080}, []uint16{4001}},
+		{[]string{"tidb-server", "-P=4001", "--status=4000"}, []uint16{4000}, []uint16{4001}},
+		{[]string{"observer", "-P", "3881", "-p", "3882"}, []uint16{3881}, []uint16{3882}},
+		{[]string{"obproxy", "-p3306"}, []uint16{3000, 2885}, []uint16{3306}},
+		{[]string{"mariadbd"}, []uint16{4567}, []uint16{5000}},
+		{[]string{"pgpool"}, []uint16{9898}, []uint16{9999}},
+		{[]string{"proxysql"}, []uint16{6032, 6070}, []uint16{6033}},
+		{[]string{"mysqlrouter"}, []uint16{6448, 6449, 8443}, []uint16{6446, 6447}},
+		{[]string{"mongos"}, nil, []uint16{27017}},
+	} {
+		p := listener(90, 1, unit, c.args[0], slices.Concat(c.others, c.want)...)
+		p.args = c.args
+		in := only(t, instances(t, newFakeNode(t, "v2").add(p)))
+		require.Equal(t, c.want, in.ClientPorts(), c.args)
+	}
+}

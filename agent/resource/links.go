@@ -1,0 +1,150 @@
+package resource
+
+import (
+	"fmt"
+	"hash/fnv"
+	"maps"
+	"net/netip"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/vishvananda/netlink"
+
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+// A gateway is linked to an instance if they have an end of a connection in common. Either end is enough: a Service
+// translates the server's address, and masquerading translates the client's.
+
+const (
+	// postgresSocket precedes the port in the name of a PostgreSQL socket.
+	postgresSocket = ".s.PGSQL."
+	// maxGatewayDescriptors limits the search for a gateway's sockets, and maxBackends the addresses reported.
+	maxGatewayDescriptors = 1 << 17
+	maxBackends           = 256
+)
+
+// scope identifies a network namespace in the cluster.
+type scope struct {
+	node  string
+	netns uint64
+}
+
+func (s scope) hash(name string) uint64 {
+	h := fnv.New64a()
+	fmt.Fprintln(h, s.node, s.netns, name)
+	return h.Sum64()
+}
+
+// endpoint identifies one end of a connection. Only a loopback address depends on the namespace.
+func (s scope) endpoint(a netip.AddrPort) uint64 {
+	if !a.Addr().IsLoopback() {
+		s = scope{}
+	}
+	return s.hash(a.String())
+}
+
+func (s socket) localEnd() netip.AddrPort { return netip.AddrPortFrom(s.local, s.port) }
+
+// Endpoints identifies the ends of the connections that an instance has accepted. See state.Backend.
+func Endpoints(procRoot, node string, in *state.Instance) ([]uint64, error) {
+	sockets, err := established(procRoot, in)
+	return scope{node, in.NetNS}.accepted(in.Ports, sockets), err
+}
+
+func (s scope) accepted(ports []uint16, sockets []socket) (ends []uint64) {
+	for _, port := range ports {
+		ends = append(ends, s.hash(fmt.Sprint(postgresSocket, port)))
+	}
+	for _, c := range sockets {
+		ends = append(ends, s.endpoint(c.localEnd()), s.endpoint(c.client))
+	}
+	slices.Sort(ends)
+	return slices.Compact(ends)
+}
+
+// gatewaySockets contains the connections of a gateway's network namespace.
+type gatewaySockets struct {
+	tcp  []socket
+	unix []*netlink.UnixDiagInfoResp
+	// own contains the inode numbers of the gateway's sockets.
+	own map[uint32]bool
+}
+
+func listGatewaySockets(procRoot string, in *state.Instance) (g gatewaySockets, err error) {
+	err = inNetwork(procRoot, in, func() (err error) {
+		g.unix, _ = netlink.UnixSocketDiagInfo() // without CONFIG_UNIX_DIAG, only TCP backends are found
+		g.tcp, err = dumpPorts(nil)
+		return err
+	})
+	if err == nil {
+		g.own, err = socketInodes(procRoot, in.PIDs)
+	}
+	return g, err
+}
+
+func socketInodes(procRoot string, pids []int) (map[uint32]bool, error) {
+	own, left := map[uint32]bool{}, maxGatewayDescriptors
+	for _, pid := range pids {
+		dir := procRoot + "/" + strconv.Itoa(pid) + "/fd/"
+		n, _, err := eachName(dir, left, func(name string) {
+			link, _ := os.Readlink(dir + name) // empty if it was closed meanwhile
+			number := strings.TrimSuffix(strings.TrimPrefix(link, "socket:["), "]")
+			if inode, err := strconv.ParseUint(number, 10, 32); err == nil {
+				own[uint32(inode)] = true
+			}
+		})
+		if err != nil && !ended(err) {
+			return nil, fmt.Errorf("list descriptors of process %d: %w", pid, err)
+		}
+		if left -= n; left == 0 {
+			return nil, fmt.Errorf("the gateway has more than %d open files", maxGatewayDescriptors)
+		}
+	}
+	return own, nil
+}
+
+// backends groups the connections that the gateway has opened by their address. ports are those that it listens on.
+func (g gatewaySockets) backends(s scope, ports []uint16) (all []state.Backend) {
+	found := map[string]*state.Backend{}
+	add := func(address string, remote uint64) *state.Backend {
+		if found[address] == nil && len(found) >= maxBackends {
+			address = "other"
+		}
+		if found[address] == nil {
+			found[address] = &state.Backend{Address: address, Endpoints: []uint64{remote}}
+		}
+		found[address].Connections++
+		return found[address]
+	}
+	uses := map[netip.AddrPort]int{}
+	for _, c := range g.tcp {
+		uses[c.localEnd()]++
+	}
+	for _, c := range g.tcp {
+		if !g.own[c.inode] || slices.Contains(ports, c.port) {
+			continue
+		}
+		// Connections to different servers can have the same source port.
+		if b := add(c.client.String(), s.endpoint(c.client)); uses[c.localEnd()] == 1 {
+			b.Endpoints = append(b.Endpoints, s.endpoint(c.localEnd()))
+		}
+	}
+	for _, c := range g.unix {
+		if c.Name == nil || c.Peer == nil || !g.own[*c.Peer] {
+			continue
+		}
+		// Other sockets, such as the journal's, are not backends.
+		name := strings.ToValidUTF8(strings.Trim(*c.Name, "\x00"), "?")
+		if base := path.Base(name); strings.HasPrefix(base, postgresSocket) || strings.HasSuffix(base, ".sock") {
+			add(name, s.hash(base))
+		}
+	}
+	for _, address := range slices.Sorted(maps.Keys(found)) {
+		all = append(all, *found[address])
+	}
+	return all
+}
