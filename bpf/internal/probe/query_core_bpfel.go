@@ -275,7 +275,8 @@ type queryCoreServer struct {
 	_        structs.HostLayout
 	Slot     uint32
 	Protocol uint8
-	Pad      [3]uint8
+	Reads    uint8
+	Pad      [2]uint8
 }
 
 type queryCoreServerRules struct {
@@ -283,6 +284,7 @@ type queryCoreServerRules struct {
 	Slow        uint64
 	Secret      uint64
 	Tick        uint64
+	OtherSocket uint64
 	Slot        uint32
 	Audit       uint32
 	Budget      uint32
