@@ -8,9 +8,6 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// minGreeting is the size of the shortest greeting of a MySQL server.
-const minGreeting = 55
-
 // timedOut records a timeout. The request stays in flight until afterTimeout closes the connection.
 func (w *worker) timedOut() time.Duration {
 	kind := w.call.kind

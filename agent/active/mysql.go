@@ -30,9 +30,9 @@ func loginMySQL(conn net.Conn, t Target, l *Login) (session, error) {
 
 // connectMySQL logs in without sending a statement.
 func connectMySQL(conn net.Conn, t Target, l *Login) (*mysqlSession, error) {
-	cfg := mysql.NewConfig()
+	cfg, greeting := mysql.NewConfig(), &greetingCheck{Conn: conn}
 	cfg.User, cfg.Passwd, cfg.DBName = l.Username, unsafeString(l.Password), t.Spec.Database
-	cfg.Net, cfg.Addr, cfg.DialFunc = "tcp", "127.0.0.1:3306", dialOnce(conn)
+	cfg.Net, cfg.Addr, cfg.DialFunc = "tcp", "127.0.0.1:3306", dialOnce(greeting)
 	if unixSocket(conn) {
 		// Over a unix socket, caching_sha2_password does not need the server's public key.
 		cfg.Net, cfg.Addr = "unix", "/"
@@ -53,6 +53,9 @@ func connectMySQL(conn net.Conn, t Target, l *Login) (*mysqlSession, error) {
 	}
 	c, err := connector.Connect(context.Background())
 	cfg.Passwd = ""
+	if greeting.failed {
+		return nil, errNoGreeting
+	}
 	if err != nil {
 		return nil, mysqlFailure(err, false)
 	}

@@ -2,16 +2,16 @@ package sqltext
 
 import "bytes"
 
-// clause is the part of a statement that determines where the next name is.
-type clause uint8
+// section is the part of a statement that determines where the next name is.
+type section uint8
 
 const (
-	inOther       clause = iota
-	inSelect             // the next FROM is followed by a table, unlike in TRIM(a FROM b)
-	inUpdate             // before SET
-	inAssignments        // after it
-	inInsert             // in the name of the table
-	inColumns            // in the list that follows it
+	inOther       section = iota
+	inSelect              // the next FROM is followed by a table, unlike in TRIM(a FROM b)
+	inUpdate              // before SET
+	inAssignments         // after it
+	inInsert              // in the name of the table
+	inColumnList          // in the list that follows it
 )
 
 var (
@@ -26,8 +26,8 @@ var (
 // each double quote, so other texts cost nothing.
 type position struct {
 	at, depth int
-	clauses   [16]clause // by depth
-	last      uint64     // the start of the previous token if that is a word, packed like wNull
+	sections  [16]section // by depth
+	last      uint64      // the start of the previous token if that is a word, packed like wNull
 	// started is true after a statement's first word, and known if that is in tableStatements.
 	started, known bool
 	// wantsName is true if the next token is a name, and afterName if the previous one may be.
@@ -81,13 +81,13 @@ func (p *position) step(l *lexer) {
 // word consumes the word or number that starts at i.
 func (p *position) word(text []byte, i int) {
 	var buf [16]byte
-	w, in := lower(buf[:0], text[i:min(p.at, i+len(buf))]), &p.clauses[p.depth]
+	w, in := lower(buf[:0], text[i:min(p.at, i+len(buf))]), &p.sections[p.depth]
 	wanted, last := p.wantsName, p.last
 	p.wantsName, p.afterName, p.last = false, classes[text[i]] == cWord, load(w, 0)
 	if !p.started {
 		p.started, p.known = true, tableStatements[string(w)]
 	}
-	if *in == inColumns || *in == inInsert && !wanted || *in == inAssignments && afterAssignments[string(w)] {
+	if *in == inColumnList || *in == inInsert && !wanted || *in == inAssignments && afterAssignments[string(w)] {
 		*in = inOther
 	}
 	if i > 0 && (text[i-1] == '.' || text[i-1] == '@' || text[i-1] == ':') {
@@ -123,7 +123,7 @@ func (p *position) word(text []byte, i int) {
 
 // sign consumes the punctuation or quoted text that starts with c.
 func (p *position) sign(c byte) {
-	in, afterName := &p.clauses[p.depth], p.afterName
+	in, afterName := &p.sections[p.depth], p.afterName
 	p.wantsName, p.afterName, p.last = false, c == '"' || c == '`', 0
 	switch classes[c] {
 	case cSemicolon:
@@ -131,17 +131,17 @@ func (p *position) sign(c byte) {
 	case cDot:
 		p.wantsName = afterName
 	case cComma:
-		p.wantsName = *in == inAssignments || *in == inColumns
+		p.wantsName = *in == inAssignments || *in == inColumnList
 	case cClose:
 		p.depth = max(0, p.depth-1)
 	case cOpen:
-		if p.lost = p.depth+1 == len(p.clauses); p.lost {
+		if p.lost = p.depth+1 == len(p.sections); p.lost {
 			return
 		}
 		p.depth++
-		p.clauses[p.depth] = inOther
+		p.sections[p.depth] = inOther
 		if *in == inInsert && afterName && c == '(' {
-			*in, p.clauses[p.depth], p.wantsName = inOther, inColumns, true
+			*in, p.sections[p.depth], p.wantsName = inOther, inColumnList, true
 		}
 	}
 }

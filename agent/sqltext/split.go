@@ -60,7 +60,7 @@ func statementEnds(d Dialect, text []byte) (ends []int, certain bool) {
 	return ends, certain
 }
 
-var transactionStart = regexp.MustCompile(`^(begin$|(begin|start) (work|transaction|isolation|read)\b)`)
+var transactionStart = regexp.MustCompile(`^(begin$|(begin|start) (work|transaction|isolation|read)( |$))`)
 
 // closesBlock reports whether an END among the parts closes a block. In PostgreSQL, a final END can also commit.
 func closesBlock(d Dialect, parts [][]byte) bool {
