@@ -20,6 +20,7 @@ func families(classicBounds []time.Duration, protocol int) []family {
 		sessions(),
 		digests(),
 		instances(),
+		gateways(),
 		resources(),
 		usage(),
 		ioLatency(classicBounds),

@@ -95,8 +95,9 @@ func postgres() state.InstanceStatus {
 			Totals:       []state.NamedLoad{{Dimension: "user", Name: "app", Time: time.Minute}},
 			AccessTotals: map[string]uint64{state.AccessDrop: 1},
 		},
-		Usage:  used(),
-		Advice: &state.Advice{CPUMillicores: 1200, MemoryBytes: 5 << 30, Partner: "db/my-0/mysqld", Complement: 0.4},
+		Usage:   used(),
+		Advice:  &state.Advice{CPUMillicores: 1200, MemoryBytes: 5 << 30, Partner: "db/my-0/mysqld", Complement: 0.4},
+		Gateway: &state.Gateway{Backends: []state.Backend{{Address: "10.0.0.7:5432", Connections: 2}}, Waiting: 18},
 		Diagnosis: &state.Diagnosis{Findings: []state.Finding{
 			{Kind: "cpu-throttled", Severity: "critical"}, {Kind: "io-slow", Severity: "warning", Until: time.Unix(1, 0)},
 		}},
