@@ -46,6 +46,7 @@ func (s *Server) Diagnose(_ context.Context, r *agentpb.DiagnoseRequest) (*agent
 	if err != nil {
 		return nil, statusOf(err)
 	}
+	s.agent.usage.WatchPeers(id)
 	h.Owner.Kubelet = h.Owner.Kubelet || h.Owner.Policy != "" // advise a resize with kubectl, not on the node
 	page := explain.Explain(h, o)
 	if in != nil {

@@ -70,6 +70,11 @@ func TestDiagnoseLooksBack(t *testing.T) {
 	require.Contains(t, past, "kubectl mooring resize -n shop --policy orders")
 	require.Contains(t, past, "5-minute steps")
 	require.NotContains(t, past, "noisy-neighbor")
+	ended, err := s.Diagnose(t.Context(), &agentpb.DiagnoseRequest{
+		Namespace: "shop", Pod: "orders-0", Until: timestamppb.New(diagnosisStart.Add(12 * time.Minute)),
+	})
+	require.NoError(t, err)
+	require.Equal(t, diagnosisStart.Add(10*time.Minute), ended.Explain.Findings[0].Until.AsTime())
 	require.NotContains(t, at(30*time.Minute), "cpu-throttled")
 	require.Contains(t, at(-time.Minute), "starts at 2026-03-01T12:00:00Z")
 

@@ -32,7 +32,9 @@ func (s *Server) History(_ context.Context, r *agentpb.HistoryRequest) (*agentpb
 			id, probe = in.ID, in.Active
 		}
 	}
-	s.agent.usage.WatchPeers(id)
+	if !r.GetWorkload() { // a comparison reads many instances, and not their peer traffic
+		s.agent.usage.WatchPeers(id)
+	}
 	h, err := s.agent.trends.History(id)
 	if errors.Is(err, trend.ErrUnknown) {
 		return nil, statusOf(reject.Refused(err))

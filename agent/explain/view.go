@@ -156,7 +156,7 @@ func (v *view) sum(r run) *trend.Summary {
 func (v *view) finding(r run, f Finding) Finding {
 	f.run = r
 	f.Since, f.SinceAtLeast = v.points[r.from].Start, v.afterGap(r.from)
-	if r.to < len(v.points)-2 {
+	if last := len(v.points) - 1; r.to < last-1 || r.to < last && v.points[last].Length > trend.MaxGap {
 		f.Until = v.points[r.to].End()
 	}
 	return f

@@ -12,13 +12,13 @@ route:
     group_by: [db_cluster]
     # Longer than a scrape and an evaluation, so that a new experiment mutes its first alerts.
     group_wait: 90s
-  - matchers: ['db_cluster!=""']
+  - matchers: ['db_cluster=~".+/.+"']
     receiver: databases
     group_by: [db_cluster]
     group_wait: 90s
 
 inhibit_rules:
-- source_matchers: ['alertname="MooringExperimentRunning"', 'db_cluster!=""']
+- source_matchers: ['alertname="MooringExperimentRunning"', 'db_cluster=~".+/.+"']
   target_matchers:
   - 'alertname=~"DB.*|MooringInstance(MayBe)?Dead"'
   # Diverging data and security events need attention during an experiment too.

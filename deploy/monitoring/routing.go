@@ -16,9 +16,10 @@ func routing() string {
 }
 
 // addRouting adds db_cluster and grade to an alert whose summary names an instance, a cluster or a policy. A label
-// stays empty unless it has exactly one value. Unlike a join, a template costs nothing while the alert is inactive,
-// and cannot suppress the alert of an instance without a policy.
+// is "-" unless it has exactly one value, because Prometheus stores the template itself in ALERTS if it expands to
+// nothing. Unlike a join, a template costs nothing while the alert is inactive, and cannot suppress an alert.
 func addRouting(r *Rule) {
+	lookup := "group by (LABEL) (SERIES)"
 	var selector, values string
 	switch summary := r.Annotations["summary"]; {
 	case strings.Contains(summary, onNode):
@@ -28,12 +29,15 @@ func addRouting(r *Rule) {
 	case strings.Contains(summary, "$labels.cluster"):
 		selector, values = "db_cluster='%s'", "$labels.cluster"
 	case strings.Contains(summary, "$labels.policy"):
-		selector, values = "policy='%s/%s'", "$labels.namespace $labels.policy"
+		selector, values = "policy='%[1]s/%[2]s'", "$labels.namespace $labels.policy"
+		// The controller's alerts last as long as a node, and with it the agent, is down.
+		lookup += " or on () group by (LABEL) (last_over_time(SERIES[1w]))"
 	default:
 		return
 	}
+	template := fmt.Sprintf(`{{ $r := printf %q %s | query }}`, lookup, values) +
+		`{{ if eq (len $r) 1 }}{{ or (first $r | label "LABEL") "-" }}{{ else }}-{{ end }}`
 	for _, label := range []string{"db_cluster", "grade"} {
-		r.Labels[label] = fmt.Sprintf(`{{ $r := printf "group by (%[1]s) (%[2]s{%[3]s})" %[4]s | query }}`+
-			`{{ if eq (len $r) 1 }}{{ first $r | label %[1]q }}{{ end }}`, label, routingInfo, selector, values)
+		r.Labels[label] = strings.NewReplacer("LABEL", label, "SERIES", routingInfo+braces(selector)).Replace(template)
 	}
 }

@@ -27,28 +27,36 @@ func TestPromtoolAlertsCarryClusterAndGrade(t *testing.T) {
 	dead := of("mooring_controller_dead_instances", `namespace="db",policy="pg"`, steady(1))
 	second := of("mooring_instance_routing_info", `namespace="db",pod="b",policy="db/pg",db_cluster="db/b",grade="Core"`, steady(1))
 	const both = `{db_cluster="db/shop",grade="Core"}`
+	needed := map[string]bool{routingInfo: true}
 	var tests []any
 	for _, c := range []struct {
 		name, alert, want string
 		input             series
 	}{
 		{"instance", "DBLongTransaction", both, join(open, core, second)},
-		{"no policy", "DBLongTransaction", "{}", join(open, second)},
-		{"pod is gone", "DBLongTransaction", both, join(open, routed("db/shop", "Core", "1 stale"))},
-		{"grade has changed", "DBLongTransaction", both, join(open, core, routed("db/shop", "Normal", "1 stale"))},
+		{"no policy", "DBLongTransaction", `{db_cluster="-",grade="-"}`, join(open, second)},
+		{"pod is gone", "DBLongTransaction", both, join(open, routed("db/shop", "Core", "1x15 stale"))},
+		{"node is down for long", "MooringInstanceDead", both, join(dead, routed("db/shop", "Core", "1 stale"))},
+		{"grade has changed", "DBLongTransaction", both, join(open, core, routed("db/shop", "Normal", "1x15 stale"))},
 		{"cluster", "DBTwoPrimaries", both, join(core, of(primaries, `cluster="db/shop"`, steady(2)))},
 		{"policy", "MooringInstanceDead", both, join(dead, core)},
-		{"policy with two clusters", "MooringInstanceDead", `{grade="Core"}`, join(dead, core, second)},
+		{"policy with two clusters", "MooringInstanceDead", `{db_cluster="-",grade="Core"}`, join(dead, core, second)},
 	} {
+		needed[c.alert] = true
 		expr := `count by (db_cluster, grade) (ALERTS{alertstate="firing",alertname="` + c.alert + `"})`
-		tests = append(tests, promtoolTest(c.name, c.input, expr, 6, []any{map[string]any{"labels": c.want, "value": 1}}))
+		tests = append(tests, promtoolTest(c.name, c.input, expr, 30, []any{map[string]any{"labels": c.want, "value": 1}}))
 	}
-	rules, err := filepath.Abs("rules/*.yaml")
+	groups := Groups()
+	for i := range groups {
+		groups[i].Rules = slices.DeleteFunc(groups[i].Rules, func(r Rule) bool { return !needed[r.Record+r.Alert] })
+	}
+	rules, err := ruleFile(groups)
 	require.NoError(t, err)
-	cases, err := yaml.Marshal(map[string]any{"rule_files": []string{rules}, "tests": tests})
+	cases, err := yaml.Marshal(map[string]any{"rule_files": []string{"rules.yaml"}, "tests": tests})
 	require.NoError(t, err)
 	file := filepath.Join(t.TempDir(), "cases.yaml")
 	require.NoError(t, os.WriteFile(file, cases, 0o644))
+	require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(file), "rules.yaml"), rules, 0o644))
 	promtool(t, "test", "rules", file)
 }
 
@@ -58,7 +66,9 @@ func startAlertmanager(t *testing.T) string {
 	require.NoError(t, err)
 	require.NoError(t, l.Close())
 	root := os.Getenv("ALERTMANAGER_ROOT")
-	cmd := exec.CommandContext(t.Context(), root+"/usr/bin/prometheus-alertmanager", "--config.file=alertmanager.yaml",
+	// It reads its templates from /usr/share, so a private mount namespace gets the unpacked directory there.
+	cmd := exec.CommandContext(t.Context(), "unshare", "--mount", "sh", "-c", `mount --bind "$0" /usr/share && exec "$@"`,
+		root+"/usr/share", root+"/usr/bin/prometheus-alertmanager", "--config.file=alertmanager.yaml",
 		"--storage.path="+t.TempDir(), "--cluster.listen-address=", "--web.listen-address="+l.Addr().String())
 	cmd.Stderr = t.Output()
 	require.NoError(t, cmd.Start(), "run make monitoring-test")
@@ -115,14 +125,14 @@ func TestAlertmanagerGroupsRoutesAndMutes(t *testing.T) {
 	url := startAlertmanager(t)
 	alerts := []postedAlert{
 		shipped(t, "MooringExperimentRunning", "test/orders", ""),
-		shipped(t, "DBDown", "", ""), shipped(t, "MooringInstanceDead", "", "Core"),
+		shipped(t, "DBDown", "-", "-"), shipped(t, "MooringInstanceDead", "-", "Core"),
 	}
 	for _, name := range []string{"DBDown", "DBLatencyHigh", "DBTwoPrimaries", "DBUnexpectedAccess", "MooringFaultStuck"} {
 		alerts = append(alerts, shipped(t, name, "test/orders", "Normal"), shipped(t, name, "shop/orders", "Core"))
 	}
 	unaffected := []string{
 		"databases : DBDown",
-		"databases-urgent : MooringInstanceDead",
+		"databases-urgent -: MooringInstanceDead",
 		"databases shop/orders: DBLatencyHigh DBUnexpectedAccess",
 		"databases-urgent shop/orders: DBDown DBTwoPrimaries MooringFaultStuck",
 	}

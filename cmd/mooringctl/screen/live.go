@@ -49,14 +49,14 @@ func (l *Live) Run(ctx context.Context) (err error) {
 	tty := l.terminal()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	keys := make(chan byte)
+	keys := make(chan byte, 8)
 	if tty != nil && l.In != nil && term.IsTerminal(int(l.In.Fd())) {
 		old, err := term.MakeRaw(int(l.In.Fd()))
 		if err != nil {
 			return fmt.Errorf("set terminal: %w", err)
 		}
 		defer func() { _ = term.Restore(int(l.In.Fd()), old) }()
-		go readKeys(ctx, l.In, keys)
+		go readKeys(l.In, keys, cancel)
 	}
 	if tty != nil {
 		fmt.Fprint(l.Out, enterAltScreen)
@@ -65,21 +65,27 @@ func (l *Live) Run(ctx context.Context) (err error) {
 	return l.loop(ctx, tty, keys)
 }
 
-// readKeys forwards key presses. A terminal read cannot be interrupted, so after ctx is canceled, it runs
-// until the next key press or until the process exits.
-func readKeys(ctx context.Context, in io.Reader, keys chan<- byte) {
+// readKeys forwards key presses. It calls quit itself, because the loop may be waiting for a sample. A terminal read
+// cannot be interrupted, so it can run until the process exits.
+func readKeys(in io.Reader, keys chan<- byte, quit func()) {
 	one := make([]byte, 1)
 	for {
 		if n, err := in.Read(one); err != nil || n == 0 {
 			return
 		}
+		if quits(one[0]) {
+			quit()
+			return
+		}
 		select {
 		case keys <- one[0]:
-		case <-ctx.Done():
-			return
+		default:
 		}
 	}
 }
+
+// quits reports whether a key is q, or Ctrl-C or Ctrl-D, which arrive as keys in raw mode.
+func quits(key byte) bool { return key == 'q' || key == 3 || key == 4 }
 
 func (l *Live) loop(ctx context.Context, tty *os.File, keys <-chan byte) error {
 	t := time.NewTicker(l.Interval)
@@ -107,16 +113,13 @@ func (l *Live) loop(ctx context.Context, tty *os.File, keys <-chan byte) error {
 	}
 }
 
-// press handles a key and returns false to quit. In raw mode, Ctrl-C also arrives as a key.
+// press handles a key and returns false to quit.
 func (l *Live) press(key byte) bool {
-	switch key {
-	case 'q', 3, 4:
-		return false
-	case 's':
+	if key == 's' {
 		all := Sorts()
 		l.Sort = all[(slices.Index(all, l.Sort)+1)%len(all)]
 	}
-	return true
+	return !quits(key)
 }
 
 // terminalSize returns the terminal size, or 80x24 if it is unknown. A serial console reports 0x0.

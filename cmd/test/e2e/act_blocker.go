@@ -12,8 +12,8 @@ import (
 	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
 )
 
-// blockedChain matches the lock holder at the root of a chain, and the waiter below it.
-var blockedChain = regexp.MustCompile(`(?m)^[^└\n]* settlement .* idle in transaction .*update balances.*\n└ .* checkout `)
+// blockedChain matches the backend that holds the lock at the root of a chain, and the waiter below it.
+const blockedChain = `(?m)^%d .* settlement .* idle in transaction .*update balances.*\n└ .* checkout `
 
 // findBlocker lets an update wait behind an idle transaction, and looks for it as a user who has only mooring-diagnose.
 func (s *stage) findBlocker(ctx context.Context) error {
@@ -21,14 +21,15 @@ func (s *stage) findBlocker(ctx context.Context) error {
 		"--clusterrole=mooring-diagnose", "--user=dana"); err != nil {
 		return err
 	}
-	return s.whileBlocked(ctx, func() error {
+	return s.whileBlocked(ctx, func(holder uint32) error {
+		chain := fmt.Sprintf(blockedChain, holder)
 		for _, c := range []struct {
 			command string
 			want    *regexp.Regexp
 		}{
-			{"sessions", blockedChain},
+			{"sessions", regexp.MustCompile(chain)},
 			{"top --once --interval 2s", regexp.MustCompile(`(?s)RUNNING FOR.*update balances`)},
-			{"diagnose", blockedChain},
+			{"diagnose", regexp.MustCompile(`on a lock(?s:.*)` + chain)},
 		} {
 			line := c.command + " -n " + testbed.Namespace + " orders-0"
 			var out string
@@ -45,14 +46,14 @@ func (s *stage) findBlocker(ctx context.Context) error {
 			s.figures.Equal(c.command+" shows a literal", truth(strings.Contains(out, "confidential")), "", 0)
 		}
 		out, err := s.plugin(ctx, "sessions", "-n", "default", "--as", "dana")
-		rejected := err != nil && strings.Contains(out, "is forbidden")
+		rejected := err != nil && strings.Contains(out, "is forbidden") && strings.Contains(out, "mooring-diagnose")
 		s.figures.Equal("sessions is rejected in another namespace", truth(rejected), "", 1)
 		return nil
 	})
 }
 
 // whileBlocked calls check while the application checkout waits for a row that settlement has locked.
-func (s *stage) whileBlocked(ctx context.Context, check func() error) error {
+func (s *stage) whileBlocked(ctx context.Context, check func(holder uint32) error) error {
 	address, err := s.serverAddress(ctx, "orders-0")
 	if err != nil {
 		return err
@@ -81,5 +82,5 @@ func (s *stage) whileBlocked(ctx context.Context, check func() error) error {
 		_, err := waiter.Exec(ctx, "UPDATE balances SET amount = amount - 5 WHERE id = 1")
 		waited <- err
 	}()
-	return errors.Join(check(), holder.Close(ctx), <-waited)
+	return errors.Join(check(holder.PgConn().PID()), holder.Close(ctx), <-waited)
 }

@@ -32,7 +32,7 @@ type agents struct{}
 func (agents) Status(string) (fleet.Status, error) {
 	return fleet.Status{Reply: &agentpb.StatusReply{Instances: []*agentpb.Instance{
 		{Id: "payroll/pg-0/server", Namespace: "payroll", Pod: "pg-0"},
-		{Id: "db/pg-0/server", Namespace: "db", Pod: "pg-0"},
+		{Id: "db/pg-0/server", Namespace: "db", Pod: "pg-0", Engine: "postgresql"},
 		{Id: "db/pooler/server", Namespace: "db", Pod: "pooler", Engine: "pgbouncer"},
 	}}}, nil
 }
@@ -111,6 +111,14 @@ func TestAPastDiagnosisHasNoCurrentBlockers(t *testing.T) {
 	require.NoError(t, err)
 	require.EqualValues(t, 1e9, reply.Instances[0].Diagnosis.Value.Explain.To.Seconds)
 	require.Nil(t, reply.Instances[0].Sessions.Value)
+}
+
+func TestAPodWithoutAPolicyOnANodeThatIsDown(t *testing.T) {
+	p := pod("db", "undeclared", "")
+	p.Spec.NodeName = "n2"
+	reply, err := run(t, spec{Type: v1alpha1.QuerySessions, Pod: p.Name}, p)
+	require.NoError(t, err)
+	require.Contains(t, reply.Instances[0].Error, "cannot be reached")
 }
 
 func TestEmptyAndOversizedSelections(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/explain"
+	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/query"
@@ -45,26 +46,28 @@ func (s Service) layers(
 	return out
 }
 
-// candidates returns the selected clusters. If the namespace has gateways, it adds those and, up to a limit, the
-// other servers, because shards can be separate clusters.
+// candidates returns the selected clusters. If the namespace has gateways with their protocol, it adds those and, up
+// to a limit, the other servers with that protocol, because shards can be separate clusters.
 func candidates(all, selected []inventory.Server) []inventory.Server {
-	wanted := map[string]bool{}
+	wireOf := func(x inventory.Server) state.Wire { return state.Engine(x.Instance.GetEngine()).Wire() }
+	wanted, wires := map[string]bool{}, map[state.Wire]bool{}
 	for _, x := range selected {
-		wanted[clusterOf(x)] = true
+		wanted[clusterOf(x)], wires[wireOf(x)] = true, true
 	}
 	var own, gateways, others []inventory.Server
 	for _, x := range all {
 		switch {
 		case wanted[clusterOf(x)]:
 			own = append(own, x)
+		case !wires[wireOf(x)]:
 		case x.Gateway():
 			gateways = append(gateways, x)
 		default:
 			others = append(others, x)
 		}
 	}
-	if slices.ContainsFunc(all, inventory.Server.Gateway) {
-		own = slices.Concat(own, gateways, others)
+	if own = append(own, gateways...); slices.ContainsFunc(own, inventory.Server.Gateway) {
+		own = append(own, others...)
 	}
 	return own[:min(len(own), maxServers)]
 }

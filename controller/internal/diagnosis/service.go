@@ -52,6 +52,12 @@ func (s Service) Query(ctx context.Context, namespace string, spec v1alpha1.Diag
 	if err != nil {
 		return nil, err
 	}
+	// A named pod may have a server that has exited, or an agent that is down.
+	for i := range pods {
+		if pod := &pods[i]; pod.Name == spec.Pod && !slices.ContainsFunc(all, func(x inventory.Server) bool { return x.Pod == pod }) {
+			all = append(all, inventory.Server{Pod: pod, Name: pod.Name})
+		}
+	}
 	selected, err := selectServers(all, namespace, spec)
 	if err != nil {
 		return nil, err

@@ -77,6 +77,7 @@ func (sy *Syncer) Reconcile(ctx context.Context, node types.NamespacedName) (tim
 	s, _ := sy.agents.Status(name)
 	if s.Reply == nil {
 		sy.forgetSent(name)
+		sy.announceFindings(ctx, name, nil) // forgets those of deleted pods
 		return 0, nil
 	}
 	if err := sy.orphans.Collect(ctx, name, s); err != nil {

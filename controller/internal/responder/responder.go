@@ -28,7 +28,8 @@ const (
 	// lifetime is when a query is deleted if its client has not done so.
 	lifetime      = time.Minute
 	retryInterval = 2 * time.Second
-	// maxHandlers limits the memory for replies.
+	// maxHandlers limits the memory for replies. A handler shares half of the pause, so all replies together
+	// stay below 512 KiB per second.
 	maxHandlers = 8
 	// A query occupies one slot of its namespace, and keeps it for a pause that grows with the reply. This limits
 	// each namespace to 8 replies and 128 KiB per second, which protects etcd and the other namespaces.
@@ -98,9 +99,12 @@ func (r *Responder) watch(ctx context.Context) error {
 			wg.Go(func() { r.expire(exists, name) })
 			wg.Go(func() {
 				slot.do(exists, func() {
-					var size int
-					handlers.do(exists, func() { size = r.answer(exists, name) })
-					sleep(ctx, minPause+time.Duration(size)*pausePerByte)
+					var pause time.Duration
+					handlers.do(exists, func() {
+						pause = time.Duration(r.answer(exists, name)) * pausePerByte
+						sleep(ctx, pause/2)
+					})
+					sleep(ctx, minPause+pause/2)
 				})
 			})
 		}
