@@ -428,6 +428,12 @@ DatabasePolicy:
 - is: a top of too many
   says: spec.statements.top
   spec: {selector: {}, engine: redis, statements: {top: 501}}
+- is: an objective without a unit
+  says: spec.objective.latency
+  spec: {selector: {}, engine: redis, objective: {latency: "20"}}
+- is: an objective without an error budget
+  says: spec.objective.target
+  spec: {selector: {}, engine: redis, objective: {latency: 20ms, target: 100%}}
 - is: raw texts
   says: '"Raw"'
   spec: {selector: {}, engine: redis, statements: {text: Raw}}

@@ -57,7 +57,7 @@ func TestOutputAndMissingInstances(t *testing.T) {
 	for line, want := range map[string]string{
 		"sessions":                  `alice.*job/settlement`,
 		"sessions -o json":          `"workload": "job/settlement"`,
-		"diagnose -o wide":          `(?s)CRITICAL  a lock.*alice.*update balances.*Not measured:\n  fsync`,
+		"diagnose -o wide":          `(?s)CRITICAL a lock.*alice.*update balances.*Not measured:\n  fsync`,
 		"top --once --interval 2ms": `(?s)^namespace shop .*orders-0 +70.0 `,
 	} {
 		out, _, err := run(t, line+" pod/orders-0")
