@@ -21,6 +21,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/capacity"
 	"github.com/mooring-dev/mooring/agent/internal/collect"
 	"github.com/mooring-dev/mooring/agent/internal/fault"
+	"github.com/mooring-dev/mooring/agent/internal/findings"
 	"github.com/mooring-dev/mooring/agent/internal/host"
 	"github.com/mooring-dev/mooring/agent/internal/isolation"
 	"github.com/mooring-dev/mooring/agent/internal/kubelet"
@@ -64,6 +65,7 @@ type Agent struct {
 	resizes    *resize.Manager
 	autoscale  autoscale.Monitor
 	volumes    autoscale.Volumes
+	findings   *findings.Monitor
 	faults     *fault.Manager
 	isolation  *isolation.Manager
 	handlers   *fault.Handlers
@@ -222,11 +224,14 @@ func (a *Agent) wire(systemd resize.Systemd, history resize.History) {
 	audit, _ := policy.ParseAudit(cfg.Audit) // Validate has checked the names
 	defaults.Audit |= audit
 	a.statements = statement.NewMonitor(h, a.probe, a.records, defaults, log)
+	sessions, _ := cfg.Sessions.parse() // Validate has checked them
+	a.statements.ConfigureSessions(sessions, prober)
 
 	a.discovery = collect.NewDiscovery(a.sources.instances, cfg.Discover, log, a.probes, a.statements)
 	a.resources = collect.NewResources(h, a.kubelet, a.placement, cfg.Discover)
 	a.usage = collect.NewUsage(h, cfg.Discover)
 	a.gap = collect.NewGap(cfg.StateDir)
+	a.findings = findings.NewMonitor(a.trends)
 	a.specs = collect.NewSpecs(h, a.runtime, restrictions)
 	if a.sources.useSpecs != nil {
 		a.sources.useSpecs(a.specs.Lookup)
@@ -272,6 +277,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	wg.Go(func() { a.resizes.Run(ctx) })
 	wg.Go(func() { a.isolation.Run(ctx, a.snapshots.Watch) })
 	wg.Go(func() { a.followRuntime(ctx) })
+	wg.Go(func() { a.snapshots.Watch(ctx, a.findings.Update) })
 	wg.Go(func() { a.profiles.Run(ctx, a.log) })
 	wg.Go(func() { a.records.Run(ctx) })
 

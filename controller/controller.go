@@ -157,6 +157,7 @@ func New(o Options) (*Controller, error) {
 		return nil, fmt.Errorf("extender: %w", err)
 	}
 	c.r = newReconcilers(d)
+	c.registerDiagnosis()
 	c.source = &source{r: c.r, add: c.queues}
 	c.registry.MustRegister(newGauges(c.cached, c.queues.Len, c.fleet.Count, c.fleet.Without, c.fleet.CertificateExpires))
 	return c, nil
@@ -368,6 +369,7 @@ func (c *Controller) lead(ctx context.Context, epoch uint64) {
 		c.log.Error("failed to list the experiments and workflows that were resumed while no controller was running", "component", "controller", "err", err)
 	}
 	var wg sync.WaitGroup
+	wg.Go(func() { c.answerQueries(ctx) })
 	for range workers {
 		for _, q := range c.queues.all() {
 			wg.Go(func() { c.work(ctx, q) })

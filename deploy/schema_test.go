@@ -159,6 +159,9 @@ func TestOrdinaryObjectsAreTaken(t *testing.T) {
 			"{selector: {}, engine: mysql, probe: {secretRef: {name: a}, database: 'with a space'}}",
 			"{selector: {}, engine: mysql, statements: {top: 0, text: 'Off', slowThreshold: 0s, audit: [session, read, write, ddl, all]}}",
 			"{selector: {}, engine: mysql, statements: {top: 500, slowThreshold: 24h, foldNumberedTables: true}}",
+			"{selector: {}, engine: mysql, sessions: {longTransaction: 0s, loadMetrics: [user, client], expected: {}}}",
+			"{selector: {}, engine: mysql, sessions: {expected: {users: [app], networks: [10.2.0.0/16, 'fd00::/8']}}}",
+			"{selector: {}, engine: mysql, objective: {latency: 20ms, target: 99.95%}}",
 			"{selector: {}, engine: mysql, numa: Pack}",
 			"{selector: {}, engine: mysql, limits: {readIOPS: 10, writeBandwidth: 2Gi, egress: 1M}}",
 			"{selector: {}, engine: mysql, numa: Spread}",
@@ -207,7 +210,7 @@ func TestProbesAreForTheEnginesThatAgentsProbe(t *testing.T) {
 		if active.Able(f.Engine) {
 			require.Empty(t, errs, f.Engine)
 		} else {
-			require.ErrorContains(t, errs.ToAggregate(), "not supported for "+string(f.Engine), f.Engine)
+			require.Regexp(t, `not supported for [\w, -]*\b`+string(f.Engine), errs.ToAggregate(), f.Engine)
 		}
 	}
 }

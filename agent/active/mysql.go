@@ -18,10 +18,22 @@ import (
 
 // loginMySQL logs in to MySQL, MariaDB and other engines that use MySQL replication.
 func loginMySQL(conn net.Conn, t Target, l *Login) (session, error) {
-	cfg := mysql.NewConfig()
+	s, err := connectMySQL(conn, t, l)
+	if err == nil {
+		err = s.prepare()
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// connectMySQL logs in without sending a statement.
+func connectMySQL(conn net.Conn, t Target, l *Login) (*mysqlSession, error) {
+	cfg, greeting := mysql.NewConfig(), &greetingCheck{Conn: conn}
 	cfg.User, cfg.Passwd, cfg.DBName = l.Username, unsafeString(l.Password), t.Spec.Database
-	cfg.Net, cfg.Addr, cfg.DialFunc = "tcp", "127.0.0.1:3306", dialOnce(conn)
-	if c, ok := conn.(*limitedConn); ok && unixSocket(c.Conn) {
+	cfg.Net, cfg.Addr, cfg.DialFunc = "tcp", "127.0.0.1:3306", dialOnce(greeting)
+	if unixSocket(conn) {
 		// Over a unix socket, caching_sha2_password does not need the server's public key.
 		cfg.Net, cfg.Addr = "unix", "/"
 	}
@@ -41,14 +53,13 @@ func loginMySQL(conn net.Conn, t Target, l *Login) (session, error) {
 	}
 	c, err := connector.Connect(context.Background())
 	cfg.Passwd = ""
+	if greeting.failed {
+		return nil, errNoGreeting
+	}
 	if err != nil {
 		return nil, mysqlFailure(err, false)
 	}
-	s := &mysqlSession{conn: c, heartbeat: t.Spec.Write == state.WriteReplicated}
-	if err := s.prepare(); err != nil {
-		return nil, err
-	}
-	return s, nil
+	return &mysqlSession{conn: c, heartbeat: t.Spec.Write == state.WriteReplicated}, nil
 }
 
 // mysqlSession is a session with MySQL or MariaDB.
@@ -62,6 +73,9 @@ type mysqlSession struct {
 	legacySyntax bool
 	// noGalera is true once the server has reported that it is not a Galera node.
 	noGalera bool
+	version  string
+	// denied has the time at which each optional query was last rejected.
+	denied map[string]time.Time
 }
 
 // prepare enables autocommit and server-side timeouts. If a server lacks these variables, only the
@@ -75,7 +89,8 @@ func (s *mysqlSession) prepare() error {
 		return &Failure{Reason: ReasonProtocol, Detail: "no version"}
 	}
 	limit := fmt.Sprintf("max_execution_time=%d", serverTimeout.Milliseconds())
-	if s.maria = strings.Contains(rows[0]["VERSION()"], "MariaDB"); s.maria {
+	s.version = rows[0]["VERSION()"]
+	if s.maria = strings.Contains(s.version, "MariaDB"); s.maria {
 		limit = fmt.Sprintf("max_statement_time=%g", serverTimeout.Seconds())
 	}
 	return s.set("autocommit=1", limit, "lock_wait_timeout=1", "innodb_lock_wait_timeout=1")
@@ -427,6 +442,8 @@ func mysqlFailure(err error, loggedIn bool) error {
 		f.Reason = ReasonDenied
 	case 1146, 1049, 1054:
 		f.Reason = ReasonSchema
+	case 1043, 1235: // a bad handshake, or an unsupported feature
+		f.Reason = ReasonProtocol
 	case 3159: // require_secure_transport
 		f.Reason = ReasonTLS
 	case 1053, 1077:

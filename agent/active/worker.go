@@ -21,6 +21,8 @@ type worker struct {
 	done   chan struct{}
 	// soon triggers the next probe immediately.
 	soon chan struct{}
+	// inspectNow triggers the optional queries that are due.
+	inspectNow chan struct{}
 
 	// target is the current target. conn and session are nil while the worker is disconnected. call is
 	// the request in flight.
@@ -45,6 +47,9 @@ type worker struct {
 	// writeAt is when the next heartbeat is due. writeFails counts consecutive failed heartbeats.
 	writeAt    time.Time
 	writeFails int
+	// overTCP is true if the latest attempt to connect has opened a TCP connection.
+	overTCP bool
+	ports   portSearch
 
 	mu     sync.Mutex
 	wanted Target
@@ -54,6 +59,7 @@ type worker struct {
 	relogin        bool
 	active         state.Active
 	failures       map[string]map[string]uint64
+	inspection     inspection
 }
 
 // retarget sets the target for the next probe.
@@ -90,9 +96,13 @@ func (w *worker) run(ctx context.Context) {
 		case <-t.C:
 		case <-w.soon:
 			w.fails = 0
+		case <-w.inspectNow:
+			w.inspect(ctx)
+			continue
 		}
 		wait = w.probe(ctx)
 		t.Reset(time.Duration(float64(wait) * (0.9 + 0.2*w.prober.jitter())))
+		w.inspect(ctx)
 	}
 }
 
@@ -199,7 +209,8 @@ func (w *worker) open(ctx context.Context, t Target) (*limitedConn, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	t.TCP = w.prober.refusals.usesTCP(t.ID)
-	conn, err := w.prober.dial(ctx, t)
+	conn, err := w.prober.dial(ctx, w.ports.narrow(t))
+	w.overTCP = err == nil && !unixSocket(conn)
 	if err != nil {
 		return nil, err
 	}
@@ -226,13 +237,18 @@ func (w *worker) connect(ctx context.Context, e engine) *Failure {
 	if err != nil && ctx.Err() == nil {
 		f := asFailure(err)
 		w.failed(state.ProbeConnect, time.Since(began), f)
-		if f.Reason == ReasonTLS {
+		switch {
+		case w.triesAnotherPort(f):
+		case f.Reason == ReasonTLS:
 			w.tlsFailed(false)
-		} else {
+		case f.Reason == ReasonProtocol:
+			w.unknown(noteProtocol)
+		default:
 			w.down()
 		}
 		return f
 	}
+	w.portReplied()
 	w.succeeded(state.ProbeConnect, time.Since(began))
 	return nil
 }
@@ -268,6 +284,10 @@ func (w *worker) await(ctx context.Context) time.Duration {
 		return w.timedOut()
 	}
 	c := w.call
+	if c.optional {
+		w.finishOptional()
+		return 0
+	}
 	w.call = nil
 	if c.kind == state.ProbeWrite {
 		w.wrote(c)
@@ -276,6 +296,7 @@ func (w *worker) await(ctx context.Context) time.Duration {
 	if c.out.session != nil {
 		if w.session == nil {
 			w.loginSucceeded()
+			w.portReplied()
 		}
 		w.session = c.out.session
 	}
@@ -299,6 +320,9 @@ func (w *worker) readFailed(c *call) time.Duration {
 		return w.target.Spec.Read
 	}
 	w.failed(c.kind, c.took, f)
+	if w.triesAnotherPort(f) {
+		return w.backoff()
+	}
 	login := w.session == nil
 	if !f.Answered || login || f.Reason == ReasonAuth {
 		w.disconnect()
@@ -326,6 +350,9 @@ func (w *worker) readFailed(c *call) time.Duration {
 		return max(w.backoff(), authPause)
 	case ReasonTLS:
 		w.tlsFailed(w.prober.engines[w.target.Engine].greet != nil)
+		return w.backoff()
+	case ReasonProtocol:
+		w.unknown(noteProtocol)
 		return w.backoff()
 	case ReasonTimeout:
 		w.down()
@@ -424,7 +451,7 @@ func (w *worker) tlsFailed(greeted bool) {
 func (w *worker) clearStatus() {
 	a := &w.active
 	a.Up, a.Role, a.ReadOnly, a.Lag, a.LagBytes, a.Replicating, a.HeartbeatAge, a.HeartbeatPeriod, a.Note = nil, "", nil, nil, nil, nil, nil, 0, ""
-	a.MultiPrimary = false
+	a.MultiPrimary, a.Counters = false, nil
 }
 
 func (w *worker) succeeded(kind string, took time.Duration) { w.recordProbe(kind, took, nil) }

@@ -427,7 +427,7 @@ func TestWhatWasKeptIsBoundedAndReadWithCare(t *testing.T) {
 
 func TestEnginesThatCanBeProbed(t *testing.T) {
 	for _, f := range state.Engines() {
-		require.Equal(t, f.Engine != state.FerretDB && f.Engine != state.TiKV, Able(f.Engine), f.Engine)
+		require.Equal(t, f.Engine != state.FerretDB && f.Engine != state.TiKV && !f.Engine.Gateway(), Able(f.Engine), f.Engine)
 		require.Equal(t, Able(f.Engine), slices.Contains(Engines(), f.Engine), f.Engine)
 	}
 	f := newFake()
@@ -711,7 +711,7 @@ func TestADriverThatPanicsIsAFailedProbe(t *testing.T) {
 	f.answers = func() (reading, error) { panic("makeslice: len out of range") }
 	probing(t, f, spec(), func(t *testing.T, p *Prober) {
 		after(10 * time.Second)
-		require.False(t, *p.Results()["a"].Up)
+		require.Nil(t, p.Results()["a"].Up, "the server has replied, so it is not known to be down")
 		require.NotContains(t, of(p, state.ProbeRead).Err, "makeslice")
 		require.NotZero(t, of(p, state.ProbeRead).Failures[ReasonProtocol])
 	})

@@ -19,6 +19,8 @@ type view struct {
 	first int
 	// window merges all points in the window.
 	window trend.Summary
+	// identify is Options.Identify.
+	identify bool
 
 	meanBaseline, fsyncBaseline, blockBaseline, errorBaseline, cpuMedian, inFlightBaseline, rateBaseline baseline
 	backgroundBaseline                                                                                   baseline
@@ -33,7 +35,7 @@ type baseline struct {
 }
 
 func newView(h trend.History, o Options) *view {
-	v := &view{h: h, now: o.Now, from: o.Now.Add(-o.Since)}
+	v := &view{h: h, now: o.Now, from: o.Now.Add(-o.Since), identify: o.Identify}
 	for _, p := range h.Points {
 		if p.Length > 0 {
 			v.points = append(v.points, queuedAsCPUWait(p))
@@ -154,7 +156,7 @@ func (v *view) sum(r run) *trend.Summary {
 func (v *view) finding(r run, f Finding) Finding {
 	f.run = r
 	f.Since, f.SinceAtLeast = v.points[r.from].Start, v.afterGap(r.from)
-	if r.to < len(v.points)-2 {
+	if last := len(v.points) - 1; r.to < last-1 || r.to < last && v.points[last].Length > trend.MaxGap {
 		f.Until = v.points[r.to].End()
 	}
 	return f

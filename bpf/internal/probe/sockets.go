@@ -2,11 +2,15 @@ package probe
 
 import (
 	"bufio"
+	"encoding/binary"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"net/netip"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -60,6 +64,17 @@ type localEnd struct {
 	port    uint16
 	named   bool
 	listens bool
+	// peer is the other end of a TCP connection.
+	peer    netip.AddrPort
+	pathEnd uint64
+}
+
+// pathEnd returns the last eight bytes of a socket's path as the kernel compares them, or 0 for a shorter path.
+func pathEnd(path string) uint64 {
+	if len(path) < 8 {
+		return 0
+	}
+	return binary.LittleEndian.Uint64([]byte(path[len(path)-8:]))
 }
 
 // role returns what a socket is to a server of these ports: connListener, connServer
@@ -86,9 +101,9 @@ func newSocketTables(proc kernel.ProcFS) *socketTables {
 }
 
 // roles returns the open socket descriptors of a process with the role of each. On
-// the server side are those whose own end is one of ports, or a named Unix socket.
-// A process that has gone has none.
-func (t *socketTables) roles(pid int, ports map[uint16]bool) (map[int]uint32, error) {
+// the server side are those whose own end is one of ports, or a named Unix socket
+// whose pathEnd is not other. A process that has gone has none.
+func (t *socketTables) roles(pid int, ports map[uint16]bool, other uint64) (map[int]uint32, error) {
 	fds, err := socketsOf(t.proc, pid)
 	if errors.Is(err, fs.ErrNotExist) || len(fds) == 0 && err == nil {
 		return nil, nil
@@ -106,7 +121,7 @@ func (t *socketTables) roles(pid int, ports map[uint16]bool) (map[int]uint32, er
 	roles := make(map[int]uint32, len(fds))
 	for fd, inode := range fds {
 		roles[fd] = connIgnored
-		if end, ok := table[inode]; ok {
+		if end, ok := table[inode]; ok && (other == 0 || end.pathEnd != other) {
 			roles[fd] = end.role(ports)
 		}
 	}
@@ -188,9 +203,24 @@ func readTCP(r io.Reader, table socketTable) error {
 		if err != nil || inode == 0 {
 			continue // an orphan that is closing
 		}
-		table[inode] = localEnd{port: uint16(port), listens: fields[3] == listening}
+		table[inode] = localEnd{port: uint16(port), listens: fields[3] == listening, peer: procAddress(fields[2])}
 	}
 	return lines.Err()
+}
+
+// procAddress parses an address of /proc/net/tcp, which consists of little-endian words. Port 0 means none.
+func procAddress(text string) netip.AddrPort {
+	host, number, _ := strings.Cut(text, ":")
+	raw, _ := hex.DecodeString(host)
+	for word := range slices.Chunk(raw, 4) {
+		slices.Reverse(word)
+	}
+	address, ok := netip.AddrFromSlice(raw)
+	port, err := strconv.ParseUint(number, 16, 16)
+	if !ok || err != nil || port == 0 {
+		return netip.AddrPort{}
+	}
+	return netip.AddrPortFrom(address.Unmap(), uint16(port))
 }
 
 // readUnix reads /proc/net/unix (net/unix/af_unix.c, unix_seq_show):
@@ -210,7 +240,7 @@ func readUnix(r io.Reader, table socketTable) error {
 		if err != nil {
 			continue
 		}
-		table[inode] = localEnd{named: len(fields) > 7, listens: flags&accepting != 0}
+		table[inode] = localEnd{named: len(fields) > 7, listens: flags&accepting != 0, pathEnd: pathEnd(lines.Text())}
 	}
 	return lines.Err()
 }

@@ -11,12 +11,13 @@ usage() {
 	cat <<USAGE
 usage: setup.sh build | vm | kernel VERSION | control | containerd | browser | kube |
                 kubernetes VERSION | node SUITE | profile NAME | operators | servers | engines | patroni |
-                drivers | all
+                drivers | gateways | alertmanager | all
   vm              QEMU, the guest's Debian tree and the 6.1 kernel
   kernel VERSION  another kernel: 5.10, 6.1 or 6.12
                   Append arm64 to vm or kernel for an emulated arm64 guest.
   build           clang 14 and protoc, for make generate
   control         etcd, Prometheus, runc and the CNI plugins
+  alertmanager    Alertmanager, for the test of its routes
   containerd      control, and containerd 1.7 from Debian 13, for the test of runtime updates
   browser         headless Chromium, for the tests of reports and the web UI
   kube            vm, control, Kubernetes, containerd and Helm. Kubernetes and Helm come from
@@ -31,6 +32,7 @@ usage: setup.sh build | vm | kernel VERSION | control | containerd | browser | k
   engines         MySQL and MongoDB from conda-forge; needs micromamba
   patroni         a Debian 12 tree with Patroni, etcd and PostgreSQL
   drivers         vm, engines, and database drivers for Python, Node.js and Java with their runtimes
+  gateways        vm, engines, PgBouncer, Pgpool-II and openGauss's Go connector
   all             build and vm
 The cache directory is \$MOORING_CACHE, else \$XDG_CACHE_HOME/mooring, else ~/.cache/mooring.
 Packages come from the Debian mirror that apt uses on this host, else from mmdebstrap's default.
@@ -98,6 +100,10 @@ readonly engine_releases=(mysql-8.0 mysql-8.4 mysql-9 mongodb-7.0 mongodb-8)
 readonly driver_conda_packages=(python=3.13 django=6 psycopg=3 sqlalchemy=2 pymysql=1 pymongo=4 redis-py=7 nodejs=22 openjdk=17)
 readonly driver_npm_packages=(postgres@3 mysql2@3 redis@6)
 readonly driver_debian_packages=(libpostgresql-jdbc-java libmariadb-java)
+
+# Poolers with the libraries that the guest's tree lacks, and a client with openGauss's connector.
+readonly gateway_packages=(pgbouncer pgpool2 libpgpool2 libevent-2.1-7 libc-ares2 libmemcached11 libhashkit2)
+readonly gauss_module=${servers_module%/*}/drivertest/testdata/gaussdb
 
 say() { printf 'setup: %s\n' "$*"; }
 
@@ -362,6 +368,16 @@ control() {
 	put "$made" "$cache/control" "$stamp"
 }
 
+alertmanager() {
+	local stamp made=$work/alertmanager
+	stamp=$(stamp_of prometheus-alertmanager)
+	! stamp_is "$cache/alertmanager" "$stamp" || return 0
+	say "unpacking prometheus-alertmanager into $cache/alertmanager"
+	unpack "$made" prometheus-alertmanager
+	[[ -x $made/usr/bin/prometheus-alertmanager ]] || refuse "the package prometheus-alertmanager lacks its program"
+	put "$made" "$cache/alertmanager" "$stamp"
+}
+
 # old_containerd unpacks Debian 13's containerd 1.7. Its NRI has the lock inversion that 2.4 fixed.
 old_containerd() {
 	local stamp made=$work/containerd
@@ -590,6 +606,18 @@ drivers() {
 	printf '%s\n' "$stamp" >"$place/.stamp"
 }
 
+gateways() {
+	local stamp made=$work/gateways
+	engines
+	vm
+	stamp=$(stamp_of "${gateway_packages[@]}" "$(cat "$gauss_module"/*)")
+	! stamp_is "$cache/gateways" "$stamp" || return 0
+	say "unpacking ${gateway_packages[*]} into $cache/gateways"
+	unpack "$made" "${gateway_packages[@]}"
+	CGO_ENABLED=0 go build -C "$gauss_module" -trimpath -o "$made/usr/bin/gaussdb" .
+	put "$made" "$cache/gateways" "$stamp"
+}
+
 servers() {
 	local suite
 	rootfs
@@ -678,6 +706,7 @@ vm/2)
 	;;
 kernel/2 | kernel/3) locked kernel "${@:2}" ;;
 control/1) locked control ;;
+alertmanager/1) locked alertmanager ;;
 containerd/1) locked old_containerd ;;
 browser/1) locked browser ;;
 kube/1) locked kube ;;
@@ -689,6 +718,7 @@ servers/1) locked servers ;;
 engines/1) locked engines ;;
 patroni/1) locked server_tree bookworm patroni ;;
 drivers/1) locked drivers ;;
+gateways/1) locked gateways ;;
 all/1) locked all ;;
 *)
 	usage >&2
