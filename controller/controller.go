@@ -370,6 +370,7 @@ func (c *Controller) lead(ctx context.Context, epoch uint64) {
 	}
 	var wg sync.WaitGroup
 	wg.Go(func() { c.answerQueries(ctx) })
+	wg.Go(func() { c.r.inspector.Export(ctx) })
 	for range workers {
 		for _, q := range c.queues.all() {
 			wg.Go(func() { c.work(ctx, q) })

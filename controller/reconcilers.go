@@ -17,6 +17,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/internal/disruption"
 	"github.com/mooring-dev/mooring/controller/internal/experiment"
 	"github.com/mooring-dev/mooring/controller/internal/extender"
+	"github.com/mooring-dev/mooring/controller/internal/inspect"
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/killswitch"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
@@ -75,6 +76,7 @@ type reconcilers struct {
 	metrics     *metrics
 	term        *leader.Term
 	inventory   *inventory.Inventory
+	inspector   *inspect.Inspector
 	syncer      *policy.Syncer
 	liveness    *policy.Liveness
 	experiments *experiment.Reconciler
@@ -110,6 +112,10 @@ func newReconcilers(d dependencies) *reconcilers {
 	r.syncer = policy.NewSyncer(d.kube, d.agents, r.inventory, orphans, r.term, d.log, d.now)
 	r.liveness = policy.NewLiveness(d.agents, r.inventory, d.now)
 	r.topology = topology.NewPublisher(d.kube, d.agents, r.inventory, r.metrics.errors, d.registry, d.log, d.now)
+
+	r.inspector = &inspect.Inspector{Cache: d.kube, Agents: d.agents, Inventory: r.inventory, Now: d.now}
+	r.queries[v1alpha1.QueryInspect] = r.inspector.Answer
+	d.registry.MustRegister(r.inspector)
 
 	r.extender = extender.New(nodepool.NewFilter(d.kube, d.agents, r.inventory), d.registry, d.log)
 	r.registrar = webhook.NewRegistrar(d.kube, webhook.Name, self, d.webhookPort, d.log, d.now)

@@ -63,6 +63,7 @@ var compatJSONRuns = map[string][]string{
 	"doctor":                 {"n1"},
 	"explain":                {"FILE"},
 	"get":                    {"policies", "policy orders", "instances", "instance orders-0"},
+	"inspect":                {""},
 	"install":                {"--registry registry.example.com/mooring --dry-run"},
 	"instances":              {""},
 	"plan":                   {"FILE"},
@@ -87,6 +88,8 @@ func TestCompatJSONOutput(t *testing.T) {
 		compat.TypeShape[report.Drill](t, "chaos workflow report, all fields:"),
 		compat.TypeShape[status.Health](t, "doctor, all fields:"),
 		compat.TypeShape[explain.Explanation](t, "explain, all fields:"),
+		compat.TypeShape[status.FleetHealth](t, "doctor without a node, all fields:"),
+		compat.TypeShape[report.Inspection](t, "inspect, all fields:"),
 		compat.TypeShape[get.InstanceList](t, "instances, all fields:"),
 		compat.TypeShape[status.Overview](t, "status, all fields:"),
 	)

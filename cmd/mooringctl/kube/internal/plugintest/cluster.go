@@ -56,7 +56,7 @@ func NewCluster(t *testing.T, hooks interceptor.Funcs, objects ...client.Object)
 // Create also answers a query in place of the controller.
 func (c *Cluster) Create(ctx context.Context, o client.Object, opts ...client.CreateOption) error {
 	err := c.WithWatch.Create(ctx, o, opts...)
-	if q, ok := o.(*v1alpha1.DiagnosticQuery); ok && err == nil && q.Spec.Type != v1alpha1.QueryInspect {
+	if q, ok := o.(*v1alpha1.DiagnosticQuery); ok && err == nil && !query.Answered(q) {
 		q.Status.Reply, err = query.Seal(q.Spec.PublicKey, c.Diagnose(q.Spec))
 	}
 	return err
