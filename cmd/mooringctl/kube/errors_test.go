@@ -92,7 +92,7 @@ func TestWrongUsageAsksNothing(t *testing.T) {
 		"resize --policy p":                                                                 "--cpu",
 		"resize --policy p --cpu -1":                                                        `"-1"`,
 		"resize --cpu 1":                                                                    "--policy",
-		"doctor":                                                                            "1 arg",
+		"doctor a b":                                                                        "1 arg",
 		"chaos run --policy p --template t --fault freeze":                                  "cannot be combined with --fault",
 		"chaos run --policy p --template t --duration 0s":                                   "greater than zero",
 		"chaos run --policy p --template t --guard fast":                                    "NAME=VALUE",
