@@ -164,11 +164,11 @@ spec:
       for: 10m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning
     - alert: DBErrorRatioHigh
       annotations:
@@ -183,11 +183,11 @@ spec:
       for: 10m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning
     - alert: DBLatencyBurnRateFast
       annotations:
@@ -214,11 +214,11 @@ spec:
       for: 2m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: critical
     - alert: DBLatencyBurnRateSlow
       annotations:
@@ -245,11 +245,11 @@ spec:
       for: 15m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning
     - alert: DBLongTransaction
       annotations:
@@ -264,11 +264,11 @@ spec:
       expr: db_server_transaction_open_age_seconds > 300
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning
     - alert: DBNoTraffic
       annotations:
@@ -288,11 +288,11 @@ spec:
       for: 5m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning
     - alert: DBLoginFailures
       annotations:
@@ -308,11 +308,11 @@ spec:
         > 20
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning
     - alert: DBUnexpectedAccess
       annotations:
@@ -327,11 +327,11 @@ spec:
         > 0
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning
     - alert: DBSlowQueryBurst
       annotations:
@@ -351,11 +351,11 @@ spec:
       for: 10m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning
     - alert: DBResponseBlocked
       annotations:
@@ -374,11 +374,11 @@ spec:
       for: 10m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning
   - name: mooring-resources
     rules:
@@ -402,11 +402,11 @@ spec:
       for: 10m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning
     - alert: DBDiskSpace
       annotations:
@@ -425,11 +425,11 @@ spec:
       for: 30m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning
     - alert: DBDiskNearlyFull
       annotations:
@@ -446,11 +446,11 @@ spec:
       for: 5m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: critical
     - alert: DBThrottled
       annotations:
@@ -467,11 +467,11 @@ spec:
       for: 15m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning
     - alert: DBOOMKilled
       annotations:
@@ -488,11 +488,11 @@ spec:
         > 0
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: critical
     - alert: DBNoisyNeighbor
       annotations:
@@ -509,11 +509,11 @@ spec:
       for: 5m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning
     - alert: DBNotPlaced
       annotations:
@@ -529,11 +529,11 @@ spec:
       for: 30m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning
     - alert: DBMemoryRemote
       annotations:
@@ -550,11 +550,11 @@ spec:
       for: 30m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning
   - name: mooring-replication
     rules:
@@ -586,11 +586,11 @@ spec:
       for: 2m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: critical
     - alert: DBNotServing
       annotations:
@@ -607,11 +607,11 @@ spec:
       for: 30m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: critical
     - alert: DBRoleFlapping
       annotations:
@@ -625,11 +625,11 @@ spec:
       expr: changes(instance:db_role_primary:bool[15m]) > 2
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: critical
     - alert: DBTwoPrimaries
       annotations:
@@ -646,11 +646,11 @@ spec:
       for: 1m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{db_cluster=''%s''})"
-          $labels.cluster | query }}{{ if eq (len $r) 1 }}{{ first $r | label "db_cluster"
-          }}{{ end }}'
+          $labels.cluster | query }}{{ if eq (len $r) 1 }}{{ or (first $r | label
+          "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{db_cluster=''%s''})"
-          $labels.cluster | query }}{{ if eq (len $r) 1 }}{{ first $r | label "grade"
-          }}{{ end }}'
+          $labels.cluster | query }}{{ if eq (len $r) 1 }}{{ or (first $r | label
+          "grade") "-" }}{{ else }}-{{ end }}'
         severity: critical
     - alert: DBWriteProbeFailing
       annotations:
@@ -669,11 +669,11 @@ spec:
       for: 3m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: critical
     - alert: DBProbeLoginStopped
       annotations:
@@ -688,11 +688,11 @@ spec:
       expr: db_active_probe_stopped == 1
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning
     - alert: DBReplicationStopped
       annotations:
@@ -714,11 +714,11 @@ spec:
       for: 5m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: critical
     - alert: DBReplicationLag
       annotations:
@@ -739,11 +739,11 @@ spec:
       for: 5m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning
   - name: mooring-probe
     rules:
@@ -794,11 +794,11 @@ spec:
       for: 10m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning
     - alert: DBProbeMapNearFull
       annotations:
@@ -854,11 +854,11 @@ spec:
       for: 1m
       labels:
         db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "db_cluster" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
         grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-          | label "grade" }}{{ end }}'
+          $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: critical
     - alert: MooringJournalDamaged
       annotations:
@@ -1006,12 +1006,14 @@ spec:
       expr: max by (namespace, policy) (mooring_controller_dead_instances) > 0
       for: 2m
       labels:
-        db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%s/%s''})"
-          $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
-          $r | label "db_cluster" }}{{ end }}'
-        grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%s/%s''})"
-          $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
-          $r | label "grade" }}{{ end }}'
+        db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+          or on () group by (db_cluster) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+          $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
+        grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+          or on () group by (grade) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+          $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: critical
     - alert: MooringInstanceMayBeDead
       annotations:
@@ -1027,12 +1029,14 @@ spec:
       expr: max by (namespace, policy) (mooring_controller_unconfirmed_deaths) > 0
       for: 10m
       labels:
-        db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%s/%s''})"
-          $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
-          $r | label "db_cluster" }}{{ end }}'
-        grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%s/%s''})"
-          $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
-          $r | label "grade" }}{{ end }}'
+        db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+          or on () group by (db_cluster) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+          $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
+        grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+          or on () group by (grade) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+          $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: critical
     - alert: MooringAgentsUnreachable
       annotations:
@@ -1114,10 +1118,12 @@ spec:
       expr: max by (namespace, policy) (mooring_controller_lost_sizes) > 0
       for: 15m
       labels:
-        db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%s/%s''})"
-          $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
-          $r | label "db_cluster" }}{{ end }}'
-        grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%s/%s''})"
-          $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
-          $r | label "grade" }}{{ end }}'
+        db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+          or on () group by (db_cluster) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+          $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
+        grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+          or on () group by (grade) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+          $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: warning

@@ -21,11 +21,11 @@ groups:
     for: 10m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBErrorRatioHigh
     annotations:
@@ -40,11 +40,11 @@ groups:
     for: 10m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBLatencyBurnRateFast
     annotations:
@@ -71,11 +71,11 @@ groups:
     for: 2m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: DBLatencyBurnRateSlow
     annotations:
@@ -102,11 +102,11 @@ groups:
     for: 15m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBLongTransaction
     annotations:
@@ -121,11 +121,11 @@ groups:
     expr: db_server_transaction_open_age_seconds > 300
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBNoTraffic
     annotations:
@@ -144,11 +144,11 @@ groups:
     for: 5m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBLoginFailures
     annotations:
@@ -164,11 +164,11 @@ groups:
       > 20
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBUnexpectedAccess
     annotations:
@@ -182,11 +182,11 @@ groups:
       > 0
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBSlowQueryBurst
     annotations:
@@ -206,11 +206,11 @@ groups:
     for: 10m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBResponseBlocked
     annotations:
@@ -229,11 +229,11 @@ groups:
     for: 10m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
 - name: mooring-resources
   rules:
@@ -257,11 +257,11 @@ groups:
     for: 10m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBDiskSpace
     annotations:
@@ -280,11 +280,11 @@ groups:
     for: 30m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBDiskNearlyFull
     annotations:
@@ -300,11 +300,11 @@ groups:
     for: 5m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: DBThrottled
     annotations:
@@ -321,11 +321,11 @@ groups:
     for: 15m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBOOMKilled
     annotations:
@@ -342,11 +342,11 @@ groups:
       > 0
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: DBNoisyNeighbor
     annotations:
@@ -363,11 +363,11 @@ groups:
     for: 5m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBNotPlaced
     annotations:
@@ -383,11 +383,11 @@ groups:
     for: 30m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBMemoryRemote
     annotations:
@@ -404,11 +404,11 @@ groups:
     for: 30m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
 - name: mooring-replication
   rules:
@@ -440,11 +440,11 @@ groups:
     for: 2m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: DBNotServing
     annotations:
@@ -461,11 +461,11 @@ groups:
     for: 30m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: DBRoleFlapping
     annotations:
@@ -478,11 +478,11 @@ groups:
     expr: changes(instance:db_role_primary:bool[15m]) > 2
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: DBTwoPrimaries
     annotations:
@@ -499,11 +499,11 @@ groups:
     for: 1m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{db_cluster=''%s''})"
-        $labels.cluster | query }}{{ if eq (len $r) 1 }}{{ first $r | label "db_cluster"
-        }}{{ end }}'
+        $labels.cluster | query }}{{ if eq (len $r) 1 }}{{ or (first $r | label "db_cluster")
+        "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{db_cluster=''%s''})"
-        $labels.cluster | query }}{{ if eq (len $r) 1 }}{{ first $r | label "grade"
-        }}{{ end }}'
+        $labels.cluster | query }}{{ if eq (len $r) 1 }}{{ or (first $r | label "grade")
+        "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: DBWriteProbeFailing
     annotations:
@@ -521,11 +521,11 @@ groups:
     for: 3m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: DBProbeLoginStopped
     annotations:
@@ -539,11 +539,11 @@ groups:
     expr: db_active_probe_stopped == 1
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBReplicationStopped
     annotations:
@@ -565,11 +565,11 @@ groups:
     for: 5m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: DBReplicationLag
     annotations:
@@ -589,11 +589,11 @@ groups:
     for: 5m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
 - name: mooring-probe
   rules:
@@ -644,11 +644,11 @@ groups:
     for: 10m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBProbeMapNearFull
     annotations:
@@ -704,11 +704,11 @@ groups:
     for: 1m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: MooringJournalDamaged
     annotations:
@@ -855,12 +855,14 @@ groups:
     expr: max by (namespace, policy) (mooring_controller_dead_instances) > 0
     for: 2m
     labels:
-      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%s/%s''})"
-        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
-        $r | label "db_cluster" }}{{ end }}'
-      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%s/%s''})"
-        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
-        $r | label "grade" }}{{ end }}'
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+        or on () group by (db_cluster) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+        or on () group by (grade) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: MooringInstanceMayBeDead
     annotations:
@@ -875,12 +877,14 @@ groups:
     expr: max by (namespace, policy) (mooring_controller_unconfirmed_deaths) > 0
     for: 10m
     labels:
-      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%s/%s''})"
-        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
-        $r | label "db_cluster" }}{{ end }}'
-      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%s/%s''})"
-        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
-        $r | label "grade" }}{{ end }}'
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+        or on () group by (db_cluster) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+        or on () group by (grade) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: MooringAgentsUnreachable
     annotations:
@@ -961,10 +965,12 @@ groups:
     expr: max by (namespace, policy) (mooring_controller_lost_sizes) > 0
     for: 15m
     labels:
-      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%s/%s''})"
-        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
-        $r | label "db_cluster" }}{{ end }}'
-      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%s/%s''})"
-        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
-        $r | label "grade" }}{{ end }}'
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+        or on () group by (db_cluster) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+        or on () group by (grade) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning

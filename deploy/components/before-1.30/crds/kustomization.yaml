@@ -280,9 +280,12 @@ patches:
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/resize/properties/soak/properties/limits/items/properties/maxRoundTrip/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/resize/properties/soak/properties/limits/items/properties/minRate/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/resize/properties/soak/properties/limits/items/x-kubernetes-validations}
+    - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/sessions/properties/longTransaction/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/statements/properties/slowThreshold/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/volume/properties/size/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/x-kubernetes-validations}
+- target: {kind: CustomResourceDefinition, name: diagnosticqueries.mooring.dev}
+  patch: |-
 - target: {kind: CustomResourceDefinition, name: instanceresizes.mooring.dev}
   patch: |-
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/resources/x-kubernetes-validations}

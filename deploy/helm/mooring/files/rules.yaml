@@ -154,11 +154,11 @@ groups:
     for: 10m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBErrorRatioHigh
     annotations:
@@ -173,11 +173,11 @@ groups:
     for: 10m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBLatencyBurnRateFast
     annotations:
@@ -204,11 +204,11 @@ groups:
     for: 2m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: DBLatencyBurnRateSlow
     annotations:
@@ -235,11 +235,11 @@ groups:
     for: 15m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBLongTransaction
     annotations:
@@ -254,11 +254,11 @@ groups:
     expr: db_server_transaction_open_age_seconds > 300
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBNoTraffic
     annotations:
@@ -277,11 +277,11 @@ groups:
     for: 5m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBLoginFailures
     annotations:
@@ -297,11 +297,11 @@ groups:
       > 20
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBUnexpectedAccess
     annotations:
@@ -315,11 +315,11 @@ groups:
       > 0
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBSlowQueryBurst
     annotations:
@@ -339,11 +339,11 @@ groups:
     for: 10m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBResponseBlocked
     annotations:
@@ -362,11 +362,11 @@ groups:
     for: 10m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
 - name: mooring-resources
   rules:
@@ -390,11 +390,11 @@ groups:
     for: 10m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBDiskSpace
     annotations:
@@ -413,11 +413,11 @@ groups:
     for: 30m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBDiskNearlyFull
     annotations:
@@ -433,11 +433,11 @@ groups:
     for: 5m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: DBThrottled
     annotations:
@@ -454,11 +454,11 @@ groups:
     for: 15m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBOOMKilled
     annotations:
@@ -475,11 +475,11 @@ groups:
       > 0
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: DBNoisyNeighbor
     annotations:
@@ -496,11 +496,11 @@ groups:
     for: 5m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBNotPlaced
     annotations:
@@ -516,11 +516,11 @@ groups:
     for: 30m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBMemoryRemote
     annotations:
@@ -537,11 +537,11 @@ groups:
     for: 30m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
 - name: mooring-replication
   rules:
@@ -573,11 +573,11 @@ groups:
     for: 2m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: DBNotServing
     annotations:
@@ -594,11 +594,11 @@ groups:
     for: 30m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: DBRoleFlapping
     annotations:
@@ -611,11 +611,11 @@ groups:
     expr: changes(instance:db_role_primary:bool[15m]) > 2
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: DBTwoPrimaries
     annotations:
@@ -632,11 +632,11 @@ groups:
     for: 1m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{db_cluster=''%s''})"
-        $labels.cluster | query }}{{ if eq (len $r) 1 }}{{ first $r | label "db_cluster"
-        }}{{ end }}'
+        $labels.cluster | query }}{{ if eq (len $r) 1 }}{{ or (first $r | label "db_cluster")
+        "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{db_cluster=''%s''})"
-        $labels.cluster | query }}{{ if eq (len $r) 1 }}{{ first $r | label "grade"
-        }}{{ end }}'
+        $labels.cluster | query }}{{ if eq (len $r) 1 }}{{ or (first $r | label "grade")
+        "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: DBWriteProbeFailing
     annotations:
@@ -654,11 +654,11 @@ groups:
     for: 3m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: DBProbeLoginStopped
     annotations:
@@ -672,11 +672,11 @@ groups:
     expr: db_active_probe_stopped == 1
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBReplicationStopped
     annotations:
@@ -698,11 +698,11 @@ groups:
     for: 5m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: DBReplicationLag
     annotations:
@@ -722,11 +722,11 @@ groups:
     for: 5m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
 - name: mooring-probe
   rules:
@@ -777,11 +777,11 @@ groups:
     for: 10m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
   - alert: DBProbeMapNearFull
     annotations:
@@ -837,11 +837,11 @@ groups:
     for: 1m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "db_cluster" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
       grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
-        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ first $r
-        | label "grade" }}{{ end }}'
+        $labels.namespace $labels.pod | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: MooringJournalDamaged
     annotations:
@@ -988,12 +988,14 @@ groups:
     expr: max by (namespace, policy) (mooring_controller_dead_instances) > 0
     for: 2m
     labels:
-      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%s/%s''})"
-        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
-        $r | label "db_cluster" }}{{ end }}'
-      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%s/%s''})"
-        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
-        $r | label "grade" }}{{ end }}'
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+        or on () group by (db_cluster) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+        or on () group by (grade) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: MooringInstanceMayBeDead
     annotations:
@@ -1008,12 +1010,14 @@ groups:
     expr: max by (namespace, policy) (mooring_controller_unconfirmed_deaths) > 0
     for: 10m
     labels:
-      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%s/%s''})"
-        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
-        $r | label "db_cluster" }}{{ end }}'
-      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%s/%s''})"
-        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
-        $r | label "grade" }}{{ end }}'
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+        or on () group by (db_cluster) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+        or on () group by (grade) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
   - alert: MooringAgentsUnreachable
     annotations:
@@ -1094,10 +1098,12 @@ groups:
     expr: max by (namespace, policy) (mooring_controller_lost_sizes) > 0
     for: 15m
     labels:
-      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%s/%s''})"
-        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
-        $r | label "db_cluster" }}{{ end }}'
-      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%s/%s''})"
-        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ first
-        $r | label "grade" }}{{ end }}'
+      db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+        or on () group by (db_cluster) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "db_cluster") "-" }}{{ else }}-{{ end }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+        or on () group by (grade) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: warning
