@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/internal/waits"
@@ -83,14 +82,14 @@ func (l lockLab) run(t *testing.T, c lockCase, fixes ...[2]string) (b *state.Blo
 		_, bystander := l.connect(t)
 		require.NoError(t, bystander("BEGIN; SELECT 1"))
 		var ids []uint64
-		var waiters sync.WaitGroup
+		results := make(chan error, len(c.sessions))
 		for i, text := range c.sessions {
 			id, exec := l.connect(t)
 			if ids = append(ids, id); i == 0 {
 				require.NoError(t, exec(text))
 				continue
 			}
-			waiters.Go(func() { assert.NoError(t, exec(text)) })
+			go func() { results <- exec(text) }()
 			// InnoDB refreshes its views only if they were not read for 100 ms.
 			waiting := func() bool {
 				time.Sleep(110 * time.Millisecond)
@@ -111,13 +110,37 @@ func (l lockLab) run(t *testing.T, c lockCase, fixes ...[2]string) (b *state.Blo
 			require.NotEmpty(t, link.User)
 		}
 		query(t, l.Server, b.Chain[0].EndCommand)
-		waiters.Wait()
+		for range ids[1:] {
+			require.NoError(t, <-results)
+		}
 	}))
 	return b
 }
 
+// hotRow has more waiters than the probe reads.
+func (l lockLab) hotRow(t *testing.T) {
+	root, hold := l.connect(t)
+	require.NoError(t, hold("BEGIN;"+update(3)))
+	var waiters sync.WaitGroup
+	defer waiters.Wait()
+	defer hold("COMMIT")
+	for range 120 {
+		_, exec := l.connect(t)
+		waiters.Go(func() { _ = exec("BEGIN;" + update(3) + "ROLLBACK") })
+	}
+	var g *waits.Graph
+	require.Eventually(t, func() bool {
+		time.Sleep(110 * time.Millisecond)
+		g = readGraph(t, l.engine, l.Server)
+		return slices.Contains(g.Notes, noteTruncated)
+	}, time.Minute, time.Millisecond)
+	require.False(t, g.Blocking().Guess)
+	require.Equal(t, root, g.Blocking().Chain[0].ID)
+}
+
 func TestBlockersInPostgres(t *testing.T) {
 	o := dbserver.Options{Root: tree(), Dir: dir(t, "pg"), Address: "127.0.0.1", Port: int(kerneltest.Port(t)), Args: mapped()}
+	o.Args = append(o.Args, "-c", "max_connections=150")
 	s, err := dbserver.StartPostgres(t.Context(), o)
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Stop()) })
@@ -135,6 +158,7 @@ func TestBlockersInPostgres(t *testing.T) {
 	require.Equal(t, state.SessionIdleInTransaction, b.Chain[0].State)
 	require.Equal(t, "Lock:transactionid update t set v = ? where id = ?", b.Chain[1].Wait+" "+b.Chain[1].Text)
 	l.run(t, metadataLock)
+	t.Run("hot row", l.hotRow)
 	l.run(t, lockCase{"advisory", []string{"SELECT pg_advisory_lock(1)", "SELECT pg_advisory_xact_lock(1)"}})
 }
 
@@ -163,6 +187,7 @@ WHERE ID = %d AND (STATE LIKE 'Waiting%%lock' OR STATE = 'User lock' OR trx_stat
 	l.run(t, lockCase{"shared row", []string{"BEGIN; SELECT * FROM t LOCK IN SHARE MODE", update(1)}})
 	l.run(t, lockCase{"backup", []string{"FLUSH TABLES WITH READ LOCK", update(1)}})
 	l.run(t, lockCase{"named", []string{"DO GET_LOCK('secret', 0)", "DO GET_LOCK('secret', 600)"}})
+	t.Run("hot row", l.hotRow)
 	requireCounters(t, e, s, state.Deadlocks)
 	return l
 }

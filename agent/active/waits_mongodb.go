@@ -26,6 +26,8 @@ const (
 	noteWriteConflict = "MongoDB does not report which transaction holds a document: " +
 		"the blockers are all older transactions that write to the collection"
 	writeConflict = "write conflict"
+	// maxOperations keeps the reply to lockInfo, which has no filter, below maxReply.
+	maxOperations = 600
 )
 
 // mongoOperation is a result of mongoOperations. Its times are in microseconds.
@@ -58,13 +60,17 @@ func (s *mongodb) readWaits(g *waits.Graph) error {
 			Batch []mongoOperation `bson:"firstBatch"`
 		}
 	}
-	err := s.decode(fmt.Sprintf(mongoOperations, maxSessions+1, serverTimeout.Milliseconds(), maxSessions), &operations)
+	err := s.decode(fmt.Sprintf(mongoOperations, maxOperations+1, serverTimeout.Milliseconds(), maxOperations), &operations)
 	blocked := false
 	for _, o := range operations.Cursor.Batch {
 		n := o.node()
 		g.Nodes[o.key()], blocked = n, blocked || n.Blocked
 	}
-	if err == nil && blocked {
+	switch {
+	case err != nil || !blocked:
+	case len(operations.Cursor.Batch) == maxOperations:
+		g.Note("too many operations hold locks for Mooring to read them: run db.adminCommand({lockInfo: 1})")
+	default:
 		err = s.addLocks(g, operations.Cursor.Batch)
 	}
 	if err != nil && asFailure(err).Reason == ReasonDenied {

@@ -20,13 +20,17 @@ TIME AS age, STATE AS state, LEFT(INFO, %d) AS info, trx_state AS trx,
 TIMESTAMPDIFF(SECOND, trx_started, CONVERT_TZ(NOW(), @@time_zone, 'SYSTEM')) AS trx_age
 FROM information_schema.PROCESSLIST LEFT JOIN information_schema.INNODB_TRX ON trx_mysql_thread_id = ID
 WHERE %s ORDER BY INFO IS NULL, TIME DESC LIMIT %d`
-	mysqlBusy = "ID <> CONNECTION_ID() AND (INFO IS NOT NULL OR trx_state IS NOT NULL)"
+	// This matches the probe's own session too. Without any row, MySQL skips INNODB_TRX and its privilege check.
+	mysqlBusy = "INFO IS NOT NULL OR trx_state IS NOT NULL"
 
 	// MariaDB gives the ID 0 to all transactions that have not written.
 	mysqlRowWaits = `/* mooring */ SELECT r.trx_mysql_thread_id AS waiter, b.trx_mysql_thread_id AS blocker,
-b.trx_id AS trx FROM %s w JOIN information_schema.INNODB_TRX r ON r.trx_requested_lock_id = w.%s
+b.trx_id AS trx FROM (SELECT * FROM %s LIMIT 5000) w
+JOIN information_schema.INNODB_TRX r ON r.trx_requested_lock_id = w.%s
 JOIN information_schema.INNODB_TRX b ON b.trx_id = w.%s AND b.trx_lock_structs > 0
-ORDER BY b.trx_wait_started LIMIT 2000`
+WHERE %t OR b.trx_wait_started IS NULL ORDER BY b.trx_wait_started LIMIT 5000`
+	// The views have a row for each pair of waiters. Above maxRowWaiters, only some direct waits for a root are read.
+	maxRowWaiters = 90
 
 	// The query's own locks show that the instrument is enabled.
 	mysqlMetadataLocks = `/* mooring */ SELECT CONCAT_WS('/', OBJECT_TYPE, OBJECT_SCHEMA, OBJECT_NAME) AS object,
@@ -81,14 +85,21 @@ type mysqlWaits struct {
 func (s *mysqlSession) readWaits(g *waits.Graph) error {
 	w := &mysqlWaits{Graph: g, session: s}
 	w.addSessions(mysqlBusy)
-	var row, metadata bool
+	var row, metadata int
 	for _, n := range g.Nodes {
-		row, metadata = row || n.Wait == rowLockWait, metadata || n.Blocked && n.Wait != rowLockWait
+		if n.Wait == rowLockWait {
+			row++
+		} else if n.Blocked {
+			metadata++
+		}
 	}
-	if row {
-		w.addRowWaits()
+	if row > maxRowWaiters || len(g.Nodes) == maxSessions && row+metadata > 0 {
+		g.Note(noteTruncated)
 	}
-	if metadata {
+	if row > 0 {
+		w.addRowWaits(row <= maxRowWaiters)
+	}
+	if metadata > 0 {
 		w.addMetadataWaits()
 	}
 	w.describeRoots()
@@ -142,12 +153,12 @@ func mysqlNode(row map[string]string) waits.Node {
 	return n
 }
 
-func (w *mysqlWaits) addRowWaits() {
+func (w *mysqlWaits) addRowWaits(all bool) {
 	names := []any{"performance_schema.data_lock_waits", "REQUESTING_ENGINE_LOCK_ID", "BLOCKING_ENGINE_TRANSACTION_ID"}
 	if w.session.maria || strings.HasPrefix(w.session.version, "5.") {
 		names = []any{"information_schema.INNODB_LOCK_WAITS", "requested_lock_id", "blocking_trx_id"}
 	}
-	rows, _ := w.view(noteRowLocks, mysqlRowWaits, names...)
+	rows, _ := w.view(noteRowLocks, mysqlRowWaits, append(names, all)...)
 	owners := map[string]string{}
 	for _, row := range rows {
 		w.Block(row["waiter"], row["blocker"])

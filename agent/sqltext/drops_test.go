@@ -11,6 +11,7 @@ func TestDrops(t *testing.T) {
 	for text, want := range map[string]bool{
 		"DROP TABLE t": true, "truncate `t`": true, "select 1; /* x */ drop database d": true,
 		"/*!40000 DROP TABLE t */": true, "alter table t drop column c": true, "alter table t truncate partition p": true,
+		"alter table t drop c": true, "alter table t drop `c`": true, "alter table t drop `c`; select 1": true,
 		"select truncate(1.5, 0)": false, "select 'drop table t'": false, "drop prepare s": false, "drop user u": false,
 		"drop temporary table t": false, "alter table t alter c drop default": false, "grant drop on t to u": false,
 	} {

@@ -9,7 +9,8 @@ type classifier struct {
 	// changes privileges.
 	named, privileges bool
 	does              Deeds
-	drops             bool
+	// dropsPart is true directly after a DROP or TRUNCATE inside ALTER.
+	drops, dropsPart bool
 	// last is the previous word. pg is true for the PostgreSQL dialect.
 	last string
 	pg   bool

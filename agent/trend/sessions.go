@@ -43,9 +43,18 @@ func sessionSummaryOf(s *state.Sessions) SessionSummary {
 	return out
 }
 
-// Plus combines s with the next interval. An answer from the server replaces a guess.
+// outweighs prefers a lasting wait that the server has confirmed, and otherwise the longer one.
+func outweighs(a, b *state.Blocking) bool {
+	confirmed := func(x *state.Blocking) bool { return !x.Guess && x.Longest >= Step/2 }
+	if confirmed(a) != confirmed(b) {
+		return confirmed(a)
+	}
+	return a.Longest >= b.Longest
+}
+
+// Plus combines s with the next interval.
 func (s SessionSummary) Plus(next SessionSummary) SessionSummary {
-	if a, b := s.Blocking, next.Blocking; a == nil || b != nil && (b.Longest >= a.Longest || a.Guess && !b.Guess) {
+	if a, b := s.Blocking, next.Blocking; a == nil || b != nil && outweighs(b, a) {
 		s.Blocking = b
 	}
 	if a, b := s.Oldest, next.Oldest; a == nil || b != nil && b.TransactionAge >= a.TransactionAge {

@@ -20,8 +20,8 @@ type Access struct {
 // AccessRule is what to check for one instance.
 type AccessRule struct {
 	state.SessionsPolicy
-	// Unaudited is true if the probe reports statements only for this check, so that they need no record.
-	Unaudited bool
+	// Audit is that of the policy. The probe also reports DDL for this check.
+	Audit state.Audit
 }
 
 type checked struct {
@@ -51,11 +51,14 @@ func (a *Access) Watch(rules map[string]AccessRule) {
 	a.instances = next
 }
 
-// Unaudited returns AccessRule.Unaudited of an instance.
-func (a *Access) Unaudited(id string) bool {
+// Audit returns AccessRule.Audit of an instance, or false if it is not checked.
+func (a *Access) Audit(id string) (state.Audit, bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.instances[id] != nil && a.instances[id].Unaudited
+	if c := a.instances[id]; c != nil {
+		return c.Audit, true
+	}
+	return 0, false
 }
 
 // Login checks a login that the server is not known to have rejected.

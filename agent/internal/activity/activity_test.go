@@ -127,3 +127,14 @@ func TestLogins(t *testing.T) {
 	require.Equal(t, []state.AccessEvent{{Kind: "login", Count: 996}}, events[4:])
 	require.EqualValues(t, 1003, totals["login"])
 }
+
+func TestSilentSessionsNeedOneCompleteAnswer(t *testing.T) {
+	var tr Tracker
+	s, in := &server{graph: &waits.Graph{Notes: []string{"timeout"}}}, sample(1)
+	in.Silent = 1
+	for _, wanted := range []bool{true, true, false} {
+		tr.Update(in, s)
+		require.Equal(t, wanted, s.wanted)
+		s.graph.Notes = nil
+	}
+}

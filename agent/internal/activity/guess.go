@@ -89,6 +89,8 @@ func blocks(engine state.Engine, holder, waiter *suspect) likelihood {
 	switch {
 	case waiter.strength == reads && shared && holder.strength == locksTables:
 		return conflicting
+	case waiter.strength != reads && shared && waiter.Class == state.WaitAsleep && holder.Class == state.WaitUnattributed:
+		return sameTable // it may be working
 	case waiter.strength == reads, holder.mayBeBlocked() && holder.strength != reads: // another waiter
 		return unrelated
 	case shared && (holder.strength != reads || waiter.strength == locksTables):

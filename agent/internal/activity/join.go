@@ -11,6 +11,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
+// commandLifetime is the age from which an answer suggests no command, because its blocker may have finished.
+const commandLifetime = 5 * time.Second
+
 // join completes the sessions with the server's answer, and returns a copy of the answer that they complete in turn.
 func join(answer *waits.Graph, s Sample, sessions []Session) *waits.Graph {
 	index := map[state.Session]*Session{}
@@ -23,9 +26,12 @@ func join(answer *waits.Graph, s Sample, sessions []Session) *waits.Graph {
 			}
 		}
 	}
-	g := *answer
+	g, elapsed := *answer, max(0, s.Time.Sub(answer.Time))
 	g.Nodes = maps.Clone(g.Nodes)
 	for name, n := range g.Nodes {
+		if elapsed > commandLifetime {
+			n.EndCommand = ""
+		}
 		if s.NoText {
 			n.Text = ""
 		}
@@ -33,7 +39,7 @@ func join(answer *waits.Graph, s Sample, sessions []Session) *waits.Graph {
 		detached := s.Instance.Engine.Wire() == state.WireMongoDB && n.State != state.SessionRunning
 		for _, key := range joinKeys(n.Session, false) {
 			if own := index[key]; own != nil && !detached {
-				merge(&own.Session, &n.Session, max(0, s.Time.Sub(g.Time)))
+				merge(&own.Session, &n.Session, elapsed)
 				break
 			}
 		}

@@ -19,6 +19,8 @@ const (
 	WaitingAfter = time.Second
 	// blockingGap is how long a chain can be absent and still be the same one, because waiters wake up briefly.
 	blockingGap = 3 * time.Second
+	// retryPeriod is how long silent sessions alone cause queries that fail.
+	retryPeriod = 5 * time.Minute
 )
 
 // Session is a session as the statement probe sees it.
@@ -55,7 +57,8 @@ type Sample struct {
 type Tracker struct {
 	load loadSampler
 	// cleared is true once the server has reported no blocker. Until then, a silent session could be waiting.
-	cleared bool
+	cleared     bool
+	firstAnswer time.Time
 	// blockedSince and blockedUntil delimit the latest period with a blocker.
 	blockedSince, blockedUntil time.Time
 }
@@ -89,7 +92,8 @@ func (t *Tracker) blockers(s Sample, listed []Session, server Server) (b *state.
 		if b != nil && b.Longest > 0 && b.Longest < WaitingAfter {
 			b = nil
 		}
-		t.cleared = t.cleared || b == nil
+		t.firstAnswer = cmp.Or(t.firstAnswer, s.Time)
+		t.cleared = t.cleared || b == nil && (len(notes) == 0 || s.Time.Sub(t.firstAnswer) > retryPeriod)
 		if b == nil && len(notes) == 0 && slices.ContainsFunc(slices.Collect(maps.Values(answer.Nodes)), isStuck) {
 			notes = []string{"the server reports a lock wait, but not its blocker"}
 		}

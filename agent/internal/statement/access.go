@@ -24,7 +24,7 @@ func (mo *Monitor) watchAccess(instances []state.Instance) {
 	for i := range instances {
 		in := &instances[i]
 		if p := mo.sessionsPolicyOf(in); p.CheckAccess {
-			rules[in.ID] = activity.AccessRule{SessionsPolicy: p, Unaudited: mo.policyOf(in).Audit&^state.AuditSession == 0}
+			rules[in.ID] = activity.AccessRule{SessionsPolicy: p, Audit: mo.policyOf(in).Audit}
 		}
 	}
 	mo.records.access.Watch(rules)
@@ -54,6 +54,10 @@ func (re *Records) checkLogin(s *bpf.Session) {
 }
 
 func (re *Records) checkStatement(r *bpf.Record, known digest.Known) bool {
+	audit, checked := re.access.Audit(r.ID)
+	if !checked {
+		return true
+	}
 	// Failed statements count, because part of a text or of a DROP can have taken effect.
 	if drops := known.Holds&holdsDrop != 0; (drops || known.Privileges) && r.Operation != "prepare" {
 		s := re.identity(r.ID, r.Connection, r.Client)
@@ -68,5 +72,12 @@ func (re *Records) checkStatement(r *bpf.Record, known digest.Known) bool {
 			re.access.Statement(r.ID, state.AccessPrivilege, s, r.Ended)
 		}
 	}
-	return !re.access.Unaudited(r.ID)
+	return mayAudit(audit&^state.AuditSession, r, known.Holds)
+}
+
+// mayAudit reports whether a policy's classes can be why the probe has reported a statement. If in doubt, they are.
+func mayAudit(audit state.Audit, r *bpf.Record, holds state.Audit) bool {
+	onlyDDL := (r.Operation == "ddl" || r.Operation == "admin") && r.Statements <= 1 && !r.Unclear &&
+		holds&(audit|state.AuditAll) == 0
+	return audit&(state.AuditDDL|state.AuditAll) != 0 || audit != 0 && !onlyDDL
 }

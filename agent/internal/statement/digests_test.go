@@ -130,3 +130,12 @@ func TestExecuteMayReadOrWrite(t *testing.T) {
 		require.Equal(t, state.AuditWrite, d.Holds([]byte("DELETE FROM t")), engine)
 	}
 }
+
+func TestAnAccessCheckKeepsTheAuditAsItIs(t *testing.T) {
+	ddl := &bpf.Record{Operation: "ddl"}
+	require.False(t, mayAudit(0, &bpf.Record{Unclear: true}, 0))
+	require.False(t, mayAudit(state.AuditWrite, ddl, state.AuditDDL))
+	require.True(t, mayAudit(state.AuditWrite, ddl, state.AuditDDL|state.AuditWrite))
+	require.True(t, mayAudit(state.AuditWrite, &bpf.Record{Operation: "admin", Statements: 2}, 0))
+	require.True(t, mayAudit(state.AuditDDL, ddl, 0))
+}

@@ -109,7 +109,8 @@ func (mo *Monitor) sessionOf(in *state.Instance, a bpf.Activity, class state.Wai
 	if a.Running && a.Age >= activity.WaitingAfter {
 		s.Class = class
 	}
-	if a.Running && addsLoad(in.Engine, a.Operation) {
+	working := s.Class == state.WaitCPU || s.Class == state.WaitRunQueue || s.Class == state.WaitDisk
+	if a.Running && addsLoad(in.Engine, a.Operation) || working && in.Engine.Wire() != state.WireRedis {
 		s.State, s.Wait = state.SessionRunning, string(s.Class)
 	} else if a.Transaction != 0 {
 		s.State = state.SessionIdleInTransaction

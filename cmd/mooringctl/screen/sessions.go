@@ -37,7 +37,7 @@ func Blockers(b *agentpb.Blocking) string {
 	if b == nil {
 		return ""
 	}
-	title := "Blockers, as reported by the server"
+	title := "Blockers, as reported by the server at " + b.GetTime().AsTime().Local().Format(time.TimeOnly)
 	if b.GetGuess() {
 		title = "Likely blockers (a guess)"
 	}

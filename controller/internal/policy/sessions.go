@@ -34,6 +34,6 @@ func hasSessions(s *agentpb.StatusReply, want *agentpb.Policy) bool {
 		wanted[d.GetPodUid()] = d.GetSessions() != nil
 	}
 	return !slices.ContainsFunc(s.GetInstances(), func(in *agentpb.Instance) bool {
-		return wanted[in.GetPodUid()] && !in.GetSessionsPolicy()
+		return wanted[in.GetPodUid()] && in.GetPolicy() != "" && !in.GetSessionsPolicy()
 	})
 }
