@@ -131,9 +131,10 @@ func TestMongoDBPrimaryAndSecondary(t *testing.T) {
 			require.NoError(t, os.WriteFile(key, []byte("a key of the members alone"), 0o400))
 			var servers [2]*dbserver.Server
 			var members bson.A
+			base := dir(t, "mongo") // removed after both servers have stopped
 			for i := range servers {
 				s, err := dbserver.StartMongoDB(t.Context(), release, dbserver.Options{
-					Dir: dir(t, fmt.Sprint("mongo", i)), Address: "127.0.0.1", Port: int(kerneltest.Port(t)),
+					Dir: fmt.Sprint(base, i), Address: "127.0.0.1", Port: int(kerneltest.Port(t)),
 					Args: []string{"--replSet", "r", "--auth", "--keyFile", key, "--setParameter", "enableTestCommands=1"},
 				})
 				require.NoError(t, err)
@@ -169,7 +170,7 @@ func TestMongoDBPrimaryAndSecondary(t *testing.T) {
 			require.True(t, *a.ReadOnly)
 			require.Empty(t, a.Note)
 
-			testBlockersInMongoDB(t, servers[0])
+			t.Run("blockers", func(t *testing.T) { testBlockersInMongoDB(t, servers[0]) })
 
 			apply := func(mode string) {
 				on := ruler(t, servers[1])

@@ -47,11 +47,12 @@ func testBlockersInMongoDB(t *testing.T, s *dbserver.Server) {
 	}
 	const (
 		holderID = "00000000-0000-4000-8000-000000000001"
+		otherID  = "00000000-0000-4000-8000-000000000002"
 		write    = `{"update": %q, "updates": [{"q": {"_id": 1}, "u": {"$inc": {"secret": 1}}, "upsert": true}]%s}`
 		inside   = `, "lsid": {"id": {"$uuid": %q}}, "txnNumber": {"$numberLong": "1"}, "startTransaction": true, "autocommit": false`
 	)
 	holder, writer, changer := connect(), connect(), connect()
-	for collection, id := range map[string]string{"t": holderID, "bystander": "00000000-0000-4000-8000-000000000002"} {
+	for collection, id := range map[string]string{"t": holderID, "bystander": otherID} {
 		holder(fmt.Sprintf(write, collection, ""))
 		holder(fmt.Sprintf(write, collection, fmt.Sprintf(inside, id)))
 	}
@@ -67,5 +68,6 @@ func testBlockersInMongoDB(t *testing.T, s *dbserver.Server) {
 	require.Equal(t, "dba update locks.t", b.Chain[2].User+" "+b.Chain[2].Text)
 	holder(`{"killSessions": [{"id": {"$uuid": "` + holderID + `"}}]}`)
 	waiters.Wait()
+	holder(`{"killSessions": [{"id": {"$uuid": "` + otherID + `"}}]}`)
 	requireCounters(t, state.MongoDB, s, state.Checkpoints)
 }

@@ -80,6 +80,10 @@ func TestTheServerDecides(t *testing.T) {
 	require.Equal(t, holder.Session, b.Chain[0].Session)
 	require.Empty(t, b.Chain[1].Text)
 	require.Equal(t, 2*time.Second, b.Longest, "the statement is older than its wait")
+
+	encrypted := Session{Session: state.Session{State: state.SessionUnknown, Client: holder.Client}}
+	require.Equal(t, "a", tr.Update(sample(3, encrypted), s).List[0].User)
+	require.Empty(t, tr.Update(sample(3, encrypted, encrypted), s).List[0].User, "the port is ambiguous")
 }
 
 func TestLoadIsBoundedAndComplete(t *testing.T) {

@@ -49,7 +49,8 @@ func join(answer *waits.Graph, s Sample, sessions []Session) *waits.Graph {
 }
 
 // joinKeys returns what identifies a session. MySQL can report a host name, which leaves only the port and the user.
-func joinKeys(s state.Session, all bool) (keys []state.Session) {
+// own is true for the statement probe's view, which lacks the user inside TLS.
+func joinKeys(s state.Session, own bool) (keys []state.Session) {
 	if s.ID != 0 {
 		keys = append(keys, state.Session{ID: s.ID})
 	}
@@ -57,8 +58,10 @@ func joinKeys(s state.Session, all bool) (keys []state.Session) {
 	if err == nil {
 		keys = append(keys, state.Session{Client: address.String()})
 	}
-	if _, port, _ := net.SplitHostPort(s.Client); port != "" && s.User != "" && (all || err != nil) {
+	if _, port, _ := net.SplitHostPort(s.Client); port != "" && own {
 		keys = append(keys, state.Session{Client: port, User: s.User})
+	} else if port != "" && err != nil {
+		keys = append(keys, state.Session{Client: port, User: s.User}, state.Session{Client: port})
 	}
 	return keys
 }
