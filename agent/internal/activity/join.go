@@ -11,6 +11,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
+// commandLifetime is the age from which an answer suggests no command, because its blocker may have finished.
+const commandLifetime = 5 * time.Second
+
 // join completes the sessions with the server's answer, and returns a copy of the answer that they complete in turn.
 func join(answer *waits.Graph, s Sample, sessions []Session) *waits.Graph {
 	index := map[state.Session]*Session{}
@@ -23,9 +26,12 @@ func join(answer *waits.Graph, s Sample, sessions []Session) *waits.Graph {
 			}
 		}
 	}
-	g := *answer
+	g, elapsed := *answer, max(0, s.Time.Sub(answer.Time))
 	g.Nodes = maps.Clone(g.Nodes)
 	for name, n := range g.Nodes {
+		if elapsed > commandLifetime {
+			n.EndCommand = ""
+		}
 		if s.NoText {
 			n.Text = ""
 		}
@@ -33,7 +39,7 @@ func join(answer *waits.Graph, s Sample, sessions []Session) *waits.Graph {
 		detached := s.Instance.Engine.Wire() == state.WireMongoDB && n.State != state.SessionRunning
 		for _, key := range joinKeys(n.Session, false) {
 			if own := index[key]; own != nil && !detached {
-				merge(&own.Session, &n.Session, max(0, s.Time.Sub(g.Time)))
+				merge(&own.Session, &n.Session, elapsed)
 				break
 			}
 		}
@@ -43,7 +49,8 @@ func join(answer *waits.Graph, s Sample, sessions []Session) *waits.Graph {
 }
 
 // joinKeys returns what identifies a session. MySQL can report a host name, which leaves only the port and the user.
-func joinKeys(s state.Session, all bool) (keys []state.Session) {
+// own is true for the statement probe's view, which lacks the user inside TLS.
+func joinKeys(s state.Session, own bool) (keys []state.Session) {
 	if s.ID != 0 {
 		keys = append(keys, state.Session{ID: s.ID})
 	}
@@ -51,8 +58,10 @@ func joinKeys(s state.Session, all bool) (keys []state.Session) {
 	if err == nil {
 		keys = append(keys, state.Session{Client: address.String()})
 	}
-	if _, port, _ := net.SplitHostPort(s.Client); port != "" && s.User != "" && (all || err != nil) {
+	if _, port, _ := net.SplitHostPort(s.Client); port != "" && own {
 		keys = append(keys, state.Session{Client: port, User: s.User})
+	} else if port != "" && err != nil {
+		keys = append(keys, state.Session{Client: port, User: s.User}, state.Session{Client: port})
 	}
 	return keys
 }
