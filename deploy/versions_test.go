@@ -42,8 +42,12 @@ func TestGeneratedRulePatches(t *testing.T) {
 	const file = "components/before-1.30/crds/kustomization.yaml"
 	want, crds := rulePatchesHeader, kustomize(t, "crds")
 	for _, crd := range crds {
+		paths := rulePaths("", map[string]any(crd))
+		if len(paths) == 0 {
+			continue // Kustomize rejects an empty patch
+		}
 		want += "- target: {kind: CustomResourceDefinition, name: " + crd.text("metadata", "name") + "}\n  patch: |-\n"
-		for _, path := range rulePaths("", map[string]any(crd)) {
+		for _, path := range paths {
 			want += "    - {op: remove, path: " + path + "}\n"
 		}
 	}

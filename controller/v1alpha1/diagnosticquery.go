@@ -15,10 +15,10 @@ const (
 	QueryInspect  QueryType = "Inspect"
 )
 
-// DiagnosticQuery is one request of kubectl mooring for live data about the databases in its namespace. Permission
-// to create it is permission to see their statements, users and clients. It is deleted within about a minute.
+// DiagnosticQuery is a short-lived request of kubectl mooring for live data about the databases in its namespace.
 //
 // +kubebuilder:object:root=true
+// +kubebuilder:resource:shortName=diagq
 // +kubebuilder:subresource:status
 // +kubebuilder:printcolumn:name="Type",type=string,JSONPath=`.spec.type`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`

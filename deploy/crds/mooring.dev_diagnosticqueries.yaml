@@ -11,6 +11,8 @@ spec:
     kind: DiagnosticQuery
     listKind: DiagnosticQueryList
     plural: diagnosticqueries
+    shortNames:
+    - diagq
     singular: diagnosticquery
   scope: Namespaced
   versions:
@@ -24,9 +26,8 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: |-
-          DiagnosticQuery is one request of kubectl mooring for live data about the databases in its namespace. Permission
-          to create it is permission to see their statements, users and clients. It is deleted within about a minute.
+        description: DiagnosticQuery is a short-lived request of kubectl mooring for
+          live data about the databases in its namespace.
         properties:
           apiVersion:
             description: |-

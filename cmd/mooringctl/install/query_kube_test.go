@@ -63,6 +63,10 @@ func (s oldCluster) startSessionAgent(t *testing.T) {
 	pods, err := c.pods(t.Context(), defaultNamespace, agentName)
 	require.NoError(t, err)
 	require.Equal(t, "node1", pods[0].Spec.NodeName)
+	// The agent's spec is one that the cluster's PodSecurityPolicies admit.
+	require.NoError(t, s.client.Create(t.Context(), &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "db-0", Annotations: pods[0].Annotations}, Spec: pods[0].Spec,
+	}))
 	pods[0].Status.PodIP = "127.0.0.1"
 	require.NoError(t, s.client.Status().Update(t.Context(), &pods[0]))
 	t.Cleanup(func() {
@@ -73,16 +77,7 @@ func (s oldCluster) startSessionAgent(t *testing.T) {
 // testQueries logs in with a client certificate, as a user who has only mooring-diagnose in the namespace shop.
 func (s oldCluster) testQueries(t *testing.T) {
 	s.startSessionAgent(t)
-	s.Apply(t, `
-apiVersion: v1
-kind: List
-items:
-- {apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: diagnose, namespace: shop},
-   roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: mooring-diagnose},
-   subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: dana}]}
-- {apiVersion: v1, kind: Pod, metadata: {name: db-0, namespace: shop},
-   spec: {nodeName: node1, containers: [{name: pg, image: pg}]}}
-`)
+	s.run(t, "kubectl", "create", "rolebinding", "diagnose", "-n", "shop", "--clusterrole=mooring-diagnose", "--user=dana")
 	scheme := runtime.NewScheme()
 	require.NoError(t, v1alpha1.AddToScheme(scheme))
 	config := rest.AnonymousClientConfig(s.config)

@@ -284,8 +284,6 @@ patches:
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/statements/properties/slowThreshold/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/volume/properties/size/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/x-kubernetes-validations}
-- target: {kind: CustomResourceDefinition, name: diagnosticqueries.mooring.dev}
-  patch: |-
 - target: {kind: CustomResourceDefinition, name: instanceresizes.mooring.dev}
   patch: |-
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/resources/x-kubernetes-validations}
