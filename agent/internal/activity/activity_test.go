@@ -80,6 +80,10 @@ func TestTheServerDecides(t *testing.T) {
 	require.Equal(t, holder.Session, b.Chain[0].Session)
 	require.Empty(t, b.Chain[1].Text)
 	require.Equal(t, 2*time.Second, b.Longest, "the statement is older than its wait")
+
+	encrypted := Session{Session: state.Session{State: state.SessionUnknown, Client: holder.Client}}
+	require.Equal(t, "a", tr.Update(sample(3, encrypted), s).List[0].User)
+	require.Empty(t, tr.Update(sample(3, encrypted, encrypted), s).List[0].User, "the port is ambiguous")
 }
 
 func TestLoadIsBoundedAndComplete(t *testing.T) {
@@ -126,4 +130,15 @@ func TestLogins(t *testing.T) {
 	events, totals := a.Take("a")
 	require.Equal(t, []state.AccessEvent{{Kind: "login", Count: 996}}, events[4:])
 	require.EqualValues(t, 1003, totals["login"])
+}
+
+func TestSilentSessionsNeedOneCompleteAnswer(t *testing.T) {
+	var tr Tracker
+	s, in := &server{graph: &waits.Graph{Notes: []string{"timeout"}}}, sample(1)
+	in.Silent = 1
+	for _, wanted := range []bool{true, true, false} {
+		tr.Update(in, s)
+		require.Equal(t, wanted, s.wanted)
+		s.graph.Notes = nil
+	}
 }
