@@ -72,7 +72,8 @@ func (r *Responder) watch(ctx context.Context) error {
 	defer cancel()
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(v1alpha1.GroupVersion().WithKind("DiagnosticQueryList"))
-	w, err := r.Client.Watch(ctx, list)
+	// Without a resource version, Kubernetes 1.34 waits for progress notifications that an older etcd never sends.
+	w, err := r.Client.Watch(ctx, list, &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}})
 	if err != nil {
 		return err
 	}
