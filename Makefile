@@ -112,7 +112,7 @@ monitoring-test: ## recording rules and alerts, with promtool and Alertmanager
 
 report-test: ## reports and the web UI in a real browser
 	@$(SETUP) browser
-	go test -tags $(TAGS),browser -count 1 -run '^TestInABrowser$$' ./controller/internal/web ./controller/page ./controller/report
+	go test -tags $(TAGS),browser -count 1 -run 'InABrowser$$' ./controller/internal/web ./controller/page ./controller/report
 
 engines-test: vm ## real MySQL, MongoDB and Patroni on this machine; needs micromamba
 	@$(SETUP) engines

@@ -9,7 +9,7 @@ import (
 )
 
 func TestAProbeThatIsSwitchedOffHasNotFailed(t *testing.T) {
-	mo := &Monitor{probe: NewProbe()}
+	mo := &Monitor{probe: NewProbe(), records: &Records{}}
 	require.Error(t, mo.Report(&state.Snapshot{}))
 	mo.probe.Open(t.Context(), "off")
 	require.NoError(t, mo.Report(&state.Snapshot{}))
