@@ -41,6 +41,7 @@ func TestLabelsAreBounded(t *testing.T) {
 		"protocol":                "one", "detail": "one for each capability, once at start",
 		"limit": "five values", "action": "two values",
 		"resource": "five values", "line": "three values", "partner": "an instance on this node",
+		"severity": "two values", "grade": "four values", "db_cluster": "an instance on this node", "latency": "one at a time",
 		"collector": "the agent's own", "version": "one", "family": "the table",
 	}
 	e := New(new(holder), bounds())

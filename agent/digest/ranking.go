@@ -31,7 +31,7 @@ const (
 const (
 	maxSamples        = 30_000
 	samplesOfNode     = 440
-	samplesOfInstance = 484
+	samplesOfInstance = 502
 	samplesOfDigest   = 5
 )
 

@@ -428,6 +428,9 @@ DatabasePolicy:
 - is: a top of too many
   says: spec.statements.top
   spec: {selector: {}, engine: redis, statements: {top: 501}}
+- is: an expected network without a prefix length
+  says: spec.sessions.expected.networks
+  spec: {selector: {}, engine: redis, sessions: {expected: {networks: [10.0.0.1]}}}
 - is: raw texts
   says: '"Raw"'
   spec: {selector: {}, engine: redis, statements: {text: Raw}}
