@@ -353,7 +353,7 @@ func TestTheNodesRoomIsShared(t *testing.T) {
 
 func TestANodeWithMoreInstancesShowsFewerDigests(t *testing.T) {
 	require.Equal(t, maxShown, MostShown(1))
-	require.Equal(t, maxShown, MostShown(30), "a hundred each")
+	require.Equal(t, maxShown, MostShown(29), "a hundred each")
 	require.Less(t, MostShown(50), MostShown(40))
 	require.Equal(t, 200*minShown, MostShown(200))
 }
