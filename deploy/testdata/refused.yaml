@@ -434,6 +434,9 @@ DatabasePolicy:
 - is: an objective without an error budget
   says: spec.objective.target
   spec: {selector: {}, engine: redis, objective: {latency: 20ms, target: 100%}}
+- is: an expected network without a prefix length
+  says: spec.sessions.expected.networks
+  spec: {selector: {}, engine: redis, sessions: {expected: {networks: [10.0.0.1]}}}
 - is: raw texts
   says: '"Raw"'
   spec: {selector: {}, engine: redis, statements: {text: Raw}}
