@@ -25,13 +25,17 @@ func (a *Agent) workloadOf(h trend.History, since, until time.Time) *agentpb.Wor
 		return &agentpb.CountedCalls{Calls: c.Calls, Batched: c.Batched, Busy: durationpb.New(c.Busy)}
 	}
 	w := &agentpb.Workload{Length: durationpb.New(sum.Length), Total: calls(sum.Total)}
-	for _, d := range sum.Digests {
-		w.Digests = append(w.Digests, &agentpb.CountedDigest{Id: d.ID, Counts: calls(d.Counts)})
-	}
 	in, err := cmp.Or(a.Snapshot(), &state.Snapshot{}).Find(h.ID)
 	if err != nil {
 		w.Error = "the instance is not running"
 		return w
+	}
+	operations := map[string]string{}
+	for _, d := range cmp.Or(in.Statements, &state.Statements{}).Digests {
+		operations[d.ID] = d.Operation
+	}
+	for _, d := range sum.Digests {
+		w.Digests = append(w.Digests, &agentpb.CountedDigest{Id: d.ID, Operation: operations[d.ID], Counts: calls(d.Counts)})
 	}
 	w.Endpoints, err = resource.Endpoints(a.cfg.ProcRoot, a.cfg.NodeName, &in.Instance)
 	if err != nil || in.Engine.Gateway() && in.Gateway == nil {

@@ -57,18 +57,29 @@ func (w *worker) portReplied() {
 }
 
 // triesAnotherPort reports whether a failure may only mean that the port has another protocol. The server's state is
-// then unknown.
+// then unknown, until all ports have failed.
 func (w *worker) triesAnotherPort(f *Failure) bool {
 	replied := f.Reason != ReasonTimeout && f.Reason != ReasonGone && f.Reason != ReasonProtocol
 	if !w.overTCP || !w.ports.record(w.target, replied) {
 		return false
 	}
 	w.disconnect()
-	w.unknown("the server's client port is not known yet: the probe tries each of its ports")
+	if w.ports.tried >= len(w.target.Ports) && f.Reason != ReasonProtocol {
+		w.down()
+	} else {
+		w.unknown("the server's client port is not known yet: the probe tries each of its ports")
+	}
 	return true
 }
 
-const noteProtocol = "the server replies, but the probe does not support its protocol: check the instance's engine"
+// protocolFailed handles an invalid reply. It shows a fault only in a server that the probe has understood before.
+func (w *worker) protocolFailed() {
+	if w.understoodPID == w.target.PID {
+		w.down()
+		return
+	}
+	w.unknown("the server replies, but the probe does not support its protocol: check the instance's engine")
+}
 
 // unknown records that the probe cannot determine whether the server is up.
 func (w *worker) unknown(note string) {

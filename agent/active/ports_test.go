@@ -51,7 +51,21 @@ func TestProbeFindsTheClientPort(t *testing.T) {
 		p.Set([]Target{target})
 		after(time.Minute)
 		require.Equal(t, new(false), p.Results()["a"].Up, "silence on the known client port")
+
+		target.ID = "b"
+		p.Set([]Target{target})
+		after(2 * time.Minute)
+		require.Equal(t, new(false), p.Results()["b"].Up, "silence on all ports")
 	})
+}
+
+func TestPostgresThatCannotForkIsBusy(t *testing.T) {
+	conn := served(t, func(c net.Conn) error {
+		_, _ = io.ReadFull(c, make([]byte, 8))
+		_, err := io.WriteString(c, "E")
+		return err
+	})
+	require.Equal(t, ReasonBusy, asFailure(greetPostgres(conn, Target{})).Reason)
 }
 
 func TestOceanBaseSockets(t *testing.T) {

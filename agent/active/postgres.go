@@ -33,6 +33,9 @@ func offersTLS(conn net.Conn) (bool, error) {
 	if _, err := io.ReadFull(conn, answer[:]); err != nil {
 		return false, err
 	}
+	if answer[0] == 'E' { // report_fork_failure_to_client
+		return false, &Failure{Reason: ReasonBusy, Detail: "the server cannot start a process for the connection"}
+	}
 	if answer[0] != 'S' && answer[0] != 'N' {
 		return false, &Failure{Reason: ReasonProtocol, Detail: "the server answered an SSLRequest with neither S nor N"}
 	}

@@ -45,6 +45,8 @@ type worker struct {
 	// writeAt is when the next heartbeat is due. writeFails counts consecutive failed heartbeats.
 	writeAt    time.Time
 	writeFails int
+	// understoodPID is the server process that last answered a read.
+	understoodPID int
 	// overTCP is true if the latest attempt to connect has opened a TCP connection.
 	overTCP bool
 	ports   portSearch
@@ -235,7 +237,7 @@ func (w *worker) connect(ctx context.Context, e engine) *Failure {
 		case f.Reason == ReasonTLS:
 			w.tlsFailed(false)
 		case f.Reason == ReasonProtocol:
-			w.unknown(noteProtocol)
+			w.protocolFailed()
 		default:
 			w.down()
 		}
@@ -341,7 +343,7 @@ func (w *worker) readFailed(c *call) time.Duration {
 		w.tlsFailed(w.prober.engines[w.target.Engine].greet != nil)
 		return w.backoff()
 	case ReasonProtocol:
-		w.unknown(noteProtocol)
+		w.protocolFailed()
 		return w.backoff()
 	case ReasonTimeout:
 		w.down()
@@ -354,6 +356,7 @@ func (w *worker) readFailed(c *call) time.Duration {
 // answered records the result of a successful read.
 func (w *worker) answered(c *call) {
 	w.fails, w.timeouts, w.hungReads = 0, 0, 0
+	w.understoodPID = w.target.PID
 	w.succeeded(c.kind, c.took)
 	r := c.out.reading
 	if r.partial != nil {

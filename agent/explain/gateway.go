@@ -38,12 +38,13 @@ func (v *view) atGateway(all []Finding) []Finding {
 	return append(all, v.exhaustedPool()...)
 }
 
-// poolQueueOf returns a lower bound of the average number of statements that wait for a connection.
+// poolQueueOf estimates the average number of statements that wait for a connection.
 func poolQueueOf(p *trend.Summary) float64 {
 	if p.PoolSize == 0 || p.PoolWaiting == 0 {
 		return 0
 	}
-	return p.Load(p.Total.Active()-p.LoadSplit.Queued-p.LoadSplit.Client) - float64(p.PoolSize)
+	usable := max(0, int(p.PoolSize)-p.OpenTransactions)
+	return p.Load(p.Total.Active()-p.LoadSplit.Queued-p.LoadSplit.Client) - float64(usable)
 }
 
 func (v *view) exhaustedPool() []Finding {
@@ -64,6 +65,9 @@ func (v *view) exhaustedPool() []Finding {
 			digits(s.Load(s.Total.Active())), duration(s.Total.Mean()), duration(s.Length))},
 		Next: "if the data nodes have spare capacity, raise " + cmp.Or(poolSettings[engine], "the size of the pool") +
 			"; otherwise shorten the statements and transactions that occupy the connections",
+	}
+	if s.OpenTransactions > 0 {
+		f.Evidence = append(f.Evidence, oldest(s))
 	}
 	if s.Unaccepted > 0 {
 		f.Evidence = append(f.Evidence, "clients wait in the listen queue, which is not part of any statement's time")

@@ -61,13 +61,17 @@ func CompareLayers(members []Member) *agentpb.Layers {
 	} else if len(nodes) > 1 {
 		l.NotMeasured = append(l.NotMeasured, "the slowest shard: the data nodes have too few readable statements in common")
 	}
+	if slices.ContainsFunc(nodes, (*linked).mostlyUnread) {
+		l.NotMeasured = append(l.NotMeasured, "the statements at the data nodes: they are compressed or encrypted, "+
+			"so their mean can include replication requests that wait on purpose")
+	}
 	// In a chain of gateways, only the first has the clients' time.
 	front := slices.DeleteFunc(slices.Clone(gateways), func(m *linked) bool {
 		return slices.ContainsFunc(gateways, func(g *linked) bool { return slices.Contains(g.backends, m) })
 	})
 	l.GatewayMean, l.DataMean = meanOf(front...), meanOf(nodes...)
 	for _, g := range gateways {
-		l.Findings = append(l.Findings, g.gatewayFindings()...)
+		l.Findings = append(l.Findings, g.gatewayFindings(nodes)...)
 	}
 	return l
 }
@@ -175,7 +179,7 @@ func (m *linked) gaps() (out []string) {
 }
 
 // gatewayFindings reports an exhausted pool, or else time that none of the gateway's backends explains.
-func (m *linked) gatewayFindings() []*agentpb.Finding {
+func (m *linked) gatewayFindings(nodes []*linked) []*agentpb.Finding {
 	own, behind := m.total(), m.slowestBackend()
 	evidence := fmt.Sprintf("mean %s at the gateway, and %s at its slowest backend", duration(own.Mean()), duration(behind))
 	for _, f := range m.History.GetFindings() {
@@ -189,8 +193,10 @@ func (m *linked) gatewayFindings() []*agentpb.Finding {
 		}
 	}
 	// Means alone mislead if the backends have other clients, or get several statements for each of the gateway's.
+	// Any of the data nodes may have been a backend earlier, as before a failover.
 	var explained time.Duration
-	for _, b := range m.backends {
+	others := slices.DeleteFunc(slices.Clone(nodes), func(n *linked) bool { return slices.Contains(m.backends, n) })
+	for _, b := range append(others, m.backends...) {
 		explained += time.Duration(ratio(b.total().Busy.Seconds(), b.length().Seconds()) * float64(m.length()))
 	}
 	if behind == 0 || own.Mean()-behind < gatewayExcess.time() || !m.muchSlower(own, explained) {

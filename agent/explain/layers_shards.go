@@ -19,12 +19,39 @@ type shardLag struct {
 	expected time.Duration
 }
 
-// comparableDigests returns the digests that stand for one statement and have enough calls.
-func (m *linked) comparableDigests() map[string]trend.Counts {
+// mostlyUnread reports whether most calls have no digest. By default, mongos compresses its requests to shards.
+func (m *linked) mostlyUnread() bool {
+	var unread uint64
+	for _, step := range m.History.GetSteps() {
+		unread += step.GetUnread().GetEncrypted() + step.GetUnread().GetCompressed()
+	}
+	return 2*unread > m.total().Calls
+}
+
+// work returns the member's calls with their time awake or waiting for the disk. Unread requests can sleep on purpose.
+func (m *linked) work() (c trend.Counts) {
+	for _, step := range m.History.GetSteps() {
+		t := step.GetTimeSplit()
+		c.Calls += step.GetCalls()
+		c.Busy += t.GetCpu().AsDuration() + t.GetRunQueue().AsDuration() + t.GetQueued().AsDuration() + t.GetDisk().AsDuration()
+	}
+	return c
+}
+
+// comparableDigests returns the digests that stand for one statement and have enough calls. Unread requests count
+// as one digest, unless the member has far fewer calls than the busiest.
+func (m *linked) comparableDigests(busiest uint64) map[string]trend.Counts {
 	out := map[string]trend.Counts{}
+	if m.mostlyUnread() {
+		if c := m.work(); c.Busy > 0 && float64(c.Calls) >= max(peerCalls.value(), peerRate.value()*float64(busiest)) {
+			out[state.DigestUnsampled] = c
+		}
+		return out
+	}
 	for _, d := range m.workload().GetDigests() {
-		c := countsOf(d.GetCounts())
-		if hasStableMean(d.GetId()) && d.GetId() != state.DigestTLS && float64(c.Timed()) >= peerCalls.value() {
+		// A COMMIT waits for the log on a primary, but not on a replica.
+		same := hasStableMean(d.GetId()) && d.GetId() != state.DigestTLS && d.GetOperation() != "txn"
+		if c := countsOf(d.GetCounts()); same && float64(c.Timed()) >= peerCalls.value() {
 			out[d.GetId()] = c
 		}
 	}
@@ -33,15 +60,19 @@ func (m *linked) comparableDigests() map[string]trend.Counts {
 
 // slowestShard returns the node that loses the most time against its peers, or nil if none can be compared.
 func slowestShard(nodes []*linked) (slowest *shardLag) {
+	var busiest uint64
+	for _, n := range nodes {
+		busiest = max(busiest, n.total().Calls)
+	}
 	means := map[string][]time.Duration{}
 	for _, n := range nodes {
-		for id, c := range n.comparableDigests() {
+		for id, c := range n.comparableDigests(busiest) {
 			means[id] = append(means[id], c.Mean())
 		}
 	}
 	for _, n := range nodes {
 		lag := &shardLag{node: n}
-		for id, c := range n.comparableDigests() {
+		for id, c := range n.comparableDigests(busiest) {
 			peers := slices.Sorted(slices.Values(means[id]))
 			own := slices.Index(peers, c.Mean())
 			if peers = slices.Delete(peers, own, own+1); len(peers) > 0 {
@@ -63,17 +94,24 @@ func (s *shardLag) findings() []*agentpb.Finding {
 	if !n.muchSlower(s.own, s.expected) {
 		return nil
 	}
+	basis := "for the same statements"
+	if n.mostlyUnread() {
+		basis = "(both without sleep)"
+	}
 	factor := digits(ratio(s.own.Busy.Seconds(), s.expected.Seconds()))
 	f := n.finding(KindShard, fmt.Sprintf("data node %s is %sx slower than its peers", n.Name, factor),
-		fmt.Sprintf("mean %s, against %s for the same statements on its peers, over %s",
-			duration(s.own.Mean()), duration(s.expected/time.Duration(s.own.Calls)), duration(n.length())))
+		fmt.Sprintf("mean %s, against %s %s on its peers, over %s",
+			duration(s.own.Mean()), duration(s.expected/time.Duration(s.own.Calls)), basis, duration(n.length())))
 	f.Next = "compare its limits, indexes and amount of data with those of its peers"
 	for _, cause := range n.History.GetFindings() {
 		if classOf[cause.GetKind()] != "" || cause.GetKind() == KindMemory {
 			f.Evidence, f.Next = append(f.Evidence, n.Name+": "+cause.GetTitle()), cause.GetNext()
 			f.Since, f.SinceAtLeast, f.Until = cause.GetSince(), cause.GetSinceAtLeast(), cause.GetUntil()
-			break
+			return []*agentpb.Finding{f}
 		}
+	}
+	if n.mostlyUnread() {
+		return nil // it may only run other statements
 	}
 	return []*agentpb.Finding{f}
 }

@@ -12,9 +12,11 @@ import (
 )
 
 func TestExhaustedPool(t *testing.T) {
+	idle := 0
 	diagnose := func(engine string, size, waiting, unaccepted int32) []string {
 		h := history(6, func(p *trend.Summary) {
 			slower(p, 100)
+			p.OpenTransactions = idle
 			p.InFlight, p.PoolSize, p.PoolWaiting, p.Unaccepted = 20, size, waiting, unaccepted
 		})
 		h.Engine = engine
@@ -26,6 +28,8 @@ func TestExhaustedPool(t *testing.T) {
 	require.NotContains(t, diagnose("pgbouncer", 2, 0, 0), KindPool, "the sample is older than the load")
 	require.NotContains(t, diagnose("pgbouncer", 0, 20, 0), KindPool, "the pool is unknown")
 	require.NotContains(t, diagnose("pgbouncer", 20, 0, 0), KindLock)
+	idle = 30
+	require.Equal(t, KindPool, diagnose("pgbouncer", 30, 20, 0)[0], "idle transactions hold the pool")
 }
 
 // layerMember runs one digest 10 times a second. Members are linked by the first letter of their names.
@@ -62,10 +66,30 @@ Not measured: silent: its agent returned no history
 	require.Len(t, l.Findings, 1)
 	require.Equal(t, "data node b is 20x slower than its peers", l.Findings[0].Title)
 	require.Equal(t, "raise the limit", l.Findings[0].Next)
+}
 
-	require.Empty(t, CompareLayers([]Member{
-		layerMember("a", "mongodb", "tls", 2), layerMember("b", "mongodb", "tls", 40), layerMember("r", "mongos", "tls", 41, "a", "b"),
-	}).Findings, "unread statements may differ")
+func TestSlowShardWithUnreadRequests(t *testing.T) {
+	shard := func(name string, queued time.Duration) Member {
+		m := layerMember(name, "mongodb", "unsampled", 500)
+		m.Selected, m.History.Steps = true, []*agentpb.HistoryStep{{Calls: 600, TimeSplit: &agentpb.TimeSplit{
+			Cpu: durationpb.New(time.Second), RunQueue: durationpb.New(queued), Asleep: durationpb.New(5 * time.Minute),
+		}}}
+		m.History.Steps[0].Unread = &agentpb.Unread{Compressed: 600}
+		return m
+	}
+	shards := []Member{shard("a", 0), shard("b", 9*time.Second)}
+	require.Equal(t, "b", CompareLayers(shards).SlowestShard)
+	require.Empty(t, CompareLayers(shards).Findings, "the statements may differ")
+	shards[1].History.Findings = []*agentpb.Finding{{Kind: KindThrottled}}
+	require.Equal(t, "data node b is 10x slower than its peers", CompareLayers(shards).Findings[0].Title)
+}
+
+func TestCommitsOfAPrimaryAreNotCompared(t *testing.T) {
+	nodes := []Member{layerMember("primary", "postgresql", "commit", 50), layerMember("replica", "postgresql", "commit", 1)}
+	for i := range nodes {
+		nodes[i].Selected, nodes[i].History.Workload.Digests[0].Operation = true, "txn"
+	}
+	require.Nil(t, CompareLayers(nodes))
 }
 
 func TestTimeAtTheGateway(t *testing.T) {
@@ -74,6 +98,9 @@ func TestTimeAtTheGateway(t *testing.T) {
 	require.Equal(t, KindGateway, CompareLayers([]Member{db, pooler}).Findings[0].Kind)
 	require.Empty(t, CompareLayers([]Member{db, layerMember("pooler", "pgbouncer", "q", 263, "a", "x")}).Findings,
 		"the unknown backend may be slow")
+	previous := layerMember("old", "postgresql", "r", 240)
+	previous.Selected = true
+	require.Empty(t, CompareLayers([]Member{db, pooler, previous}).Findings, "it was the backend before a failover")
 
 	pooler.History.Findings = []*agentpb.Finding{{Kind: KindPool, Title: "exhausted"}}
 	l := CompareLayers([]Member{layerMember("front", "pgpool", "q", 270, "pooler"), db, pooler})

@@ -56,6 +56,7 @@ const (
 	errorCritical
 	poolQueue
 	peerCalls
+	peerRate
 	gatewayExcess
 	unseenShare
 	limitCount
@@ -130,6 +131,7 @@ var limits = [limitCount]Limit{
 
 	poolQueue:     {"exhausted pool: statements in progress above the pool size", 1, "", "a full pool without a queue delays no client"},
 	peerCalls:     {"slow shard: calls of a digest on each compared data node", 20, "", "fewer may all have hit a cold cache"},
+	peerRate:      {"slow shard, unread requests: calls relative to the busiest node", 0.2, "%", "fewer suggest a configuration server or an idle replica"},
 	gatewayExcess: {"slow gateway: minimum time above the data nodes", 0.01, "s", "more than a round trip between zones"},
 
 	unseenShare: {"incomplete data: share not observed", 0.01, "%", "smaller gaps do not affect the other metrics"},

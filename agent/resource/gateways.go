@@ -73,7 +73,11 @@ func (g gatewaySockets) sample(node string, in *state.InstanceStatus, before gat
 	s := gatewaySample{queued: map[uint64]bool{}}
 	s.Backends = g.backends(scope{node, in.NetNS}, in.Ports)
 	if st := in.Statements; st != nil {
-		s.Waiting = max(0, st.InFlight-st.Blocked-s.Connections())
+		usable := s.Connections()
+		if in.Engine == state.PgBouncer { // other gateways may start a transaction without a connection
+			usable = max(0, usable-st.IdleTransactions)
+		}
+		s.Waiting = max(0, st.InFlight-st.Blocked-usable)
 	}
 	ports := in.ClientPorts()
 	for _, c := range g.tcp {

@@ -53,4 +53,7 @@ func TestGatewayQueues(t *testing.T) {
 	first := g.sample("a", in, gatewaySample{})
 	require.Equal(t, []int{1, 4, 0}, []int{first.Connections(), first.Waiting, first.Unaccepted})
 	require.Equal(t, 1, g.sample("a", in, first).Unaccepted)
+
+	in.Engine, in.Statements.IdleTransactions = state.PgBouncer, 1
+	require.Equal(t, 5, g.sample("a", in, first).Waiting, "an idle transaction holds the only connection")
 }

@@ -81,14 +81,23 @@ func listGatewaySockets(procRoot string, in *state.Instance) (g gatewaySockets, 
 		return err
 	})
 	if err == nil {
-		g.own, err = socketInodes(procRoot, in.PIDs)
+		g.own, err = socketInodes(procRoot, in)
 	}
 	return g, err
 }
 
-func socketInodes(procRoot string, pids []int) (map[uint32]bool, error) {
+// socketInodes omits the sockets of other programs in the instance, such as a supervisor or a health check.
+func socketInodes(procRoot string, in *state.Instance) (map[uint32]bool, error) {
 	own, left := map[uint32]bool{}, maxGatewayDescriptors
-	for _, pid := range pids {
+	executable := func(pid int) string {
+		link, _ := os.Readlink(procRoot + "/" + strconv.Itoa(pid) + "/exe") // empty after an exit
+		return link
+	}
+	gateway := executable(in.MainPID)
+	for _, pid := range in.PIDs {
+		if executable(pid) != gateway {
+			continue
+		}
 		dir := procRoot + "/" + strconv.Itoa(pid) + "/fd/"
 		n, _, err := eachName(dir, left, func(name string) {
 			link, _ := os.Readlink(dir + name) // empty if it was closed meanwhile
@@ -138,7 +147,7 @@ func (g gatewaySockets) backends(s scope, ports []uint16) (all []state.Backend) 
 			continue
 		}
 		// Other sockets, such as the journal's, are not backends.
-		name := strings.ToValidUTF8(strings.Trim(*c.Name, "\x00"), "?")
+		name, _, _ := strings.Cut(strings.ToValidUTF8(*c.Name, "?"), "\x00")
 		if base := path.Base(name); strings.HasPrefix(base, postgresSocket) || strings.HasSuffix(base, ".sock") {
 			add(name, s.hash(base))
 		}

@@ -10,8 +10,6 @@ const (
 	inSelect              // the next FROM is followed by a table, unlike in TRIM(a FROM b)
 	inUpdate              // before SET
 	inAssignments         // after it
-	inInsert              // in the name of the table
-	inColumnList          // in the list that follows it
 )
 
 var (
@@ -56,7 +54,9 @@ func (l *lexer) mustBeName(i, e int) bool {
 	}
 	qualifies := e+1 < len(l.text) && l.text[e] == '.' &&
 		(classes[l.text[e+1]] == cWord || l.text[e+1] == '"' || l.text[e+1] == '*')
-	return p.wantsName || qualifies
+	// Failed statements are recorded too, so a value in place of an assignment must stay hidden.
+	misplaced := p.sections[p.depth] == inAssignments && l.text[i-1] != '.' && l.next(e) != '='
+	return p.wantsName && !misplaced || qualifies
 }
 
 // step consumes one token, comment or space.
@@ -82,12 +82,12 @@ func (p *position) step(l *lexer) {
 func (p *position) word(text []byte, i int) {
 	var buf [16]byte
 	w, in := lower(buf[:0], text[i:min(p.at, i+len(buf))]), &p.sections[p.depth]
-	wanted, last := p.wantsName, p.last
+	last := p.last
 	p.wantsName, p.afterName, p.last = false, classes[text[i]] == cWord, load(w, 0)
 	if !p.started {
 		p.started, p.known = true, tableStatements[string(w)]
 	}
-	if *in == inColumnList || *in == inInsert && !wanted || *in == inAssignments && afterAssignments[string(w)] {
+	if *in == inAssignments && afterAssignments[string(w)] {
 		*in = inOther
 	}
 	if i > 0 && (text[i-1] == '.' || text[i-1] == '@' || text[i-1] == ':') {
@@ -100,16 +100,10 @@ func (p *position) word(text []byte, i int) {
 		if *in == inSelect && last != wDistinct {
 			*in, p.wantsName = inOther, true
 		}
-	case "values", "value":
-		if *in == inInsert {
-			*in = inOther
-		}
 	case "join", "table":
 		p.wantsName = true
 	case "into":
-		if *in != inSelect {
-			*in, p.wantsName = inInsert, true
-		}
+		p.wantsName = *in != inSelect
 	case "update":
 		if *in != inSelect && last != wOn && last != wFor {
 			*in, p.wantsName = inUpdate, true
@@ -131,7 +125,7 @@ func (p *position) sign(c byte) {
 	case cDot:
 		p.wantsName = afterName
 	case cComma:
-		p.wantsName = *in == inAssignments || *in == inColumnList
+		p.wantsName = *in == inAssignments
 	case cClose:
 		p.depth = max(0, p.depth-1)
 	case cOpen:
@@ -140,8 +134,5 @@ func (p *position) sign(c byte) {
 		}
 		p.depth++
 		p.sections[p.depth] = inOther
-		if *in == inInsert && afterName && c == '(' {
-			*in, p.sections[p.depth], p.wantsName = inOther, inColumnList, true
-		}
 	}
 }

@@ -4,7 +4,7 @@ package state
 type Gateway struct {
 	// Backends is sorted by address.
 	Backends []Backend `json:"backends,omitempty"`
-	// Waiting is the number of requests in progress in excess of the connections to backends.
+	// Waiting is the number of requests in progress in excess of the connections that can serve them.
 	Waiting int `json:"waiting"`
 	// Unaccepted is the number of clients that have been in the listen queue for several seconds.
 	Unaccepted int `json:"unaccepted"`

@@ -145,6 +145,8 @@ func (t Traffic) Coverage() (float64, bool) {
 type Statements struct {
 	Traffic      Traffic       `json:"traffic"`
 	Transactions []Transaction `json:"transactions,omitempty"`
+	// IdleTransactions counts the open transactions without a request in flight.
+	IdleTransactions int `json:"-"`
 	// OpenTransactions counts the open transactions. OldestTransaction is the age of the oldest.
 	OpenTransactions  int           `json:"openTransactions"`
 	OldestTransaction time.Duration `json:"oldestTransaction"`

@@ -133,6 +133,9 @@ func Subjects(snap *state.Snapshot) []profile.Subject {
 	var all []profile.Subject
 	for i := range snap.Instances {
 		in := &snap.Instances[i]
+		if in.MonitoredOnly() {
+			continue
+		}
 		all = append(all, profile.Subject{
 			ID: in.ID, CPUMillicores: in.Resources.CPUMillicores, MemoryBytes: in.Resources.MemoryLimitBytes, Cluster: host.ClusterOf(in),
 			Bursty: in.Declared != nil && in.Declared.Bursty,

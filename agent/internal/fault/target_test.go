@@ -56,3 +56,13 @@ func TestLocalPlaintextDoesNotHideEncryptedApplicationTraffic(t *testing.T) {
 	require.True(t, mixed(0, 20), "a pool uses TLS with tlsText, and exporters use plaintext")
 	require.False(t, mixed(1, 1), "only an administrator's session uses TLS")
 }
+
+func TestSidecarGatewayDoesNotLimitTheFaultsOfItsDatabase(t *testing.T) {
+	snap := &state.Snapshot{Instances: []state.InstanceStatus{
+		{Instance: state.Instance{ID: "db", Engine: state.PostgreSQL}}, {Instance: state.Instance{ID: "pooler", Engine: state.PgBouncer}},
+	}}
+	kind, err := chaos.Find("net-delay")
+	require.NoError(t, err)
+	require.Empty(t, new(Inspector).inspect(kind, snap, &snap.Instances[0]).Others)
+	require.Len(t, new(Inspector).inspect(kind, snap, &snap.Instances[1]).Others, 1)
+}

@@ -2,6 +2,7 @@ package statement
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/bpf"
@@ -34,17 +35,18 @@ func withoutGateways(w bpf.Watched, in *state.Instance, all []state.Instance) bp
 	return w
 }
 
-// hideTextsOfSidecar keeps a gateway from showing the texts that the policy of its pod hides.
-func hideTextsOfSidecar(p state.StatementsPolicy, in *state.Instance, all []state.Instance) state.StatementsPolicy {
-	if !in.MonitoredOnly() {
+// hideGatewayTexts keeps a gateway without a policy from showing texts that its database's policy hides. In
+// Kubernetes, the agent knows that policy only for a sidecar.
+func hideGatewayTexts(p state.StatementsPolicy, in *state.Instance, all []state.Instance) state.StatementsPolicy {
+	if !in.MonitoredOnly() || in.Pod == "" && !strings.Contains(in.Cgroup.Path, "kubepods") {
 		return p
 	}
+	hidden := state.StatementsPolicy{NoText: true}
 	for i := range all {
-		if db := &all[i]; db.Declared != nil && (db.Namespace == in.Namespace && db.Pod == in.Pod ||
-			db.NetNS == in.NetNS && !in.HostNetwork) {
-			p.NoText = p.NoText || db.Declared.Statements.NoText
-			p.DigestsOff = p.DigestsOff || db.Declared.Statements.DigestsOff
+		if db := &all[i]; db.Declared != nil && db.Namespace == in.Namespace && db.Pod == in.Pod {
+			hidden = db.Declared.Statements
 		}
 	}
+	p.NoText, p.DigestsOff = p.NoText || hidden.NoText, p.DigestsOff || hidden.DigestsOff
 	return p
 }

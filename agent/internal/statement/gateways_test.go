@@ -13,13 +13,16 @@ func TestGatewayInTheContainerOfADatabase(t *testing.T) {
 		{ID: "db", Pod: "a", Engine: state.PostgreSQL, MainPID: 2, PIDs: []int{1, 2, 3}, Cgroup: state.Cgroup{Version: 2, ID: 7},
 			Declared: &state.Declared{Statements: state.StatementsPolicy{Set: true, NoText: true}}},
 		{ID: "sidecar", Pod: "a", Engine: state.PgBouncer, MainPID: 3, PIDs: []int{3}},
-		{ID: "apart", Pod: "b", Engine: state.PgBouncer, MainPID: 4, PIDs: []int{4}, NetNS: 2},
+		{ID: "apart", Pod: "b", Engine: state.PgBouncer, MainPID: 4, PIDs: []int{4}},
 	}
 	w := withoutGateways(watched(&all[0], state.StatementsPolicy{}), &all[0], all)
 	require.Zero(t, w.CgroupID)
 	require.Equal(t, []int{1, 2}, w.PIDs)
 	require.Equal(t, []int{1, 2, 3}, all[0].PIDs, "faults still see the whole container")
 
-	require.True(t, hideTextsOfSidecar(state.StatementsPolicy{}, &all[1], all).NoText)
-	require.False(t, hideTextsOfSidecar(state.StatementsPolicy{}, &all[2], all).NoText)
+	require.True(t, hideGatewayTexts(state.StatementsPolicy{}, &all[1], all).NoText)
+	all[0].Declared.Statements.NoText = false
+	require.False(t, hideGatewayTexts(state.StatementsPolicy{}, &all[1], all).NoText)
+	require.True(t, hideGatewayTexts(state.StatementsPolicy{}, &all[2], all).NoText, "its database's policy is unknown")
+	require.False(t, hideGatewayTexts(state.StatementsPolicy{}, &state.Instance{Engine: state.Mongos}, all).NoText)
 }

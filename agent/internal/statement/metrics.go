@@ -32,7 +32,8 @@ func (mo *Monitor) Report(next *state.Snapshot) error {
 		s := &state.Statements{
 			Errors:           mo.errorCounts(in.ID, codes[in.ID]),
 			OpenTransactions: open[in.ID].Transactions, OldestTransaction: open[in.ID].OldestTransaction,
-			InFlight: open[in.ID].InFlight, OldestInFlight: open[in.ID].OldestInFlight,
+			IdleTransactions: open[in.ID].IdleTransactions,
+			InFlight:         open[in.ID].InFlight, OldestInFlight: open[in.ID].OldestInFlight,
 			Blocked: open[in.ID].Blocked, OldestBlocked: open[in.ID].OldestBlocked, OldestAtWork: open[in.ID].OldestAtWork,
 			Connections: open[in.ID].Connections,
 			Digests:     digests[in.ID],

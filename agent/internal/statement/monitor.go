@@ -58,7 +58,7 @@ func (mo *Monitor) policyOf(in *state.Instance) state.StatementsPolicy {
 	if in.Declared != nil && in.Declared.Statements.Set {
 		return in.Declared.Statements
 	}
-	return hideTextsOfSidecar(mo.defaults, in, mo.instances)
+	return hideGatewayTexts(mo.defaults, in, mo.instances)
 }
 
 // Watch sets the instances that the probe observes.

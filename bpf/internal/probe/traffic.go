@@ -63,6 +63,8 @@ type Open struct {
 	// Transactions are those open after the last reply.
 	Transactions      int
 	OldestTransaction time.Duration
+	// IdleTransactions are the Transactions without a request in flight.
+	IdleTransactions int
 }
 
 // outcomeNames lists the outcomes of a transaction by their numbers, OUTCOME_....
@@ -194,6 +196,7 @@ func (o *Open) add(c *queryCoreConnection, now time.Duration, polls bool) {
 	// Another connection may already have ended a prepared transaction.
 	if c.Transaction != 0 && c.DetachedAt == 0 {
 		o.Transactions++
+		o.IdleTransactions += int(boolean(!inFlight(c, polls)))
 		o.OldestTransaction = max(o.OldestTransaction, now-time.Duration(c.Transaction))
 	}
 }

@@ -123,6 +123,7 @@ pool_passwd = ''
 	time.Sleep(3 * tick)
 	in := a.instance(t, pooler)
 	require.Zero(t, in.Traffic.Statements, "administration is not SQL")
+	require.Empty(t, a.records(t, in))
 	saturate(t, a, pooler, db, 4)
 }
 

@@ -20,7 +20,12 @@ func ManagedInstances(s *agentpb.StatusReply) []*agentpb.Instance {
 
 func forGateways(p *v1alpha1.DatabasePolicy) bool { return state.Engine(p.Spec.Engine).Gateway() }
 
-// mayDeclare reports whether a pod can run a policy's engine. An operator's poolers match only a policy for gateways.
+// mayDeclare reports whether a pod can run a policy's engine. An operator's poolers match only a policy for gateways,
+// and its databases never do.
 func mayDeclare(p *v1alpha1.DatabasePolicy, pod *corev1.Pod) bool {
-	return forGateways(p) || !operators.Auxiliary(pod.Labels)
+	if forGateways(p) {
+		_, engine := operators.ByLabels(pod.Labels)
+		return engine == ""
+	}
+	return !operators.Auxiliary(pod.Labels)
 }

@@ -22,6 +22,8 @@ func TestOnlyAPolicyForGatewaysManagesThem(t *testing.T) {
 	m := NewMember(p, pod)
 	require.Empty(t, m.Role)
 	require.Nil(t, PrimaryCondition(p, []Member{m, m}))
+	pod.Labels["cnpg.io/podRole"] = "instance"
+	require.False(t, Matches(p, pod), "the database keeps its own policy")
 
 	all := []*agentpb.Instance{{Engine: "mongos"}, {Engine: "mongos", Policy: "db/routers"}, {Engine: "mongodb"}}
 	require.Equal(t, all[1:], ManagedInstances(&agentpb.StatusReply{Instances: all}))

@@ -268,7 +268,7 @@ func machine(name string, s *agentpb.StatusReply) page.Node {
 	for _, z := range s.GetNodes() {
 		n.Zones = append(n.Zones, page.Zone{ID: int(z.GetId()), CPUs: z.GetCpus(), Total: float64(z.GetTotalBytes()), Free: float64(z.GetFreeBytes()), Lines: thresholdsAt(s, &z.Id)})
 	}
-	for _, in := range s.GetInstances() {
+	for _, in := range inventory.ManagedInstances(s) {
 		x := page.Instance{Namespace: in.GetNamespace(), Pod: cmp.Or(in.GetPod(), in.GetName()), Role: in.GetRole()}
 		for _, f := range s.GetFaults() {
 			if f.GetPhase() != "ended" && f.GetInstance() == in.GetId() {
