@@ -11,6 +11,10 @@ func IsBlock(d Dialect, text []byte) bool {
 	others := transactionWords
 	switch first := s.next(); {
 	case first.is("declare"):
+		// The result must not depend on literals, which the kernel's hash of a text omits.
+		if i := s.lexer.gapEnd(s.at); i == len(text) || classes[text[i]] != cWord && text[i] != '"' {
+			return false
+		}
 		s.next()
 		others = cursorWords
 	case !first.is("begin"):
