@@ -34,6 +34,8 @@ type Config struct {
 	ControllerName string
 	// MetricsAddress is the TCP address of /metrics.
 	MetricsAddress string
+	// MetricsTLSDir, if set, contains the certificate for metrics, which then require TLS and a Kubernetes token.
+	MetricsTLSDir string
 	// Kubernetes enables instance discovery in this node's pods.
 	Kubernetes bool
 	// Kubeconfig is the path of a kubeconfig file. If empty, the agent uses the in-cluster

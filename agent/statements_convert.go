@@ -99,6 +99,7 @@ func statementsOf(p *agentpb.StatementsPolicy) (state.StatementsPolicy, error) {
 	s := state.StatementsPolicy{
 		Set: true, DigestsOff: p.GetDigestsOff(), Top: int(p.GetTop()), NoText: p.GetNoText(), TLSText: p.GetTlsText(),
 		Slow: p.GetSlow().AsDuration(), Audit: audit, FoldNumberedTables: p.GetFoldNumberedTables(),
+		KeepAgentAudit: p.GetKeepAgentAudit(),
 	}
 	return s, policy.CheckStatements(s)
 }

@@ -56,7 +56,7 @@ func (mo *Monitor) Notes() []string { return mo.untimedNote }
 // policyOf returns the statements policy of an instance.
 func (mo *Monitor) policyOf(in *state.Instance) state.StatementsPolicy {
 	if in.Declared != nil && in.Declared.Statements.Set {
-		return in.Declared.Statements
+		return withAuditFloor(in.Declared.Statements, mo.defaults)
 	}
 	return mo.defaults
 }

@@ -94,7 +94,7 @@ func TestPoliciesForOperatorPods(t *testing.T) {
 				want.Role = &v1alpha1.RoleSource{Label: c.role}
 			}
 			if c.tlsText {
-				want.Statements = &v1alpha1.StatementsSpec{TLSText: true}
+				want.Statements = &v1alpha1.StatementsSpec{TLSText: true, KeepAgentAudit: true}
 			}
 			require.Equal(t, want, spec, "no chaos, placement or probe")
 		})

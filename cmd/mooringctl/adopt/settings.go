@@ -108,7 +108,7 @@ func (c *cluster) configureRole(p *Proposal, spec *v1alpha1.DatabasePolicySpec) 
 }
 
 func (c *cluster) configureTLSText(p *Proposal, spec *v1alpha1.DatabasePolicySpec, o Options) {
-	statements := &v1alpha1.StatementsSpec{TLSText: true}
+	statements := &v1alpha1.StatementsSpec{TLSText: true, KeepAgentAudit: true}
 	wanted := c.operator.TLS != operators.TLSUnknown
 	if o.TLSText != nil {
 		wanted = *o.TLSText
@@ -116,7 +116,7 @@ func (c *cluster) configureTLSText(p *Proposal, spec *v1alpha1.DatabasePolicySpe
 	switch supported := c.supports(v1alpha1.DatabasePolicySpec{Statements: statements}); {
 	case wanted && supported:
 		spec.Statements = statements
-		p.note("tlsText is on; spec.statements overrides agent flags such as --audit and --no-digest-text")
+		p.note("tlsText is on; spec.statements overrides agent flags such as --slow-threshold, but keeps --audit and --no-digest-text")
 	case wanted:
 		p.note("tlsText is omitted, because %s does not support it", c.engine)
 	case supported && o.TLSText == nil:

@@ -141,6 +141,9 @@ func digest(p *agentpb.Policy) string {
 			if s.GetFoldNumberedTables() {
 				content = append(content, "fold")
 			}
+			if s.GetKeepAgentAudit() {
+				content = append(content, "keep audit")
+			}
 			if s.GetTlsText() {
 				content = append(content, "tls")
 			}
@@ -181,6 +184,7 @@ func statementsOf(s *v1alpha1.StatementsSpec) *agentpb.StatementsPolicy {
 	}
 	out := &agentpb.StatementsPolicy{Top: defaultTop, Slow: durationpb.New(defaultSlow), NoText: s.Text == v1alpha1.TextOff, TlsText: s.TLSText}
 	out.FoldNumberedTables = s.FoldNumberedTables
+	out.KeepAgentAudit = s.KeepAgentAudit
 	if s.Digests != nil {
 		out.DigestsOff = !*s.Digests
 	}

@@ -1,0 +1,28 @@
+package statement
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+func TestAuditFloor(t *testing.T) {
+	node := state.StatementsPolicy{Audit: state.AuditDDL, NoText: true, TLSText: true, Top: 100}
+	policy := state.StatementsPolicy{Set: true, Audit: state.AuditWrite, DigestsOff: true, FoldNumberedTables: true, Top: 5}
+	raised := state.StatementsPolicy{Set: true, Audit: state.AuditDDL | state.AuditWrite, NoText: true, TLSText: true, Top: 5}
+	keep := func(p state.StatementsPolicy) state.StatementsPolicy {
+		p.KeepAgentAudit = true
+		return p
+	}
+	for name, test := range map[string]struct{ node, policy, want state.StatementsPolicy }{
+		"no floor":                {node, policy, policy},
+		"the policy keeps it":     {node, keep(policy), keep(raised)},
+		"the node enforces it":    {keep(node), policy, raised},
+		"the node does not audit": {keep(state.StatementsPolicy{TLSText: true}), policy, policy},
+	} {
+		mo := &Monitor{defaults: test.node}
+		require.Equal(t, test.want, mo.policyOf(&state.Instance{Declared: &state.Declared{Statements: test.policy}}), name)
+	}
+}
