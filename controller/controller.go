@@ -68,6 +68,10 @@ type Options struct {
 	// Admission serves the webhook that replaces CEL rules and admission policies before Kubernetes 1.30. It is nil
 	// if the API server enforces them; see ListenWebhook.
 	Admission net.Listener
+	// Users is the listener of the webhook that records users, or nil to disable it; see ListenWebhook.
+	Users net.Listener
+	// MetricsGuard, if set, restricts access to the metrics.
+	MetricsGuard ServerGuard
 	// Extender is the listener of the scheduler extender, or nil to disable it; see ListenExtender.
 	Extender net.Listener
 	// Prometheus is the optional server that evaluates the metric guards of experiments.
@@ -152,6 +156,9 @@ func New(o Options) (*Controller, error) {
 	if d.admissionPort, err = tcpPort(o.Admission); err != nil {
 		return nil, fmt.Errorf("admission webhook: %w", err)
 	}
+	if d.usersPort, err = tcpPort(o.Users); err != nil {
+		return nil, fmt.Errorf("webhook that records users: %w", err)
+	}
 	if d.extenderPort, err = tcpPort(o.Extender); err != nil {
 		return nil, fmt.Errorf("extender: %w", err)
 	}
@@ -224,6 +231,13 @@ func (c *Controller) Run(ctx context.Context, l net.Listener) error {
 		wg.Go(func() {
 			if err := c.r.serveAdmission(ctx, c.opts.Admission); err != nil {
 				cancel(fmt.Errorf("serve the admission webhook: %w", err))
+			}
+		})
+	}
+	if c.opts.Users != nil {
+		wg.Go(func() {
+			if err := c.r.serveUsers(ctx, c.opts.Users); err != nil {
+				cancel(fmt.Errorf("serve the webhook that records users: %w", err))
 			}
 		})
 	}
@@ -357,6 +371,7 @@ func (c *Controller) lead(ctx context.Context, epoch uint64) {
 	c.r.metrics.epoch.Set(float64(epoch))
 	c.source.leading.Store(true)
 	c.r.startTerm()
+	c.r.catchUp(ctx)
 	c.fleet.First(c.r.nodesUnderFault(ctx))
 	c.fleet.SetEpoch(epoch)
 	if err := c.r.findAgents(ctx); err != nil {

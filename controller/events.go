@@ -68,6 +68,7 @@ func (s *source) event(old, new any) {
 	if !s.leading.Load() {
 		return
 	}
+	s.r.observe(old, new)
 	o := new
 	if o == nil {
 		o = old
@@ -309,7 +310,7 @@ func (s *source) enqueueAll(ctx context.Context) error {
 	s.add.Add(key{kind: kindAgents})
 	s.add.Add(key{kind: kindConfig, name: v1alpha1.ConfigName})
 	s.pools()
-	for _, optional := range []kind{kindTopology, kindWebhook, kindAdmission, kindExtender} {
+	for _, optional := range []kind{kindUsers, kindTopology, kindWebhook, kindAdmission, kindExtender} {
 		if s.r.byKind[optional] != nil {
 			s.add.Add(key{kind: optional})
 		}

@@ -26,12 +26,33 @@ const maxClients, maxScrapes = 64, 8
 // serveHTTP serves /metrics, /healthz and /readyz until ctx ends. Liveness does not depend on the API
 // server, because restarting the controller would not end an outage.
 func (c *Controller) serveHTTP(ctx context.Context, l net.Listener) error {
-	return serveOn(ctx, crowd.New(l, maxClients), c.handler())
+	s := newServer(c.handler())
+	l = crowd.New(l, maxClients)
+	if guard := c.opts.MetricsGuard; guard != nil {
+		l = guard.Protect(s, l)
+	}
+	return runServer(ctx, s, l)
+}
+
+// A ServerGuard adds authentication to an HTTP server.
+type ServerGuard interface {
+	// Protect changes a server before it starts, and returns the listener that it must use.
+	Protect(*http.Server, net.Listener) net.Listener
 }
 
 // serveOn answers short requests on l until ctx ends.
 func serveOn(ctx context.Context, l net.Listener, h http.Handler) error {
-	s := &http.Server{Handler: h, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 30 * time.Second, WriteTimeout: time.Minute, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10}
+	return runServer(ctx, newServer(h), l)
+}
+
+func newServer(h http.Handler) *http.Server {
+	return &http.Server{
+		Handler: h, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 30 * time.Second, WriteTimeout: time.Minute,
+		IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10,
+	}
+}
+
+func runServer(ctx context.Context, s *http.Server, l net.Listener) error {
 	defer context.AfterFunc(ctx, func() { s.Close() })()
 	if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 		return err

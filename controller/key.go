@@ -30,6 +30,8 @@ const (
 	kindWebhook kind = "webhook"
 	// kindAdmission is the registration of the webhook of package admission; the rest of the key is empty.
 	kindAdmission kind = "admission"
+	// kindUsers is the registration of the webhook that records users. The rest of the key is empty.
+	kindUsers kind = "users"
 	// kindExtender is the routing of the scheduler extender's Service. The rest of the key is empty.
 	kindExtender kind = "extender"
 	// kindAgents is the set of agents; the rest of the key is empty.

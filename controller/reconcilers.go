@@ -57,6 +57,7 @@ type dependencies struct {
 	nodeTopologies            bool
 	webhookPort, extenderPort int32
 	admissionPort             int32
+	usersPort                 int32
 }
 
 // reconcileFunc reconciles one object and returns when to do so again, or 0 to wait for an event. Calls for different
@@ -82,6 +83,9 @@ type reconcilers struct {
 	// enforcer and its registrar are nil unless the controller enforces the admission rules.
 	enforcer          *admission.Enforcer
 	enforcerRegistrar *webhook.Registrar
+
+	trail          *requester.Trail
+	usersRegistrar *webhook.Registrar
 }
 
 // newReconcilers builds the components in dependency order. Each receives only components that precede it.
@@ -92,6 +96,7 @@ func newReconcilers(d dependencies) *reconcilers {
 	r.term = leader.NewTerm(d.now)
 	r.inventory = inventory.New(d.kube, d.agents, d.place)
 	requesters := requester.NewRegistry(d.kube)
+	r.trail = requester.NewTrail(requesters, d.log)
 	gate := disruption.NewGate(d.kube, d.agents, r.inventory, r.term, d.now)
 	reporter := reporting.New(d.kube, d.agents, r.inventory, d.archive, d.registry, d.log, d.now)
 
@@ -122,14 +127,18 @@ func newReconcilers(d dependencies) *reconcilers {
 		kindChaos:    r.experiments.Reconcile,
 		kindWorkflow: workflows.Reconcile,
 		kindSchedule: schedules.Reconcile,
-		kindConfig:   killswitch.NewReconciler(d.kube, d.agents, r.inventory, d.log).Reconcile,
+		kindConfig:   killswitch.NewReconciler(d.kube, d.agents, r.inventory, requesters, d.log).Reconcile,
 	}
-	r.byKind[kindAutoscale] = autoscale.NewReconciler(d.kube, r.inventory, resizes, gate, d.now).Reconcile
+	r.byKind[kindAutoscale] = autoscale.NewReconciler(d.kube, r.inventory, resizes, gate, r.trail, d.now).Reconcile
 	if d.nodeTopologies {
 		r.byKind[kindTopology] = r.topology.Reconcile
 	}
 	if d.webhookPort != 0 {
 		r.byKind[kindWebhook] = r.registrar.Reconcile
+	}
+	if d.usersPort != 0 {
+		r.usersRegistrar = webhook.NewRegistrar(d.kube, webhook.UsersName, self, d.usersPort, d.log, d.now)
+		r.byKind[kindUsers] = r.usersRegistrar.Reconcile
 	}
 	if d.admissionPort != 0 {
 		r.enforceAdmission(self)

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	_ "embed" // for page.css
 	"fmt"
 	"io"
@@ -88,10 +89,8 @@ func (r *Report) summary() g.Node {
 	if r.Scenario != nil && r.Scenario.Template != "" {
 		template = pair("Template", g.Text(r.Scenario.Template))
 	}
-	var by, approved g.Node
-	if r.Plan.RequestedBy != "" {
-		by = pair("Requested by", g.Text(r.Plan.RequestedBy))
-	}
+	by := pair("Requested by", g.Text(cmp.Or(r.Plan.RequestedBy, "unknown user")))
+	var approved g.Node
 	if len(r.Plan.ApprovedBy) > 0 {
 		approved = pair("Approved by", g.Text(strings.Join(r.Plan.ApprovedBy, ", ")))
 	}

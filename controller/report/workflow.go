@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"compress/gzip"
 	"encoding/json"
 	"fmt"
@@ -172,10 +173,8 @@ func (d *Drill) HTML(w io.Writer) error {
 	if class == "" {
 		class = "unknown"
 	}
-	var by, took g.Node
-	if d.RequestedBy != "" {
-		by = pair("Requested by", g.Text(d.RequestedBy))
-	}
+	var took g.Node
+	by := pair("Requested by", g.Text(cmp.Or(d.RequestedBy, "unknown user")))
 	if !d.Began.IsZero() {
 		took = pair("Duration", g.Text(between(d.Began, d.Ended)+" from "), moment(d.Began, time.RFC3339))
 	}

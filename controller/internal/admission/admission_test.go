@@ -125,6 +125,29 @@ func TestOnlyRecordedOwnersAreKept(t *testing.T) {
 	require.Equal(t, r.OwnerReferences, viewOf(t, newEnforcer(), stored).OwnerReferences)
 }
 
+func TestAnUnreviewedOwnerDoesNotMakeAResizeAutomatic(t *testing.T) {
+	e := newEnforcer()
+	manual, err := decode([]byte(`{"kind": "InstanceResize", "apiVersion": "mooring.dev/v1alpha1",
+		"metadata": {"name": "z", "namespace": "shop", "uid": "u", "generation": 1,
+			"ownerReferences": [{"kind": "DatabasePolicy", "uid": "p"}]},
+		"spec": {"target": {"policy": "p"}, "resources": {"memory": "2Gi"}}}`))
+	require.NoError(t, err)
+	allows := func(user string, r *resource) bool {
+		q := update(user, manual, r)
+		q.Resource.Resource = "instanceresizes"
+		return e.Review(t.Context(), q).Allowed
+	}
+	require.True(t, allows("operator", manual))
+	automatic := *manual
+	automatic.OwnerReferences = []metav1.OwnerReference{{Kind: "DatabasePolicy", UID: "p", Controller: new(true)}}
+	require.False(t, allows("operator", &automatic))
+	require.Empty(t, viewOf(t, e, &automatic).OwnerReferences)
+	automatic.Status = []byte(encode(map[string]any{"admitted": newRecord(manual)}))
+	require.Empty(t, viewOf(t, e, &automatic).OwnerReferences)
+	require.True(t, allows("tester", &automatic))
+	require.Len(t, viewOf(t, e, &automatic).OwnerReferences, 1)
+}
+
 func TestUsersCannotSetThePendingWrite(t *testing.T) {
 	r := experiment(t, 1, "", experiment(t, 1, "", nil))
 	r.Annotations = map[string]string{pendingAnnotation: `{"restore": {"spec": {}}}`, kube.InvalidAnnotation: "x"}

@@ -63,11 +63,13 @@ func (e *Enforcer) admitted(r *resource) (*resource, error) {
 		return &result, nil
 	}
 	record := recordOf(r)
-	if record != nil {
-		result.OwnerReferences = slices.DeleteFunc(slices.Clone(r.OwnerReferences), func(o metav1.OwnerReference) bool {
-			return reserved(o) && !slices.Contains(record.Owners, ownerKey(o)) && !e.remembers(r.UID, ownerKey(o))
-		})
-	}
+	result.OwnerReferences = slices.DeleteFunc(slices.Clone(r.OwnerReferences), func(o metav1.OwnerReference) bool {
+		unproven := r.autoscaledBy(o) // when in doubt, a resize needs its approvals
+		if record != nil {
+			unproven = r.reserved(o) && !slices.Contains(record.Owners, ownerKey(o))
+		}
+		return unproven && !e.remembers(r.UID, ownerKey(o))
+	})
 	// The first generation is trusted, because an object cannot be created without the webhook's
 	// approval.
 	if r.Generation == 1 || record != nil && record.Generation == r.Generation ||

@@ -86,8 +86,13 @@ func encode(v any) string {
 }
 
 // reserved reports whether only the controller may set an owner. See the policy mooring-owners.
-func reserved(owner metav1.OwnerReference) bool {
-	return owner.Kind == "ChaosSchedule" || owner.Kind == "ChaosWorkflow"
+func (r *resource) reserved(owner metav1.OwnerReference) bool {
+	return owner.Kind == "ChaosSchedule" || owner.Kind == "ChaosWorkflow" || r.autoscaledBy(owner)
+}
+
+// autoscaledBy reports whether an owner marks r as an automatic resize. See the policy mooring-resizes.
+func (r *resource) autoscaledBy(owner metav1.OwnerReference) bool {
+	return r.Kind == "InstanceResize" && owner.Kind == "DatabasePolicy" && owner.Controller != nil && *owner.Controller
 }
 
 func ownerKey(owner metav1.OwnerReference) string { return owner.Kind + "/" + string(owner.UID) }

@@ -76,7 +76,9 @@ func (e *Enforcer) review(ctx context.Context, q *admissionv1.AdmissionRequest) 
 		e.remember(r.UID, r.Generation, r.Spec)
 	}
 	for _, owner := range r.OwnerReferences {
-		e.remember(r.UID, ownerKey(owner))
+		if r.reserved(owner) {
+			e.remember(r.UID, ownerKey(owner))
+		}
 	}
 	return nil
 }

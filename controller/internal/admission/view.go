@@ -81,7 +81,7 @@ func inertSpec(r *resource) spec {
 func newRecord(r *resource) *v1alpha1.AdmittedSpec {
 	record := &v1alpha1.AdmittedSpec{Generation: r.Generation, Spec: encode(r.Spec)}
 	for _, owner := range r.OwnerReferences {
-		if reserved(owner) {
+		if r.reserved(owner) {
 			record.Owners = append(record.Owners, ownerKey(owner))
 		}
 	}

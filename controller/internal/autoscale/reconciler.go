@@ -12,6 +12,7 @@ import (
 
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
+	"github.com/mooring-dev/mooring/controller/internal/requester"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -38,14 +39,17 @@ type Reconciler struct {
 	inventory *inventory.Inventory
 	validator Validator
 	gate      Gate
+	trail     *requester.Trail
 	now       func() time.Time
 	// memos has the memo of each policy, by name.
 	memos sync.Map
 }
 
 // NewReconciler returns a Reconciler.
-func NewReconciler(c *kube.Client, inv *inventory.Inventory, v Validator, gate Gate, now func() time.Time) *Reconciler {
-	return &Reconciler{kube: c, inventory: inv, validator: v, gate: gate, now: now}
+func NewReconciler(
+	c *kube.Client, inv *inventory.Inventory, v Validator, gate Gate, trail *requester.Trail, now func() time.Time,
+) *Reconciler {
+	return &Reconciler{kube: c, inventory: inv, validator: v, gate: gate, trail: trail, now: now}
 }
 
 // A memo contains the results of a policy's last reconciliation. It is immutable once stored, and safe to lose.

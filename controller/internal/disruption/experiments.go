@@ -105,6 +105,11 @@ func (ch *Checker) checkNode(ctx context.Context, reader client.Reader, e *v1alp
 			return nil, kube.Reject("NotAllowed", "policy %q, whose pod %q also runs on node %q, does not allow node faults: set spec.chaos.allowNode in that policy",
 				policy.Namespace+"/"+policy.Name, pod.Name, node), nil
 		}
+		if policy.Spec.Chaos.FourEyes {
+			if no, err := ch.checkFourEyesShared(ctx, e, policy); no != nil || err != nil {
+				return nil, no, err
+			}
+		}
 		if no, err := CheckAllowed(&c, e, policy); no != nil || err != nil {
 			return nil, no, err
 		}
@@ -135,6 +140,20 @@ func (ch *Checker) checkNode(ctx context.Context, reader client.Reader, e *v1alp
 		}
 	}
 	return all, nil, nil
+}
+
+// checkFourEyesShared rejects a node fault that needs no second user under its own policy, although it also affects
+// a policy that requires one.
+func (ch *Checker) checkFourEyesShared(
+	ctx context.Context, e *v1alpha1.ChaosExperiment, affected *v1alpha1.DatabasePolicy,
+) (*kube.Rejection, error) {
+	var own v1alpha1.DatabasePolicy
+	_, err := ch.kube.Fetch(ctx, "policy", types.NamespacedName{Namespace: e.Namespace, Name: e.Spec.Target.Policy}, &own)
+	if err != nil || own.Spec.Chaos.FourEyes {
+		return nil, err
+	}
+	return kube.Reject("NotAllowed", "policy %q has a pod on the same node and requires approval by a second user: "+
+		"set spec.chaos.fourEyes in policy %q too", affected.Namespace+"/"+affected.Name, e.Spec.Target.Policy), nil
 }
 
 // checkUnoccupied rejects a claim if another experiment is running in one of its database clusters or is

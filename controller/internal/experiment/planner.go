@@ -154,6 +154,9 @@ func checkPolicy(e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy) *kube.
 	if !p.Spec.Chaos.Allow {
 		return kube.Reject("NotAllowed", "policy %q does not allow experiments: set spec.chaos.allow in the policy", p.Name)
 	}
+	if no := checkApprovable(e, p); no != nil {
+		return no
+	}
 	most, err := p.Spec.Chaos.MaxDuration.Parse()
 	if err != nil || most < 0 {
 		return kube.Reject("NotAllowed", "policy %q has an invalid spec.chaos.maxDuration %q: it must be between 1s and 24h", p.Name, p.Spec.Chaos.MaxDuration)

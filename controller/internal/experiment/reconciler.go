@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -261,6 +262,9 @@ func (r *Reconciler) dryRunDone(ctx context.Context, e *v1alpha1.ChaosExperiment
 func (r *Reconciler) unchanged(p *resolution) disruption.Resolver {
 	return func(ctx context.Context, e *v1alpha1.ChaosExperiment) (*disruption.Claim, *kube.Rejection, error) {
 		now, no, err := r.planner.resolve(ctx, e)
+		if err == nil && no == nil {
+			no, err = r.checkApproved(ctx, e, now.Policy)
+		}
 		if err != nil || no != nil {
 			return nil, no, err
 		}
@@ -428,6 +432,12 @@ func (r *Reconciler) halted() bool {
 func (r *Reconciler) update(ctx context.Context, e, after *v1alpha1.ChaosExperiment) error {
 	if equality.Semantic.DeepEqual(e.Status, after.Status) {
 		return nil
+	}
+	if e.Status.Phase == "" {
+		r.requesters.Attribute(ctx, after)
+	}
+	if e.Spec.Abort {
+		after.Status.AbortedBy = cmp.Or(e.Status.AbortedBy, r.requesters.User(requester.StopKey(e)), requester.Unknown)
 	}
 	if err := r.kube.WriteStatus(ctx, e, after); err != nil {
 		return err

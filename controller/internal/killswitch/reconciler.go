@@ -22,6 +22,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/internal/lifecycle"
+	"github.com/mooring-dev/mooring/controller/internal/requester"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -35,8 +36,9 @@ const (
 	// agentsFirst is how long Reconcile waits for the agents to stop their faults before it aborts the
 	// experiments.
 	agentsFirst = 2 * time.Second
-	// abortTimeout and maxConcurrentAborts bound the patches that abort experiments.
-	abortTimeout        = 2 * time.Second
+	// abortTimeout and maxConcurrentAborts bound the patches that abort experiments. A patch must outlast the
+	// timeouts of unreachable webhooks.
+	abortTimeout        = 8 * time.Second
 	maxConcurrentAborts = 128
 )
 
@@ -51,12 +53,15 @@ type Reconciler struct {
 	kube      *kube.Client
 	agents    Agents
 	inventory *inventory.Inventory
+	users     *requester.Registry
 	log       *slog.Logger
 }
 
 // NewReconciler returns a Reconciler.
-func NewReconciler(c *kube.Client, agents Agents, inv *inventory.Inventory, log *slog.Logger) *Reconciler {
-	return &Reconciler{kube: c, agents: agents, inventory: inv, log: log}
+func NewReconciler(
+	c *kube.Client, agents Agents, inv *inventory.Inventory, users *requester.Registry, log *slog.Logger,
+) *Reconciler {
+	return &Reconciler{kube: c, agents: agents, inventory: inv, users: users, log: log}
 }
 
 // Reconcile enforces the kill switch and reports its state. It stops faults directly on the agents, without waiting
@@ -81,6 +86,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 		}
 	}
 	after := c.DeepCopy()
+	r.users.AttributeHalt(after)
 	after.Status.ObservedGeneration = c.Generation
 	set := func(s metav1.ConditionStatus, reason, message string) {
 		meta.SetStatusCondition(&after.Status.Conditions, kube.Condition(v1alpha1.Halted, s, c.Generation, reason, kube.Clip(message)))

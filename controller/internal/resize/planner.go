@@ -51,13 +51,16 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 	if no := inventory.CheckRolesKnown(p, own, t.Role); no != nil {
 		return nil, no, nil
 	}
-	z.Status.Soak, z.Status.Approval = z.Spec.Soak, z.Spec.Approval
+	z.Status.Soak, z.Status.Approval, z.Status.FourEyes = z.Spec.Soak, z.Spec.Approval, false
 	if d := p.Spec.Resize; d != nil && !lifecycle.AutomaticGrowth(z) {
 		if z.Spec.Soak == nil {
 			z.Status.Soak = d.Soak
 		}
 		if strictness(d.Approval) > strictness(z.Spec.Approval) {
 			z.Status.Approval = d.Approval
+		}
+		if z.Status.FourEyes = d.FourEyes; d.FourEyes && d.Approval != v1alpha1.ApprovalPrimary {
+			z.Status.Approval = v1alpha1.ApprovalEach
 		}
 	}
 	var fit []inventory.Member

@@ -138,6 +138,9 @@ func (r *Reconciler) start(ctx context.Context, z *v1alpha1.InstanceResize) (tim
 		}
 		return 0, r.reject(ctx, z, targets, no)
 	}
+	if st.FourEyes && !z.Spec.DryRun && cmp.Or(st.RequestedBy, r.requesters.Creator(z)) == "" {
+		return 0, r.reject(ctx, z, targets, requester.RejectUnknown(z.Spec.Target.Policy))
+	}
 	st.Targets = targets
 	st.Phase, st.Progress = v1alpha1.ResizeRunning, progress(st.Targets)
 	setCondition(after, v1alpha1.ResizeAccepted, metav1.ConditionTrue, "Accepted", fmt.Sprintf("%d targets were checked by a dry run", len(targets)))
@@ -314,6 +317,9 @@ func (r *Reconciler) checkHeld(ctx context.Context, z *v1alpha1.InstanceResize, 
 		}
 	}
 	asks := z.Status.Approval == v1alpha1.ApprovalEach || z.Status.Approval == v1alpha1.ApprovalPrimary && x.Role != string(v1alpha1.Replica)
+	if why := requester.Objection(z.Status.RequestedBy, x.ApprovedBy); asks && z.Status.FourEyes && why != "" {
+		return reasonApproval, fmt.Sprintf("%q is waiting for approval: %s", x.Pod, why)
+	}
 	if !asks || slices.Contains(z.Spec.Approved, x.Pod) {
 		return "", ""
 	}
@@ -436,7 +442,10 @@ func (r *Reconciler) recordApprovals(ctx context.Context, z *v1alpha1.InstanceRe
 	after, changed := z.DeepCopy(), false
 	for i := range after.Status.Targets {
 		x := &after.Status.Targets[i]
-		if who := r.requesters.User(requester.ResizeApprovalKey(z, x.Pod)); who != "" && who != x.ApprovedBy {
+		if x.State != v1alpha1.TargetPending && x.ApprovedBy != "" {
+			continue // keep the approval that started this target
+		}
+		if who := r.requesters.User(requester.ApprovalKey(z, x.Pod)); who != "" && who != x.ApprovedBy {
 			x.ApprovedBy, changed = who, true
 		}
 	}
@@ -456,8 +465,8 @@ func (r *Reconciler) recordAbort(ctx context.Context, z *v1alpha1.InstanceResize
 	st := &after.Status
 	st.Next = ""
 	message := "the resize was aborted"
-	if who := r.requesters.User(requester.ResizeAbortKey(z)); who != "" {
-		message += " by " + who
+	if who := r.requesters.User(requester.StopKey(z)); who != "" {
+		message += " " + requester.By(who)
 	}
 	for i := range st.Targets {
 		if x := &st.Targets[i]; inProgress(x.State) {

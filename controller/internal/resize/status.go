@@ -39,7 +39,7 @@ type statusWriter struct {
 func (sw *statusWriter) update(ctx context.Context, z, after *v1alpha1.InstanceResize) error {
 	after.Status.ObservedGeneration = z.Generation
 	if z.Status.Phase == "" {
-		after.Status.RequestedBy = cmp.Or(sw.requesters.User(string(z.UID)), after.Status.RequestedBy)
+		after.Status.RequestedBy = cmp.Or(sw.requesters.Creator(z), after.Status.RequestedBy)
 	}
 	sw.measure(z, after)
 	if equality.Semantic.DeepEqual(z.Status, after.Status) {

@@ -108,7 +108,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	if err != nil {
 		return 0, err
 	}
-	s.Status.RequestedBy = cmp.Or(r.requesters.User(requester.ScheduleKey(&s)), s.Status.RequestedBy)
+	r.requesters.AttributeSchedule(&s)
 	after, why := r.startDue(ctx, &s, own)
 	if len(s.Spec.Windows) > 0 && (why.Reason == reasonWaiting || why.Reason == reasonOutside) {
 		if length, err := r.lengthOf(ctx, &s); err == nil { // startDue reports the error when a run is due

@@ -4,4 +4,6 @@
 //
 // Every check is repeated during reconciliation, so a check that cannot finish in time only adds a warning. A
 // review changes nothing, so `kubectl apply --dry-run=server` gets the same answer.
+//
+// Handler.RecordUser is a second webhook, which records users without validating anything.
 package webhook

@@ -149,6 +149,9 @@ func (h *Handler) Review(ctx context.Context, q *admissionv1.AdmissionRequest) *
 			Status: metav1.StatusFailure, Code: http.StatusForbidden, Reason: metav1.StatusReasonForbidden, Message: no.Reason + ": " + no.Message,
 		}}
 	}
+	if yes.Allowed {
+		h.record(q)
+	}
 	h.reviews.WithLabelValues(q.Kind.Kind, result).Inc()
 	return yes
 }
@@ -192,13 +195,6 @@ func (h *Handler) fromController(q *admissionv1.AdmissionRequest) bool {
 	return q.UserInfo.Username == "system:serviceaccount:"+h.namespace+":mooring-controller"
 }
 
-// record remembers the user of a request, unless it is a dry run.
-func (h *Handler) record(q *admissionv1.AdmissionRequest, what string) {
-	if q.DryRun == nil || !*q.DryRun {
-		h.requesters.Record(what, q.UserInfo.Username)
-	}
-}
-
 func (h *Handler) experiment(ctx context.Context, q *admissionv1.AdmissionRequest, e *v1alpha1.ChaosExperiment) (*kube.Rejection, error) {
 	if h.fromController(q) {
 		return nil, nil
@@ -206,7 +202,6 @@ func (h *Handler) experiment(ctx context.Context, q *admissionv1.AdmissionReques
 	if no, err := h.authorize(ctx, q, &e.Spec); no != nil || err != nil {
 		return no, err
 	}
-	h.record(q, string(e.UID))
 	validate, later := h.validators.Experiments.Validate, !lifecycle.StartAt(e).IsZero()
 	if later {
 		validate = h.validators.Experiments.ValidateDeferred
@@ -225,14 +220,6 @@ func (h *Handler) schedule(ctx context.Context, q *admissionv1.AdmissionRequest,
 	if h.fromController(q) {
 		return nil, nil // the controller only reverts unreviewed changes; see package admission
 	}
-	no, err := h.validateSchedule(ctx, q, s)
-	if no == nil || no.Transient {
-		h.record(q, requester.ScheduleKey(s))
-	}
-	return no, err
-}
-
-func (h *Handler) validateSchedule(ctx context.Context, q *admissionv1.AdmissionRequest, s *v1alpha1.ChaosSchedule) (*kube.Rejection, error) {
 	if s.Spec.Suspend {
 		return nil, nil // suspending is always allowed
 	}
@@ -267,26 +254,11 @@ func (h *Handler) template(ctx context.Context, q *admissionv1.AdmissionRequest,
 	return experiment.ValidateFault(t.UID, &t.Spec.Experiment.Fault, t.Spec.Experiment.Duration.Duration), nil
 }
 
-// workflow validates a new workflow, and records its creator and approvers.
+// workflow validates a new workflow.
 func (h *Handler) workflow(ctx context.Context, q *admissionv1.AdmissionRequest, w *v1alpha1.ChaosWorkflow) (*kube.Rejection, error) {
-	if h.fromController(q) {
+	if h.fromController(q) || q.Operation == admissionv1.Update {
 		return nil, nil
 	}
-	var was v1alpha1.ChaosWorkflow
-	if q.Operation == admissionv1.Update {
-		if err := json.Unmarshal(q.OldObject.Raw, &was); err != nil {
-			return nil, fmt.Errorf("read object: %w", err)
-		}
-	}
-	for _, step := range w.Spec.Approved {
-		if !slices.Contains(was.Spec.Approved, step) {
-			h.record(q, requester.StepApprovalKey(w, step))
-		}
-	}
-	if q.Operation == admissionv1.Update {
-		return nil, nil
-	}
-	h.record(q, string(w.UID))
 	return h.validateWorkflow(ctx, q, w)
 }
 
@@ -312,30 +284,18 @@ func (h *Handler) validateWorkflow(ctx context.Context, q *admissionv1.Admission
 	return no, err
 }
 
-// resize validates a new resize, and records who creates, approves or aborts it.
+// resize validates a new resize, and warns about an abort that comes too late.
 func (h *Handler) resize(ctx context.Context, q *admissionv1.AdmissionRequest, z *v1alpha1.InstanceResize) (*kube.Rejection, error) {
 	var was v1alpha1.InstanceResize
 	if q.Operation == admissionv1.Update {
 		if err := json.Unmarshal(q.OldObject.Raw, &was); err != nil {
 			return nil, fmt.Errorf("read object: %w", err)
 		}
-	}
-	for _, pod := range z.Spec.Approved {
-		if !slices.Contains(was.Spec.Approved, pod) {
-			h.record(q, requester.ResizeApprovalKey(z, pod))
-		}
-	}
-	aborts := z.Spec.Abort && !was.Spec.Abort
-	if aborts {
-		h.record(q, requester.ResizeAbortKey(z))
-	}
-	if q.Operation == admissionv1.Update {
-		if aborts && lifecycle.ResizeFinished(was.Status.Phase) {
+		if z.Spec.Abort && !was.Spec.Abort && lifecycle.ResizeFinished(was.Status.Phase) {
 			return kube.RejectTransient("Over", "the resize has already finished (%s), so abort rolls nothing back: create a new resize with the previous sizes", was.Status.Phase), nil
 		}
 		return nil, nil // nothing else can be changed
 	}
-	h.record(q, string(z.UID))
 	return h.validators.Resizes.Validate(ctx, z)
 }
 

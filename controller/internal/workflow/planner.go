@@ -83,7 +83,7 @@ func (pl *Planner) Validate(ctx context.Context, w *v1alpha1.ChaosWorkflow) (*ku
 			return kube.Reject(no.Reason, "step %q: %s", w.Spec.Steps[i].Name, no.Message), nil
 		}
 	}
-	return nil, nil
+	return pl.validateApprovals(ctx, w)
 }
 
 // validateSettled rejects a step that could never find the databases healthy.

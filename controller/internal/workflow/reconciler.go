@@ -97,9 +97,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 // advance updates the status of w and returns the requeue interval.
 func (r *Reconciler) advance(ctx context.Context, w *v1alpha1.ChaosWorkflow) (time.Duration, error) {
 	st := &w.Status
-	owner, _ := r.requesters.Owner(ctx, w)
-	st.ObservedGeneration, st.RequestedBy = w.Generation, cmp.Or(st.RequestedBy, r.requesters.User(string(w.UID)), owner)
-	st.Approvals = r.requesters.StepApprovers(w)
+	st.ObservedGeneration = w.Generation
+	r.requesters.AttributeWorkflow(ctx, w)
 	no := validateRecord(w)
 	if no == nil {
 		var err error

@@ -63,18 +63,7 @@ func (sr *stepRunner) run(ctx context.Context, w *v1alpha1.ChaosWorkflow, step *
 		setPhase(w, v1alpha1.WorkflowRunning, "step %q: paused until %s", step.Name, x.StartedAt.Add(length).UTC().Format(time.RFC3339))
 		return length - since, nil
 	case step.Approval != nil:
-		limit, err := step.Approval.Timeout.Or(faults.ApprovedWithin)
-		switch {
-		case err != nil:
-			return sr.end(x, v1alpha1.StepFailed, err.Error()), nil
-		case slices.Contains(w.Spec.Approved, step.Name) && since < limit+faults.LateStart:
-			x.ApprovedBy = w.Status.Approvals[step.Name]
-			return sr.end(x, v1alpha1.StepDone, ""), nil
-		case since >= limit:
-			return sr.end(x, v1alpha1.StepFailed, fmt.Sprintf("not approved within %v", limit)), nil
-		}
-		setPhase(w, v1alpha1.WorkflowWaiting, "step %q is waiting for approval: %s", step.Name, step.Approval.Question)
-		return limit - since, nil
+		return sr.runApproval(ctx, w, step, x)
 	}
 	return sr.runSettled(ctx, w, step, x)
 }

@@ -1,0 +1,53 @@
+package controller
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/agent/crowd"
+	"github.com/mooring-dev/mooring/controller/internal/kube"
+	"github.com/mooring-dev/mooring/controller/internal/webhook"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+// serveUsers serves the webhook that records users on l until ctx ends.
+func (r *reconcilers) serveUsers(ctx context.Context, l net.Listener) error {
+	const connections = 256 // the kill switch aborts 128 experiments at once
+	l = tls.NewListener(crowd.New(l, connections), r.usersRegistrar.TLSConfig())
+	return serveOn(ctx, l, r.usersRegistrar.Protect(webhook.Reviewer(r.admission.RecordUser)))
+}
+
+// observe passes a watch event to the trail if users act through objects of its kind.
+func (r *reconcilers) observe(old, new any) {
+	switch cmp.Or(new, old).(type) {
+	case *v1alpha1.ChaosExperiment, *v1alpha1.ChaosWorkflow, *v1alpha1.ChaosSchedule, *v1alpha1.InstanceResize,
+		*v1alpha1.DatabasePolicy, *v1alpha1.NodePool, *v1alpha1.MooringConfig:
+		was, _ := old.(client.Object)
+		is, _ := new.(client.Object)
+		r.trail.Observe(was, is)
+	}
+}
+
+// catchUp reports the changes that no leader has seen. It must run before the reconcilers update any status.
+func (r *reconcilers) catchUp(ctx context.Context) {
+	for _, list := range []client.ObjectList{
+		&v1alpha1.ChaosExperimentList{}, &v1alpha1.ChaosWorkflowList{}, &v1alpha1.ChaosScheduleList{},
+		&v1alpha1.InstanceResizeList{}, &v1alpha1.DatabasePolicyList{}, &v1alpha1.NodePoolList{},
+		&v1alpha1.MooringConfigList{},
+	} {
+		err := errors.Join(r.kube.List(ctx, list, kube.NoCopy), meta.EachListItem(list, func(o runtime.Object) error {
+			r.trail.CatchUp(o.(client.Object))
+			return nil
+		}))
+		if err != nil {
+			r.log.Error("cannot report the changes that were made without a leader", "component", "controller", "err", err)
+		}
+	}
+}
