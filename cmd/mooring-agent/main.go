@@ -25,6 +25,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/load"
 	"github.com/mooring-dev/mooring/agent/pool"
 	"github.com/mooring-dev/mooring/cmd/internal/daemon"
+	"github.com/mooring-dev/mooring/cmd/internal/metricsauth"
 	"github.com/mooring-dev/mooring/exporter"
 )
 
@@ -95,6 +96,7 @@ func configFlags(f *pflag.FlagSet, c *agent.Config) {
 	f.StringVar(&c.TLSDir, "tls-dir", c.TLSDir, "directory with tls.crt, tls.key and ca.crt for --listen; reloaded when they change")
 	f.StringVar(&c.ControllerName, "controller-name", c.ControllerName, "DNS name that a controller's certificate must include")
 	f.StringVar(&c.MetricsAddress, "metrics", c.MetricsAddress, "TCP address for /metrics, /healthz and /readyz")
+	f.StringVar(&c.MetricsTLSDir, "metrics-tls-dir", c.MetricsTLSDir, metricsauth.Usage)
 	f.BoolVar(&c.Kubernetes, "kubernetes", c.Kubernetes, "also discover instances in this node's pods")
 	f.StringVar(&c.Kubeconfig, "kubeconfig", c.Kubeconfig, "path to a kubeconfig file (default: in-cluster configuration)")
 	f.StringVar(&c.KubeletCgroupRoot, "kubelet-cgroup-root", c.KubeletCgroupRoot, "cgroupRoot setting of this node's kubelet, if set; the default matches kind clusters")
@@ -114,6 +116,7 @@ func configFlags(f *pflag.FlagSet, c *agent.Config) {
 	f.BoolVar(&c.Statements.TLSText, "tls-text", c.Statements.TLSText, "read statement text inside TLS with probes on the server's libssl, at a cost of a few microseconds per statement; a policy can override this")
 	f.DurationVar(&c.Statements.Slow, "slow-threshold", c.Statements.Slow, "latency at which a statement is counted and recorded as slow, or 0 to disable; a policy can override this")
 	f.StringSliceVar(&c.Audit, "audit", c.Audit, "statement classes to record regardless of latency: session, read, write, ddl, all (default: none); a policy can override this")
+	f.BoolVar(&c.Statements.KeepAgentAudit, "enforce-audit", c.Statements.KeepAgentAudit, "let policies add to --audit and --no-digest-text, but not override them")
 	f.StringVar(&c.Pool.Class, "pool-class", c.Pool.Class, "density class whose thresholds limit the resources committed to instances: "+poolClasses()+" (default: no thresholds)")
 	f.Float64SliceVar(&c.Pool.CPU, "pool-cpu", c.Pool.CPU, "blue, yellow and red CPU thresholds, as `SHARES` of the capacity that --pool-class allows")
 	f.Float64SliceVar(&c.Pool.Memory, "pool-memory", c.Pool.Memory, "blue, yellow and red memory thresholds, as `SHARES` of the memory capacity")
@@ -163,6 +166,13 @@ func serve(ctx context.Context, cfg agent.Config, log *slog.Logger) error {
 	if err := keeper.Spare(); err != nil {
 		log.Warn("cannot lower the OOM score; the kernel might kill the agent first when the node runs out of memory", "component", "agent", "err", err)
 	}
+	var guard *metricsauth.Guard
+	if cfg.MetricsTLSDir != "" {
+		var err error
+		if guard, err = metricsauth.New(cfg.MetricsTLSDir, cfg.Kubeconfig, log); err != nil {
+			return err
+		}
+	}
 	a, err := agent.New(cfg, log)
 	if err != nil {
 		return err
@@ -180,12 +190,12 @@ func serve(ctx context.Context, cfg agent.Config, log *slog.Logger) error {
 		agent.Service{Name: "agent", Run: a.Run},
 		agent.Service{Name: "grpc", Run: server.ServeUnix},
 		agent.Service{Name: "grpc-tls", Run: server.ServeTLS},
-		agent.Service{Name: "metrics", Run: func(ctx context.Context) error { return serveHTTP(ctx, l, e) }},
+		agent.Service{Name: "metrics", Run: func(ctx context.Context) error { return serveHTTP(ctx, l, e, guard) }},
 	)
 }
 
-// serveHTTP serves /metrics, /healthz and /readyz until ctx ends.
-func serveHTTP(ctx context.Context, l net.Listener, e *exporter.Exporter) error {
+// serveHTTP serves /metrics, /healthz and /readyz until ctx ends. guard may be nil.
+func serveHTTP(ctx context.Context, l net.Listener, e *exporter.Exporter, guard *metricsauth.Guard) error {
 	// Every pod can reach this port. The limits keep slow or idle clients from exhausting connections
 	// and memory.
 	srv := &http.Server{
@@ -193,7 +203,11 @@ func serveHTTP(ctx context.Context, l net.Listener, e *exporter.Exporter) error 
 	}
 	stop := context.AfterFunc(ctx, func() { srv.Close() })
 	defer stop()
-	if err := srv.Serve(crowd.New(l, maxClients)); !errors.Is(err, http.ErrServerClosed) {
+	l = crowd.New(l, maxClients)
+	if guard != nil {
+		l = guard.Protect(srv, l)
+	}
+	if err := srv.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
 	return nil

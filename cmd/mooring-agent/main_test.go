@@ -41,7 +41,7 @@ func TestProbesAreAnsweredWhileThePortIsFlooded(t *testing.T) {
 	require.NoError(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	go func() { ended <- serveHTTP(ctx, l, exporter.New(empty{}, []time.Duration{time.Second})) }()
+	go func() { ended <- serveHTTP(ctx, l, exporter.New(empty{}, []time.Duration{time.Second}), nil) }()
 	var flood []net.Conn
 	for range 2 * maxClients {
 		c, err := new(net.Dialer).DialContext(t.Context(), "tcp4", l.Addr().String())

@@ -18,6 +18,7 @@ import (
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/mooring-dev/mooring/cmd/internal/daemon"
+	"github.com/mooring-dev/mooring/cmd/internal/metricsauth"
 	"github.com/mooring-dev/mooring/controller"
 )
 
@@ -40,6 +41,8 @@ type settings struct {
 	pageTLS    string
 	webhook    string
 	admission  string
+	users      string
+	metricsTLS string
 	logJSON    bool
 
 	extender, extenderTLS string
@@ -75,11 +78,14 @@ func root(stderr io.Writer) *cobra.Command {
 	f.StringVar(&s.TLSDir, "tls-dir", "/etc/mooring/tls", "directory with tls.crt, tls.key and ca.crt; the files are reloaded when they change")
 	f.BoolVar(&s.NodeTopologies, "node-topologies", false, "publish the free resources of NUMA nodes as NodeResourceTopologies for the NodeResourceTopologyMatch scheduler plugin; requires their CRD")
 	f.StringVar(&s.metrics, "metrics", ":9752", "TCP address of /metrics, /healthz and /readyz")
+	f.StringVar(&s.metricsTLS, "metrics-tls-dir", "", metricsauth.Usage)
 	f.StringVar(&s.page, "page", "", "TCP address of the web UI, such as 127.0.0.1:9753 for kubectl port-forward; disabled by default")
 	f.StringVar(&s.pageTLS, "page-tls-dir", "", "directory with tls.crt and tls.key for the web UI; required unless --page is a loopback address")
 	f.StringVar(&s.webhook, "webhook", "", "TCP address of the admission webhook that validates experiments, resizes and policies, such as :9754; requires deploy/components/webhook; disabled by default")
 	f.StringVar(&s.admission, "admission", "", "TCP address of the webhook that enforces validation rules and permissions, such as :9756; "+
 		"required before Kubernetes 1.30, with deploy/components/before-1.30/controller")
+	f.StringVar(&s.users, "record-users", "", "TCP address of the webhook that records who changes Mooring resources, such as :9757; "+
+		"requires deploy/components/record-users")
 	f.StringVar(&s.extender, "extender", "", "TCP address of the scheduler extender that keeps new databases off nodes above the blue threshold of a NodePool, such as :9755; requires deploy/components/extender; disabled by default")
 	f.StringVar(&s.extenderTLS, "extender-tls-dir", "", "directory with tls.crt and tls.key for the extender, and the ca.crt that signed the scheduler's client certificate")
 	f.StringVar(&s.Prometheus.URL, "prometheus", "", "URL of the Prometheus server for experiments that use spec.metrics; none by default")
@@ -118,6 +124,17 @@ func start(ctx context.Context, s settings, log *slog.Logger) error {
 			return daemon.Failure(err)
 		}
 		defer s.Admission.Close()
+	}
+	if s.users != "" {
+		if s.Users, err = controller.ListenWebhook(s.users); err != nil {
+			return daemon.Failure(err)
+		}
+		defer s.Users.Close()
+	}
+	if s.metricsTLS != "" {
+		if s.MetricsGuard, err = metricsauth.New(s.metricsTLS, s.kubeconfig, log); err != nil {
+			return daemon.Failure(err)
+		}
 	}
 	if s.extender != "" {
 		if s.Extender, err = controller.ListenExtender(s.extender, s.extenderTLS); err != nil {

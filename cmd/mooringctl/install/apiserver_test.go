@@ -36,6 +36,8 @@ type APIServer struct {
 	config     *rest.Config
 	client     client.Client
 	nodes      *fakeNodes
+	// These belong to the controller that was started last.
+	metricsAddress, usersAddress, controllerLog string
 }
 
 // cachedProgram returns the path of a program that cmd/test/vmtest/setup.sh installs.

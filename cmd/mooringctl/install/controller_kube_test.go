@@ -3,10 +3,12 @@
 package install
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -23,16 +25,38 @@ const controllerIP = "192.0.2.1"
 
 // routeWebhook makes the API server call the admission webhook on the loopback interface, because there is no pod
 // network. Call it before any Mooring resource is written.
-func (s *APIServer) routeWebhook(t *testing.T, port int) {
+func (s *APIServer) routeWebhook(t *testing.T, port int) { s.route(t, admissionName, port) }
+
+func (s *APIServer) route(t *testing.T, name string, port int) {
 	t.Helper()
 	patch := `{"spec": {"type": "ExternalName", "externalName": "127.0.0.1", "clusterIP": null, "clusterIPs": null,
 		"ipFamilies": null, "ipFamilyPolicy": null}}`
-	require.NoError(t, s.client.Patch(t.Context(), reference("v1", "Service", defaultNamespace, admissionName),
+	require.NoError(t, s.client.Patch(t.Context(), reference("v1", "Service", defaultNamespace, name),
 		client.RawPatch(types.MergePatchType, []byte(patch))))
-	patch = fmt.Sprintf(`[{"op": "add", "path": "/webhooks/0/clientConfig/service/port", "value": %d},
-		{"op": "add", "path": "/webhooks/1/clientConfig/service/port", "value": %[1]d}]`, port)
-	require.NoError(t, s.client.Patch(t.Context(), admissionConfiguration(),
-		client.RawPatch(types.JSONPatchType, []byte(patch))))
+	s.changeWebhooks(t, name, func(w map[string]any) { child(w, "clientConfig", "service")["port"] = int64(port) })
+}
+
+func (s *APIServer) changeWebhooks(t *testing.T, name string, change func(webhook map[string]any)) {
+	t.Helper()
+	o := admissionConfiguration()
+	require.NoError(t, s.client.Get(context.Background(), client.ObjectKey{Name: name}, o))
+	for _, webhook := range children(o.Object, "webhooks") {
+		change(webhook)
+	}
+	require.NoError(t, s.client.Update(context.Background(), o))
+}
+
+const usersName = "mooring-users"
+
+// awaitUsers waits until the API server calls the webhook that records users, which fails open until then.
+func (s *APIServer) awaitUsers(t *testing.T) {
+	t.Helper()
+	eventually(t, "users are recorded", func() bool {
+		pool := resource(t, "NodePool", "ping", "nodeSelector: {}")
+		require.NoError(t, s.client.Create(t.Context(), pool))
+		require.NoError(t, s.client.Delete(t.Context(), pool))
+		return slices.Contains(s.trail(t, "ping"), "Deleted admin")
+	})
 }
 
 // startController runs bin/mooring-controller with the installed certificates and permissions, in place of one of the
@@ -56,21 +80,42 @@ func (s *APIServer) startController(t *testing.T, admissionPort int) (stop func(
 	require.NoError(t, err)
 	asController := strings.Replace(string(kubeconfig), "admin-token", "controller-token", 1)
 
-	cmd := exec.Command("../../../bin/mooring-controller", "--identity="+pods[0].Name, "--metrics=127.0.0.1:0",
+	ports := freePorts(t, 2)
+	s.metricsAddress, s.usersAddress = fmt.Sprint("127.0.0.1:", ports[0]), fmt.Sprint("127.0.0.1:", ports[1])
+	s.route(t, usersName, ports[1])
+	// On a slow machine, the real timeout would make users unknown.
+	var timeout any
+	s.changeWebhooks(t, usersName, func(w map[string]any) { timeout, w["timeoutSeconds"] = w["timeoutSeconds"], int64(30) })
+
+	cmd := exec.Command("../../../bin/mooring-controller", "--identity="+pods[0].Name, "--log-json",
+		"--metrics="+s.metricsAddress, "--record-users="+s.usersAddress,
 		"--tls-dir="+filepath.Join(s.dir, "tls"), "--kubeconfig="+s.write(t, "controller-kubeconfig", asController))
 	if flagValue(pods[0].Spec.Containers[0], "--admission") != "" {
 		cmd.Args = append(cmd.Args, fmt.Sprint("--admission=127.0.0.1:", admissionPort))
 	}
-	var log strings.Builder
-	cmd.Stdout, cmd.Stderr = &log, &log
+	if flagValue(pods[0].Spec.Containers[0], "--metrics-tls-dir") != "" {
+		for name, data := range s.identities(t)[0].secret.Data {
+			s.write(t, agentSecret+"/"+name, string(data))
+		}
+		cmd.Args = append(cmd.Args, "--metrics-tls-dir="+filepath.Join(s.dir, agentSecret))
+	}
+	output, err := os.CreateTemp(s.dir, "controller")
+	require.NoError(t, err)
+	defer output.Close()
+	cmd.Stdout, cmd.Stderr, s.controllerLog = output, output, output.Name()
 	require.NoError(t, cmd.Start(), "run make install-test")
 	stop = sync.OnceFunc(func() {
 		require.NoError(t, cmd.Process.Signal(syscall.SIGTERM))
-		require.NoError(t, cmd.Wait(), &log)
-		t.Log(&log)
-		require.NotRegexp(t, `is forbidden|bug:|no matches for|could not find the requested`, log.String())
+		exit := cmd.Wait()
+		log, err := os.ReadFile(output.Name())
+		require.NoError(t, err)
+		t.Logf("%s", log)
+		require.NoError(t, exit)
+		s.changeWebhooks(t, usersName, func(w map[string]any) { w["timeoutSeconds"] = timeout })
+		require.NotRegexp(t, `is forbidden|bug:|no matches for|could not find the requested`, string(log))
 	})
 	t.Cleanup(stop)
 	require.NoError(t, c.WaitReady(t.Context(), defaultNamespace, testTimeout))
+	s.awaitUsers(t)
 	return stop
 }

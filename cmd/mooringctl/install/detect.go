@@ -137,6 +137,7 @@ func (in *installation) readAgent(agent *appsv1.DaemonSet) {
 	in.options[optNodeFaults] = flagValue(container, "--node-faults")
 	in.set("records", flagValue(container, "--records") != "")
 	in.set(optAgentOnly, flagValue(container, "--listen") == "")
+	in.set(optMetricsAuth, !in.has(optAgentOnly) && flagValue(container, "--metrics-tls-dir") != "")
 	if security := container.SecurityContext; security != nil {
 		in.set("socket-logins", security.Capabilities != nil && slices.Contains(security.Capabilities.Add, "SETUID"))
 		appArmor := template.Annotations["container.apparmor.security.beta.kubernetes.io/agent"]
@@ -151,10 +152,11 @@ func (in *installation) readController(controller *appsv1.Deployment) {
 	container := mainContainer(pod, "controller")
 	in.readPod(controller, pod)
 	in.controllerImage = container.Image
-	for _, option := range []string{"page", "webhook", optExtender, "node-topologies"} {
+	for _, option := range []string{"page", "webhook", optUsers, optExtender, "node-topologies"} {
 		value := flagValue(container, "--"+option)
 		in.set(option, value != "" && value != "false")
 	}
+	in.set(optMetricsAuth, flagValue(container, "--metrics-tls-dir") != "")
 	in.set(optBefore130, flagValue(container, "--admission") != "")
 	in.set(optBefore119, in.has(optBefore130) && controller.Spec.Template.Annotations[seccompAnnotation] != "")
 	in.options[optPrometheus] = flagValue(container, "--prometheus")

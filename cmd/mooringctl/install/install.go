@@ -127,6 +127,9 @@ func (c *Cluster) plan(ctx context.Context, r Request) (p plan, err error) {
 	if p.wanted, err = r.resolve(p.installed.settings); err != nil {
 		return p, err
 	}
+	if p.installed.controller == nil {
+		p.wanted.addDefaults(r)
+	}
 	if err := p.checkTransition(); err != nil {
 		return p, err
 	}

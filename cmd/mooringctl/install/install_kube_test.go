@@ -120,7 +120,7 @@ func (s *APIServer) testRerun(t *testing.T) {
 	s.uninstallAfter(t)
 	first := request(map[string]string{
 		"webhook": Enabled, "page": Enabled, "dashboards": Enabled, optNodeFaults: "node-isolate",
-		optPrometheus: "http://prometheus:8080", optPodKill: "default", optPullSecrets: "pull",
+		optPrometheus: "http://prometheus:8080", optPodKill: "default", optPullSecrets: "pull", optMetricsAuth: Enabled,
 	})
 	first.Tag = "custom"
 	require.NotRegexp(t, "Renewing|keeps your changes", s.install(t, first))
@@ -133,7 +133,7 @@ func (s *APIServer) testRerun(t *testing.T) {
 	s.run(t, "kubectl", "-n", defaultNamespace, "delete", "networkpolicy", controllerName)
 	out := s.install(t, Request{
 		Namespace: defaultNamespace, Version: "v1.1.0",
-		Options: map[string]string{"webhook": "", optPodKill: "", "records": Enabled},
+		Options: map[string]string{"webhook": "", optPodKill: "", "records": Enabled, optMetricsAuth: ""},
 	})
 	require.Contains(t, out, "DaemonSet/mooring-agent keeps your changes to: args\n")
 	require.Contains(t, out, "RoleBinding/mooring-pod-kill in namespace default deleted\n")
@@ -141,7 +141,7 @@ func (s *APIServer) testRerun(t *testing.T) {
 	require.Equal(t, "registry.example.com/mooring-controller:v1.1.0", in.controllerImage)
 	require.Equal(t, map[string]string{
 		"page": Enabled, "dashboards": Enabled, "records": Enabled, optNodeFaults: "node-isolate",
-		optPrometheus: "http://prometheus:8080", optPullSecrets: "pull",
+		optPrometheus: "http://prometheus:8080", optPullSecrets: "pull", optUsers: Enabled,
 	}, enabledOptions(in.settings))
 	require.Contains(t, in.agent.Spec.Template.Spec.Containers[0].Args, "--probe=off")
 	require.NotContains(t, s.versions(t), "ValidatingWebhookConfiguration/mooring-webhook")

@@ -22,7 +22,7 @@ import (
 )
 
 // Render returns the objects of a new installation in the order in which they must be applied. It does not contact a
-// cluster, and the result contains no Secret.
+// cluster, and the result contains no secret data.
 func Render(r Request) ([]*unstructured.Unstructured, error) {
 	if err := r.validate(); err != nil {
 		return nil, err
@@ -31,6 +31,7 @@ func Render(r Request) ([]*unstructured.Unstructured, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.addDefaults(r)
 	return render(s)
 }
 

@@ -43,6 +43,7 @@ func TestEveryComponentHasAFlag(t *testing.T) {
 func TestRenderedOptionsAreDetected(t *testing.T) {
 	for _, options := range []map[string]string{
 		{},
+		{optMetricsAuth: Enabled},
 		{
 			"page": Enabled, "webhook": Enabled, "records": Enabled, optExtender: Enabled, "node-topologies": Enabled,
 			"socket-logins": Enabled, optNodeFaults: "node-power-off", optPrometheus: "https://prometheus",
@@ -54,6 +55,9 @@ func TestRenderedOptionsAreDetected(t *testing.T) {
 	} {
 		objects, err := Render(request(options))
 		require.NoError(t, err)
+		if options[optAgentOnly] == "" {
+			options[optUsers] = Enabled
+		}
 		require.Equal(t, options, enabledOptions(readWorkloads(t, objects).settings))
 	}
 }

@@ -28,6 +28,8 @@ const (
 	optPullSecrets = "image-pull-secret"
 	optBucket      = "report-bucket"
 	optVolume      = "report-volume"
+	optUsers       = "record-users"
+	optMetricsAuth = "secure-metrics"
 )
 
 // Enabled is the value of a Boolean option that is on.
@@ -55,6 +57,8 @@ func Options() []Option {
 	return []Option{
 		toggle(optMonitoring, agent, "create ServiceMonitors and alert rules for the Prometheus Operator"),
 		{"dashboards", "create Grafana dashboards as ConfigMaps", true, "monitoring/dashboards", agent},
+		toggle(optUsers, controller, "record who changes Mooring resources (on in a new installation)"),
+		toggle(optMetricsAuth, controller, "require TLS and a Kubernetes token for metrics"),
 		toggle("page", controller, "serve the controller's web UI for kubectl port-forward"),
 		toggle("webhook", controller, "validate Mooring resources with an admission webhook"),
 		toggle(optCanary, controller, "run the client that measures write downtime and lost commits in experiments"),
@@ -181,6 +185,13 @@ func (r Request) resolve(installed settings) (settings, error) {
 		s.controllerImage = repository(installed.controllerImage) + ":" + r.tag()
 	}
 	return s, s.checkCombination()
+}
+
+// addDefaults turns on the options that a new controller has unless the request says otherwise.
+func (s settings) addDefaults(r Request) {
+	if _, specified := r.Options[optUsers]; !specified && !s.has(optAgentOnly) {
+		s.options[optUsers] = Enabled
+	}
 }
 
 func (s settings) checkCombination() error {

@@ -185,6 +185,7 @@ func runtimeObjects(namespace string) []*object {
 	return []*object{
 		reference("coordination.k8s.io/v1", "Lease", namespace, controllerName),
 		reference("discovery.k8s.io/v1", "EndpointSlice", namespace, "mooring-webhook"),
+		reference("discovery.k8s.io/v1", "EndpointSlice", namespace, "mooring-users"),
 		reference("discovery.k8s.io/v1", "EndpointSlice", namespace, "mooring-extender"),
 	}
 }

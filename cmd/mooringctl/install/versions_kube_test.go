@@ -5,6 +5,7 @@ package install
 import (
 	"cmp"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -54,6 +55,10 @@ func TestOlderAPIServersWithTheCLI(t *testing.T) {
 		t.Run("validation", s.testValidation)
 		t.Run("status and events", s.testReconciliation)
 		t.Run("permissions", s.testPermissions)
+		t.Run("who did what", s.testTrail)
+		t.Run("four eyes", s.testFourEyes)
+		t.Run("automatic resizes", s.testAutomaticResizes)
+		t.Run("secure metrics", s.testSecureMetrics)
 		if s.version < "1.30" {
 			s.testOutage(t, stop)
 		} else {
@@ -83,7 +88,7 @@ func ForEachOlderInstallation(t *testing.T, test func(t *testing.T, s *APIServer
 }
 
 func (s oldCluster) installWithController(t *testing.T) (stop func()) {
-	options := map[string]string{optDiskDelay: Enabled}
+	options := map[string]string{optDiskDelay: Enabled, optMetricsAuth: Enabled}
 	if s.version < "1.25" {
 		options["pod-security-policy"] = Enabled
 	}
@@ -248,7 +253,7 @@ func (s oldCluster) testReconciliation(t *testing.T) {
 	run := resource(t, "ChaosExperiment", "run", suspended)
 	run.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(schedule, schedule.GroupVersionKind())})
 	require.NoError(t, s.as(t, "system:serviceaccount:mooring-system:mooring-controller").Create(t.Context(), run))
-	s.await(t, run, "status.requestedBy", "ChaosSchedule owner")
+	s.await(t, run, "status.requestedBy", "ChaosSchedule owner of admin")
 	if s.version < "1.30" {
 		endpoints := reference("v1", "Endpoints", defaultNamespace, admissionName)
 		s.await(t, endpoints, "subsets",
@@ -277,7 +282,10 @@ func (s oldCluster) testOutage(t *testing.T, stop func()) {
 	operator := s.as(t, "operator")
 	config := s.create(t, "MooringConfig", "mooring", "chaos: {halt: true}")
 	require.NoError(t, mergePatch(t, s.client, config, "spec: {chaos: {halt: false}}"))
+	silent, err := net.Listen("tcp", s.usersAddress) // like a firewall, it never answers
+	require.NoError(t, err)
 	require.NoError(t, mergePatch(t, operator, aborted, "spec: {abort: true}"))
+	require.NoError(t, silent.Close())
 	require.NoError(t, mergePatch(t, s.client, workflow, "spec: {abort: true}"))
 	require.NoError(t, operator.Delete(t.Context(), deleted))
 
@@ -309,6 +317,8 @@ func (s oldCluster) testOutage(t *testing.T, stop func()) {
 
 	defer s.startController(t, s.port)()
 	s.await(t, aborted, "status.phase", "Aborted")
+	require.Equal(t, "unknown user", field(aborted, "status.abortedBy"))
+	s.requireTrail(t, "aborted", "AbortRequested unknown user")
 	s.await(t, workflow, "status.phase", "Aborted")
 	s.await(t, resumed, "status.admitted.generation", 3)
 	require.Equal(t, true, field(resumed, "spec.suspend"))

@@ -92,6 +92,8 @@ controller:
   page: false
   # Validate experiments, resizes and policies with an admission webhook.
   webhook: false
+  # Record who changes Mooring resources, with a webhook that never rejects a request.
+  recordUsers: true
   # Serve a kube-scheduler extender that keeps new databases below a NodePool's blue threshold.
   # Requires the Secret mooring-extender-tls and a scheduler that is configured to call it.
   extender: false
@@ -123,6 +125,9 @@ canary:
       memory: 64Mi
     limits:
       memory: 512Mi
+
+# Require TLS and a Kubernetes token for metrics. The ServiceMonitors follow this setting.
+secureMetrics: false
 
 networkPolicy:
   enabled: true

@@ -68,6 +68,9 @@ spec:
         - --listen=:9751
         - --tls-dir=/etc/mooring/tls
         - --log-json
+        {{- if .Values.secureMetrics }}
+        - --metrics-tls-dir=/etc/mooring/tls
+        {{- end }}
         {{- with .Values.agent.runtimeSocket }}
         - --runtime-socket={{ . }}
         {{- end }}

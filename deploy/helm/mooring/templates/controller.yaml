@@ -87,6 +87,12 @@ spec:
         - --namespace=$(POD_NAMESPACE)
         - --identity=$(POD_NAME)
         - --log-json
+        {{- if .Values.controller.recordUsers }}
+        - --record-users=:9757
+        {{- end }}
+        {{- if .Values.secureMetrics }}
+        - --metrics-tls-dir=/etc/mooring/metrics
+        {{- end }}
         {{- if .Values.controller.nodeTopologies }}
         - --node-topologies
         {{- end }}
@@ -155,6 +161,11 @@ spec:
         - name: tls
           mountPath: /etc/mooring/tls
           readOnly: true
+        {{- if .Values.secureMetrics }}
+        - name: metrics-tls
+          mountPath: /etc/mooring/metrics
+          readOnly: true
+        {{- end }}
         {{- if .Values.controller.reportsClaim }}
         - name: reports
           mountPath: /reports
@@ -169,6 +180,12 @@ spec:
         secret:
           secretName: {{ .Values.tls.controllerSecret }}
           defaultMode: 0440
+      {{- if .Values.secureMetrics }}
+      - name: metrics-tls
+        secret:
+          secretName: {{ .Values.tls.agentSecret }}
+          defaultMode: 0440
+      {{- end }}
       {{- with .Values.controller.reportsClaim }}
       - name: reports
         persistentVolumeClaim:

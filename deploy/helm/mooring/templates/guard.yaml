@@ -75,6 +75,41 @@ spec:
   policyName: mooring-owners
   validationActions: [Deny]
 ---
+# A resize that a DatabasePolicy controls counts as automatic, and automatic growth needs no approval.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: mooring-resizes
+  labels:
+    app.kubernetes.io/part-of: mooring
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [mooring.dev]
+      apiVersions: [v1alpha1]
+      resources: [instanceresizes]
+      operations: [CREATE, UPDATE]
+  validations:
+  - expression: >-
+      !has(object.metadata.ownerReferences)
+      || object.metadata.ownerReferences.all(o, !(o.kind == 'DatabasePolicy' && has(o.controller) && o.controller)
+      || request.operation == 'UPDATE' && has(oldObject.metadata.ownerReferences)
+      && oldObject.metadata.ownerReferences.exists(was, was.kind == o.kind && was.uid == o.uid && has(was.controller) && was.controller))
+      || authorizer.group('mooring.dev').resource('instanceresizes').subresource('status').namespace(object.metadata.namespace).check('patch').allowed()
+    message: only the controller can mark a resize as automatic; remove the DatabasePolicy from metadata.ownerReferences
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: mooring-resizes
+  labels:
+    app.kubernetes.io/part-of: mooring
+spec:
+  policyName: mooring-resizes
+  validationActions: [Deny]
+---
 # Within a policy's limits the controller does for people what they may not do themselves. Two things are
 # left out: it deletes pods only for who may delete them, and says where pods of another namespace are
 # only to who may list them.

@@ -14,6 +14,16 @@ spec:
   endpoints:
   - port: metrics
     interval: 15s
+    {{- if .Values.secureMetrics }}
+    scheme: https
+    bearerTokenSecret: {name: mooring-metrics, key: token}
+    tlsConfig:
+      serverName: mooring-agent
+      ca:
+        secret:
+          name: {{ .Values.tls.agentSecret }}
+          key: ca.crt
+    {{- end }}
     # namespace, pod and instance are the database's, not the agent's.
     honorLabels: true
     relabelings:
@@ -35,6 +45,16 @@ spec:
   endpoints:
   - port: metrics
     interval: 15s
+    {{- if .Values.secureMetrics }}
+    scheme: https
+    bearerTokenSecret: {name: mooring-metrics, key: token}
+    tlsConfig:
+      serverName: mooring-agent
+      ca:
+        secret:
+          name: {{ .Values.tls.agentSecret }}
+          key: ca.crt
+    {{- end }}
     # namespace is the policy's or the resize's, not the controller's.
     honorLabels: true
 {{- end }}

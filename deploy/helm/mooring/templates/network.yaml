@@ -19,6 +19,10 @@ spec:
   - ports:
     - port: 9752
       protocol: TCP
+    {{- if .Values.controller.recordUsers }}
+    - port: 9757
+      protocol: TCP
+    {{- end }}
     {{- if .Values.controller.webhook }}
     - port: 9754
       protocol: TCP

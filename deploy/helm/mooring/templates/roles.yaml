@@ -101,3 +101,10 @@ rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   verbs: [get]
+{{- if .Values.secureMetrics }}
+# The token for the agents' metrics.
+- apiGroups: [""]
+  resources: [secrets]
+  resourceNames: [mooring-metrics]
+  verbs: [get]
+{{- end }}

@@ -31,6 +31,8 @@ type PodReader interface {
 type Session struct {
 	client.WithWatch
 	Pods PodReader
+	// SecurePods is for pods whose metrics require TLS and a token.
+	SecurePods PodReader
 	// Namespace comes from -n or from the kubeconfig context.
 	Namespace string
 	// Config is for commands that need clients of their own.
@@ -138,7 +140,7 @@ func connect(c *Client) (*Session, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create API client: %w", err)
 	}
-	return &Session{WithWatch: cl, Pods: proxy{core}, Namespace: namespace, Config: cfg}, nil
+	return &Session{WithWatch: cl, Pods: proxy{core}, SecurePods: &secureProxy{core: core}, Namespace: namespace, Config: cfg}, nil
 }
 
 // NewScheme returns a scheme with the built-in Kubernetes kinds and Mooring's kinds.

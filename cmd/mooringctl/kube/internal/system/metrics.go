@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"strings"
 
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
@@ -11,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/mooring-dev/mooring/cmd/internal/metricsauth"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/plugin"
 )
 
@@ -24,7 +26,7 @@ func ReadMetrics(ctx context.Context, c *plugin.Client, s *plugin.Session, agent
 
 // ReadMetricsAt reads the metrics that an agent serves at path.
 func ReadMetricsAt(ctx context.Context, c *plugin.Client, s *plugin.Session, agent *corev1.Pod, path string) (Metrics, error) {
-	data, err := s.Pods.Read(ctx, c.SystemNamespace, agent.Name, metricsPort, path)
+	data, err := readerFor(s, agent).Read(ctx, c.SystemNamespace, agent.Name, metricsPort, path)
 	switch {
 	case apierrors.IsServiceUnavailable(err), apierrors.IsInternalError(err):
 		return nil, plugin.Failf("agent %s on node %q is not responding on port %s: %w; see `kubectl -n %s logs %s`", agent.Name, agent.Spec.NodeName, metricsPort, err, c.SystemNamespace, agent.Name)
@@ -37,6 +39,18 @@ func ReadMetricsAt(ctx context.Context, c *plugin.Client, s *plugin.Session, age
 		return nil, plugin.Failf("read metrics of %s: %w", agent.Name, err)
 	}
 	return m, nil
+}
+
+// readerFor decides for each pod, because agents differ during a rollout.
+func readerFor(s *plugin.Session, pod *corev1.Pod) plugin.PodReader {
+	for _, container := range pod.Spec.Containers {
+		for _, arg := range container.Args {
+			if strings.HasPrefix(arg, "--"+metricsauth.Flag) {
+				return s.SecurePods
+			}
+		}
+	}
+	return s.Pods
 }
 
 // Metrics are the metrics of one agent, by name.

@@ -32,7 +32,7 @@ without interrupting the agents.
 The manifests are adapted to the cluster's version, from Kubernetes 1.16. Run the command again after a cluster upgrade.
 
 For GitOps, --dry-run -o yaml prints the manifests without contacting a cluster; add the --before-VERSION flags that
-apply to yours. The output contains no Secret: add --cert-manager, or create and renew the certificates with
+apply to yours. The output has no certificates: add --cert-manager, or create and renew the certificates with
 --certificates-only.`
 
 type options struct {

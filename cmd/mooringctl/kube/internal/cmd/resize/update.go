@@ -34,14 +34,29 @@ func newApproveCommand(c *plugin.Client) *cobra.Command {
 				} else if pod = r.Status.Next; pod == "" {
 					return "", plugin.Failf("resize %s is not waiting for approval: to approve a pod in advance, run `%s resize approve %s POD`", r.Name, c.Name, r.Name)
 				}
-				if slices.Contains(r.Spec.Approved, pod) {
+				switch {
+				case !slices.Contains(r.Spec.Approved, pod):
+					r.Spec.Approved = append(r.Spec.Approved, pod)
+				case lacksSecondUser(r, pod):
+					r.Spec.Reapproved = append(r.Spec.Reapproved, pod)
+				default:
 					return fmt.Sprintf("%s is already approved", pod), nil
 				}
-				r.Spec.Approved = append(r.Spec.Approved, pod)
+				if r.Status.FourEyes {
+					return fmt.Sprintf("approval of %s submitted: it counts unless you requested resize %s", pod, r.Name), nil
+				}
 				return fmt.Sprintf("%s is approved: resize %s will process it in order", pod, r.Name), nil
 			}, func(s *v1alpha1.InstanceResizeSpec) bool { return slices.Contains(s.Approved, pod) })
 		},
 	}
+}
+
+// lacksSecondUser reports whether the approval of a pod does not satisfy the policy's fourEyes.
+func lacksSecondUser(r *v1alpha1.InstanceResize, pod string) bool {
+	return r.Status.FourEyes && (r.Status.Next == pod ||
+		slices.ContainsFunc(r.Status.Targets, func(t v1alpha1.ResizeTargetStatus) bool {
+			return t.Pod == pod && (t.ApprovedBy == "" || t.ApprovedBy == r.Status.RequestedBy)
+		}))
 }
 
 // newSetCommand returns a subcommand that sets one field of a resize.

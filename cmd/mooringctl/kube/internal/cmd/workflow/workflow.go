@@ -102,12 +102,16 @@ func newApproveCommand(c *plugin.Client) *cobra.Command {
 			} else {
 				return plugin.Failf("workflow %s is not waiting for approval: its phase is %s", w.Name, w.Status.Phase)
 			}
-			if slices.Contains(w.Spec.Approved, step) {
+			after, fourEyes := w.DeepCopy(), needsSecondUser(w, step)
+			switch {
+			case !slices.Contains(w.Spec.Approved, step):
+				after.Spec.Approved = append(after.Spec.Approved, step)
+			case fourEyes:
+				after.Spec.Reapproved = append(after.Spec.Reapproved, step)
+			default:
 				fmt.Fprintf(c.Out, "step %s is already approved\n", step)
 				return c.PrintObject(s, w)
 			}
-			after := w.DeepCopy()
-			after.Spec.Approved = append(after.Spec.Approved, step)
 			requestCtx, cancel := c.WithTimeout(cmd.Context())
 			defer cancel()
 			// The optimistic lock prevents overwriting a concurrent approval of another step.
@@ -118,10 +122,22 @@ func newApproveCommand(c *plugin.Client) *cobra.Command {
 			if err := c.VerifyChange(requestCtx, s, "chaosworkflows", w, now, func() bool { return slices.Contains(now.Spec.Approved, step) }); err != nil {
 				return err
 			}
-			fmt.Fprintf(c.Out, "step %s of workflow %s is approved\n", step, w.Name)
+			if fourEyes {
+				fmt.Fprintf(c.Out, "approval of step %s submitted: it counts unless you requested workflow %s\n", step, w.Name)
+			} else {
+				fmt.Fprintf(c.Out, "step %s of workflow %s is approved\n", step, w.Name)
+			}
 			return c.PrintObject(s, now)
 		},
 	}
+}
+
+// needsSecondUser reports whether an approval step waits under a policy's fourEyes. Only then does it have a message
+// while it runs.
+func needsSecondUser(w *v1alpha1.ChaosWorkflow, step string) bool {
+	return slices.ContainsFunc(w.Status.Steps, func(s v1alpha1.WorkflowStepStatus) bool {
+		return s.Name == step && s.State == v1alpha1.StepRunning && s.Message != ""
+	})
 }
 
 func newAbortCommand(c *plugin.Client) *cobra.Command {

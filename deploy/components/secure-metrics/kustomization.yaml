@@ -1,0 +1,41 @@
+# Requires TLS and a Kubernetes token for the metrics of the agents and the controller.
+# To enable it, add this to your overlay, after the component monitoring if you use that:
+#   components: [../../components/secure-metrics]
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources:
+- rbac.yaml
+patches:
+- target: {kind: DaemonSet, name: mooring-agent}
+  patch: |-
+    - op: add
+      path: /spec/template/spec/containers/0/args/-
+      value: --metrics-tls-dir=/etc/mooring/tls
+# The controller's own certificate is valid only for a client, so it serves that of the agents.
+- target: {kind: Deployment, name: mooring-controller}
+  patch: |-
+    - op: add
+      path: /spec/template/spec/containers/0/args/-
+      value: --metrics-tls-dir=/etc/mooring/metrics
+    - op: add
+      path: /spec/template/spec/containers/0/volumeMounts/-
+      value: {name: metrics-tls, mountPath: /etc/mooring/metrics, readOnly: true}
+    - op: add
+      path: /spec/template/spec/volumes/-
+      value: {name: metrics-tls, secret: {secretName: mooring-agent-tls, defaultMode: 0440}}
+- target: {kind: ClusterRole, name: mooring-doctor}
+  patch: |-
+    - op: add
+      path: /rules/-
+      value: {apiGroups: [""], resources: [secrets], resourceNames: [mooring-metrics], verbs: [get]}
+- target: {kind: ServiceMonitor, name: mooring-(agent|controller)}
+  patch: |-
+    - op: add
+      path: /spec/endpoints/0/scheme
+      value: https
+    - op: add
+      path: /spec/endpoints/0/bearerTokenSecret
+      value: {name: mooring-metrics, key: token}
+    - op: add
+      path: /spec/endpoints/0/tlsConfig
+      value: {serverName: mooring-agent, ca: {secret: {name: mooring-agent-tls, key: ca.crt}}}
