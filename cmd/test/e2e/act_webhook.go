@@ -70,7 +70,29 @@ func (s *stage) judge(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil
+	return s.Eventually(ctx, "an event that names the user", s.usersRecorded)
+}
+
+const idleSchedule = `apiVersion: mooring.dev/v1alpha1
+kind: ChaosSchedule
+metadata: {name: idle, namespace: shop}
+spec: {suspend: true, schedule: 0 0 1 1 *, experiment: {target: {policy: orders}, duration: 1m, fault: {freeze: {}}}}
+`
+
+// usersRecorded checks the default webhook. Each call makes new requests, because a slow node can miss its timeout.
+func (s *stage) usersRecorded(ctx context.Context) error {
+	if err := s.Apply(ctx, []byte(idleSchedule)); err != nil {
+		return err
+	}
+	if _, err := s.Kubectl(ctx, "delete", "chaosschedule", "idle", "-n", testbed.Namespace, "--wait=false"); err != nil {
+		return err
+	}
+	out, err := s.Kubectl(ctx, "get", "events", "-n", testbed.Namespace, "-o", "jsonpath={.items[*].message}",
+		"--field-selector", "involvedObject.name=idle,reason=Deleted")
+	if err == nil && strings.Count(out, "by ") == strings.Count(out, "by unknown user") {
+		err = fmt.Errorf("the events say %q", out)
+	}
+	return err
 }
 
 // dryRun has the API server say what would become of a manifest.
