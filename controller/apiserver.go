@@ -50,7 +50,9 @@ func (c *Controller) coreEventRecorder(ctx context.Context, scheme *runtime.Sche
 	if err != nil {
 		return nil, fmt.Errorf("create the event client: %w", err)
 	}
-	broadcaster := record.NewBroadcaster(record.WithContext(ctx))
+	// By default, the 26th event of an object is dropped, which can be an approval.
+	limits := record.CorrelatorOptions{BurstSize: 1000, MaxEvents: 1000}
+	broadcaster := record.NewBroadcaster(record.WithContext(ctx), record.WithCorrelatorOptions(limits))
 	broadcaster.StartRecordingToSink(&corev1client.EventSinkImpl{Interface: core.Events("")})
 	return record.NewEventRecorderAdapter(broadcaster.NewRecorder(scheme, corev1.EventSource{Component: eventSource})), nil
 }

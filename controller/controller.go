@@ -320,7 +320,7 @@ func (c *Controller) newCluster(ctx context.Context, server *version.Version) (c
 	}
 	*c.r.kube = kube.Client{
 		Client: cl.GetClient(), Live: cl.GetAPIReader(), Events: recorder, UseEndpoints: c.r.enforcer != nil,
-		WebhooksNeedEndpoints: server.LessThan(version.MajorMinor(1, 34)),
+		WebhooksNeedEndpoints: server.LessThan(version.MajorMinor(1, 34)), BeforeWrite: c.r.kube.BeforeWrite,
 	}
 	return cl, nil
 }

@@ -106,3 +106,28 @@ func TestFourEyesCoversNodeFaultsOfOtherPolicies(t *testing.T) {
 	w.chaos("lag")
 	requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "NotAllowed", "second user")
 }
+
+func TestFourEyesAppliesToAResizeThatAlreadyWaits(t *testing.T) {
+	w := newWorld(t)
+	k := newKubelets(w)
+	w.newResize(func(z *v1alpha1.InstanceResize) { z.Spec.Suspend = true })
+	w.submit("alice", nil, w.resized("grow"))
+	z := w.turnsOf("grow")
+	w.changePolicy(func(s *v1alpha1.DatabasePolicySpec) { s.Resize = &v1alpha1.ResizeDefaults{FourEyes: true} })
+	changeAs(w, "alice", z, func(z *v1alpha1.InstanceResize) { z.Spec.Suspend = false })
+	require.Equal(t, "pg-1", w.turnsOf("grow").Status.Next)
+	require.Empty(t, k.order)
+}
+
+func TestFourEyesProtectsAPrimaryWithAStaleLabel(t *testing.T) {
+	w := fourEyesWorld(t)
+	k := newKubelets(w)
+	w.changePolicy(func(s *v1alpha1.DatabasePolicySpec) { s.Resize.Approval = v1alpha1.ApprovalPrimary })
+	primary := w.pod(0)
+	primary.Labels["role"] = "replica"
+	w.update(primary)
+	w.newResize(func(z *v1alpha1.InstanceResize) { z.Spec.Approved = []string{"pg-0", "pg-1", "pg-2"} })
+	w.submit("alice", nil, w.resized("grow"))
+	require.Equal(t, v1alpha1.ResizeRefused, w.turnsOf("grow").Status.Phase)
+	require.Empty(t, k.order)
+}

@@ -96,6 +96,7 @@ func newReconcilers(d dependencies) *reconcilers {
 	r.term = leader.NewTerm(d.now)
 	r.inventory = inventory.New(d.kube, d.agents, d.place)
 	requesters := requester.NewRegistry(d.kube)
+	d.kube.BeforeWrite = requesters.RecordOwn
 	r.trail = requester.NewTrail(requesters, d.log)
 	gate := disruption.NewGate(d.kube, d.agents, r.inventory, r.term, d.now)
 	reporter := reporting.New(d.kube, d.agents, r.inventory, d.archive, d.registry, d.log, d.now)

@@ -129,7 +129,7 @@ func TestNodeFaultLeavesEventsOnAllPods(t *testing.T) {
 	w := nodeWorld(t)
 	created := w.experiment(ofNode(restart()))
 	w.chaos("lag")
-	require.Contains(t, w.trailOf(created, w.lag()), "Warning FaultStarted "+w.lag().Status.Fault+" (ChaosExperiment db/lag)")
+	require.Contains(t, w.trailOf(created, w.lag()), "Warning FaultStarted a chaos experiment affects the whole node")
 }
 
 func TestTrailOfTheKillSwitch(t *testing.T) {
@@ -169,4 +169,21 @@ func TestUnseenChangeOfAScheduleIsNotBlamedOnItsAuthor(t *testing.T) {
 		s, _, _ = w.drill()
 		require.Equal(t, user, s.Status.RequestedBy)
 	}
+}
+
+func TestOwnWritesAreAutomaticWithoutTheWebhook(t *testing.T) {
+	w := newWorld(t)
+	w.experiment()
+	w.halt()
+	w.config()
+	w.chaos("lag")
+	require.Equal(t, "automatic", w.lag().Status.AbortedBy)
+
+	z := &v1alpha1.InstanceResize{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "reapply"}}
+	require.NoError(t, w.r.kube.Create(t.Context(), z))
+	z.Generation = 1
+	require.Contains(t, w.trailOf(nil, z)[0], "Created automatically")
+	require.NoError(t, w.r.kube.Delete(t.Context(), z))
+	require.Equal(t, []string{"Normal Deleted automatically"}, w.trailOf(z, nil))
+	require.Contains(t, w.trailOf(nil, z)[0], "Created by unknown user")
 }

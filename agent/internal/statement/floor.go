@@ -9,11 +9,12 @@ func withAuditFloor(p, node state.StatementsPolicy) state.StatementsPolicy {
 	}
 	p.Audit |= node.Audit
 	p.NoText = p.NoText || node.NoText
+	p.TLSText = p.TLSText || node.TLSText && node.Audit != 0
 	if node.Audit&^state.AuditSession != 0 {
 		// These settings would hide statements or table names from the node's audit.
 		p.DigestsOff = p.DigestsOff && node.DigestsOff
 		p.FoldNumberedTables = p.FoldNumberedTables && node.FoldNumberedTables
-		p.TLSText = p.TLSText || node.TLSText
+		p.NoText = node.NoText || p.NoText && !node.KeepAgentAudit
 	}
 	return p
 }

@@ -12,6 +12,7 @@ func TestAuditFloor(t *testing.T) {
 	node := state.StatementsPolicy{Audit: state.AuditDDL, NoText: true, TLSText: true, Top: 100}
 	policy := state.StatementsPolicy{Set: true, Audit: state.AuditWrite, DigestsOff: true, FoldNumberedTables: true, Top: 5}
 	raised := state.StatementsPolicy{Set: true, Audit: state.AuditDDL | state.AuditWrite, NoText: true, TLSText: true, Top: 5}
+	texts, hidden := state.StatementsPolicy{Set: true, Audit: state.AuditDDL}, state.StatementsPolicy{Set: true, NoText: true}
 	keep := func(p state.StatementsPolicy) state.StatementsPolicy {
 		p.KeepAgentAudit = true
 		return p
@@ -20,6 +21,7 @@ func TestAuditFloor(t *testing.T) {
 		"no floor":                {node, policy, policy},
 		"the policy keeps it":     {node, keep(policy), keep(raised)},
 		"the node enforces it":    {keep(node), policy, raised},
+		"the audit needs texts":   {keep(texts), hidden, texts},
 		"the node does not audit": {keep(state.StatementsPolicy{TLSText: true}), policy, policy},
 	} {
 		mo := &Monitor{defaults: test.node}

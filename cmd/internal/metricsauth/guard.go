@@ -91,5 +91,5 @@ func (g *Guard) check(r *http.Request) verdict {
 	case token == "":
 		return unauthenticated
 	}
-	return g.reviewer.check(r.Context(), token)
+	return g.reviewer.check(r.Context(), token, r.RemoteAddr)
 }

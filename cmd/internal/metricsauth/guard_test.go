@@ -94,7 +94,7 @@ func TestTokensSurviveFloodsAndOutagesButNotRevocation(t *testing.T) {
 	after := func(d time.Duration, status int32, token string) verdict {
 		now = now.Add(d)
 		api.status.Store(status)
-		return g.reviewer.check(t.Context(), token)
+		return g.reviewer.check(t.Context(), token, "flooder:1")
 	}
 	require.Equal(t, allowed, after(0, 0, "good"))
 	require.Equal(t, allowed, after(time.Minute, 0, "good"))
@@ -105,6 +105,7 @@ func TestTokensSurviveFloodsAndOutagesButNotRevocation(t *testing.T) {
 		require.NotEqual(t, allowed, after(0, 0, fmt.Sprint(i)))
 	}
 	require.EqualValues(t, 21, api.reviews.Load())
+	require.Equal(t, forbidden, g.reviewer.check(t.Context(), "weak", "other:1"))
 	require.Equal(t, allowed, after(0, 0, "good"))
 
 	require.Equal(t, allowed, after(outageGrace/2, http.StatusBadGateway, "good"))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
+	"net"
 	"net/http"
 	"strings"
 	"time"
@@ -20,7 +21,7 @@ const (
 	outageGrace = time.Hour
 	// reviewTimeout is well below the default scrape timeout of Prometheus.
 	reviewTimeout = 5 * time.Second
-	maxTokens     = 256
+	cacheSize     = 256
 )
 
 // The scraper's own token sends this review, so the daemons need no permission for it. The resource exists only in
@@ -47,11 +48,13 @@ type reviewer struct {
 	client *http.Client
 	url    string
 	now    func() time.Time
-	// accepted maps the hash of a token to the time of its last successful review.
+	// accepted maps the hash of a token to its grant.
 	accepted *lru.Cache
-	// strangers limits the reviews of other tokens, because every pod can reach the port.
-	strangers *rate.Limiter
+	// strangers limits the reviews of other tokens for each client address, because every pod can reach the port.
+	strangers *lru.Cache
 }
+
+type grant struct{ recheck, expires time.Time }
 
 func newReviewer(config *rest.Config) (*reviewer, error) {
 	server, _, err := rest.DefaultServerUrlFor(config)
@@ -63,33 +66,42 @@ func newReviewer(config *rest.Config) (*reviewer, error) {
 	client, err := rest.HTTPClientFor(config)
 	return &reviewer{
 		client: client, url: server.JoinPath("apis/authorization.k8s.io/v1/selfsubjectaccessreviews").String(),
-		now: time.Now, accepted: lru.New(maxTokens), strangers: rate.NewLimiter(1, 20),
+		now: time.Now, accepted: lru.New(cacheSize), strangers: lru.New(cacheSize),
 	}, err
 }
 
-func (r *reviewer) check(ctx context.Context, token string) verdict {
+func (r *reviewer) check(ctx context.Context, token, address string) verdict {
 	key, now := sha256.Sum256([]byte(token)), r.now()
-	age := outageGrace
-	if at, ok := r.accepted.Get(key); ok {
-		age = now.Sub(at.(time.Time))
-	}
+	cached, _ := r.accepted.Get(key)
+	g, _ := cached.(grant)
+	known := now.Before(g.expires)
 	switch {
-	case age < recheckAfter:
+	case known && now.Before(g.recheck):
 		return allowed
-	case age >= outageGrace && !r.strangers.AllowN(now, 1):
+	case !known && !r.limiter(address).AllowN(now, 1):
 		return throttled
 	}
-	// A client must not be able to cause an outage by closing its half of the connection.
+	// A client must not be able to imitate an outage by closing its half of the connection.
 	v := r.review(context.WithoutCancel(ctx), token)
 	switch {
 	case v == allowed:
-		r.accepted.Add(key, now)
-	case v == unchecked && age < outageGrace:
-		return allowed
-	default:
+		g.expires = now.Add(outageGrace)
+	case v != unchecked || !known:
 		r.accepted.Remove(key)
+		return v
 	}
-	return v
+	r.accepted.Add(key, grant{now.Add(recheckAfter), g.expires})
+	return allowed
+}
+
+func (r *reviewer) limiter(address string) *rate.Limiter {
+	host, _, _ := net.SplitHostPort(address)
+	l, ok := r.strangers.Get(host)
+	if !ok {
+		l = rate.NewLimiter(1, 20)
+		r.strangers.Add(host, l)
+	}
+	return l.(*rate.Limiter)
 }
 
 func (r *reviewer) review(ctx context.Context, token string) verdict {

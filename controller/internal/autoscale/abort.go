@@ -9,7 +9,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/state"
@@ -84,7 +83,7 @@ func (p *pass) abort(ctx context.Context, z *v1alpha1.InstanceResize, why string
 	if lifecycle.RollingBack(z) {
 		return nil
 	}
-	if err := p.kube.Patch(ctx, z.DeepCopy(), client.RawPatch(types.MergePatchType, []byte(`{"spec":{"abort":true}}`))); err != nil {
+	if err := p.kube.Abort(ctx, z); err != nil {
 		return client.IgnoreNotFound(fmt.Errorf("abort resize %q: %w", z.Name, err))
 	}
 	p.event(z, corev1.EventTypeNormal, "AutoscalingAborted", "InstanceResize %q is rolled back: %s", z.Name, why)

@@ -200,7 +200,9 @@ func primaryUnprotected(p *v1alpha1.DatabasePolicy, z *v1alpha1.InstanceResize, 
 	led := withPrimary(all)
 	for _, m := range targets {
 		labeled := p.Spec.Role != nil || m.Role != ""
-		if labeled && !led[m.replicaSet()] && m.ReportedRole != v1alpha1.Replica && !slices.Contains(z.Spec.Approved, m.Pod.Name) {
+		// Nothing checks who approved a pod that is labeled as a replica.
+		approved := slices.Contains(z.Spec.Approved, m.Pod.Name) && !z.Status.FourEyes
+		if labeled && !led[m.replicaSet()] && m.ReportedRole != v1alpha1.Replica && !approved {
 			return kube.RejectTransient(ReasonRoleUnknown, "approval is Primary, but %s; to approve every instance, use approval Each",
 				NoPrimary(p, m))
 		}

@@ -214,9 +214,7 @@ func AbortExperiments(ctx context.Context, c *kube.Client, all []v1alpha1.ChaosE
 		if e.Spec.Abort {
 			return
 		}
-		after := e.DeepCopy()
-		after.Spec.Abort = true
-		errs[i] = c.Patch(ctx, after, client.MergeFrom(e.DeepCopy()))
+		errs[i] = c.Abort(ctx, e)
 	})
 	for i := range all {
 		if apierrors.IsNotFound(errs[i]) {
@@ -237,9 +235,7 @@ func AbortWorkflows(ctx context.Context, c *kube.Client, all []v1alpha1.ChaosWor
 	live := slices.DeleteFunc(all, func(w v1alpha1.ChaosWorkflow) bool { return w.Spec.Abort || w.Status.Phase.Over() })
 	errs := make([]error, len(live))
 	kube.Parallelize(len(live), func(i int) {
-		after := live[i].DeepCopy()
-		after.Spec.Abort = true
-		errs[i] = client.IgnoreNotFound(c.Patch(ctx, after, client.MergeFrom(&live[i])))
+		errs[i] = client.IgnoreNotFound(c.Abort(ctx, &live[i]))
 	})
 	for i, err := range errs {
 		if err != nil {

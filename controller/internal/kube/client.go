@@ -46,6 +46,8 @@ type Client struct {
 	// WebhooksNeedEndpoints is set before Kubernetes 1.34, where an API server with --enable-aggregator-routing
 	// ignores EndpointSlices.
 	WebhooksNeedEndpoints bool
+	// BeforeWrite, if set, learns of a write before a watch can show it. Its result is called if the write fails.
+	BeforeWrite func(Write, client.Object) (failed func())
 }
 
 // Fetch reads an object from the cache and reports whether it exists. kind names the object in errors.

@@ -27,6 +27,13 @@ const reasonCreated, reasonChanged, reasonDeleted = "Created", "Changed", "Delet
 // StopKey identifies the abort of an object, or the activation of the kill switch.
 func StopKey(o client.Object) string { return string(o.GetUID()) + "/stop" }
 
+func deleteKey(o client.Object) string { return string(o.GetUID()) + "/delete" }
+
+// nameKey identifies the creation of an object that has no UID yet.
+func nameKey(o client.Object) string {
+	return fmt.Sprintf("%T/%s/%s", o, o.GetNamespace(), o.GetName())
+}
+
 // ChangeKey identifies the request that gave an object its current spec.
 func ChangeKey(o client.Object) string {
 	return fmt.Sprintf("%s/%d/%x", o.GetUID(), o.GetGeneration(), sha256.Sum256(fmt.Append(nil, specOf(o))))
@@ -84,7 +91,7 @@ func actionsOf(was, is client.Object) []action {
 	case was.GetDeletionTimestamp() != nil:
 		return nil
 	case is == nil || is.GetDeletionTimestamp() != nil:
-		deleted := action{reason: reasonDeleted, keys: []string{string(was.GetUID()) + "/delete"}}
+		deleted := action{reason: reasonDeleted, keys: []string{deleteKey(was)}}
 		if controlsOf(was).halt {
 			deleted.detail = "this turns the kill switch off"
 		}

@@ -16,7 +16,7 @@ const ReasonFourEyes = "FourEyes"
 func Objection(requester, approver string) string {
 	switch {
 	case requester == "":
-		return "the requester is unknown, so no approval can count"
+		return "the requester is unknown, so no approval can count: abort and repeat the request"
 	case person(approver) == "":
 		return fmt.Sprintf("no known user has approved, and the approver must be someone other than %q", requester)
 	case approver == requester:
@@ -28,7 +28,7 @@ func Objection(requester, approver string) string {
 // RejectUnknown rejects work that needs four eyes but has no known requester.
 func RejectUnknown(policy string) *kube.Rejection {
 	return kube.Reject(ReasonFourEyes, "policy %q requires approval by a second user, but the requester is unknown: "+
-		"check the installation option record-users, then repeat the request", policy)
+		"check the installation option record-users, then repeat the request, or suspend and resume its schedule", policy)
 }
 
 // OfWorkflow returns the user who created a workflow or last changed its schedule, or "" if unknown.

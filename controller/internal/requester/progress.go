@@ -56,12 +56,12 @@ func (t *Trail) observeExperiment(was, e *v1alpha1.ChaosExperiment) {
 	}
 }
 
-// notifyPods leaves an event on a target. A node fault also leaves one on the node's other pods, without the user,
+// notifyPods leaves an event on a target. A node fault also leaves one on the node's other pods, without names,
 // because they can belong to other tenants.
 func (t *Trail) notifyPods(e *v1alpha1.ChaosExperiment, x *v1alpha1.ChaosTargetStatus, kind, reason string) {
-	note := fmt.Sprintf("%s (ChaosExperiment %s/%s)", e.Status.Fault, e.Namespace, e.Name)
+	note := fmt.Sprintf("%s (ChaosExperiment %s/%s), requested %s", e.Status.Fault, e.Namespace, e.Name, By(e.Status.RequestedBy))
 	target := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: e.Namespace, Name: x.Pod, UID: types.UID(x.UID)}}
-	t.kube.Events.Eventf(target, e, kind, reason, "Experiment", "%s", kube.Clip(note+", requested "+By(e.Status.RequestedBy)))
+	t.kube.Events.Eventf(target, e, kind, reason, "Experiment", "%s", kube.Clip(note))
 	if !lifecycle.NodeFault(&e.Spec.Fault) {
 		return
 	}
@@ -71,7 +71,7 @@ func (t *Trail) notifyPods(e *v1alpha1.ChaosExperiment, x *v1alpha1.ChaosTargetS
 	}
 	for i := range pods.Items {
 		if pod := &pods.Items[i]; pod.UID != target.UID && !kube.PodTerminated(pod) {
-			t.kube.Events.Eventf(pod, e, kind, reason, "Experiment", "%s", kube.Clip(note))
+			t.kube.Events.Eventf(pod, nil, kind, reason, "Experiment", "a chaos experiment affects the whole node")
 		}
 	}
 }

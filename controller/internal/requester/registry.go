@@ -56,6 +56,19 @@ func (reg *Registry) Record(was, is client.Object, who string) {
 	}
 }
 
+// RecordOwn marks a write of the controller as automatic, also if no webhook sees it; see kube.Client.BeforeWrite.
+func (reg *Registry) RecordOwn(w kube.Write, o client.Object) (failed func()) {
+	key := map[kube.Write]string{kube.WriteCreate: nameKey(o), kube.WriteAbort: StopKey(o), kube.WriteDelete: deleteKey(o)}[w]
+	generation := o.GetGeneration() + 1
+	reg.mu.Lock()
+	defer reg.mu.Unlock()
+	if earlier, ok := reg.entry(key); ok && earlier.generation >= generation {
+		return func() {} // someone was faster, and the cache does not show it yet
+	}
+	reg.entries.Add(key, entry{Automatic, generation})
+	return func() { reg.forget(key, generation) }
+}
+
 // User returns the user who requested an action, Automatic, or "" if unknown.
 func (reg *Registry) User(key string) string {
 	e, _ := reg.entry(key)

@@ -67,7 +67,7 @@ func (reg *Registry) Creator(o metav1.Object) string {
 	// Only the controller can set these owners; see deploy/base/guard.yaml.
 	switch o := o.(type) {
 	case *v1alpha1.InstanceResize:
-		if lifecycle.Automatic(o) {
+		if lifecycle.Automatic(o) || reg.User(nameKey(o)) == Automatic {
 			return Automatic
 		}
 	case *v1alpha1.ChaosExperiment, *v1alpha1.ChaosWorkflow:

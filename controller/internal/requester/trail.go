@@ -41,6 +41,9 @@ func (t *Trail) Observe(was, is client.Object) {
 			}
 		}
 	}
+	if is == nil {
+		t.users.forget(nameKey(was), was.GetGeneration()) // a user can take the name now
+	}
 	switch is := is.(type) {
 	case *v1alpha1.ChaosExperiment:
 		if was, ok := was.(*v1alpha1.ChaosExperiment); ok {

@@ -59,10 +59,8 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 		if strictness(d.Approval) > strictness(z.Spec.Approval) {
 			z.Status.Approval = d.Approval
 		}
-		if z.Status.FourEyes = d.FourEyes; d.FourEyes && d.Approval != v1alpha1.ApprovalPrimary {
-			z.Status.Approval = v1alpha1.ApprovalEach
-		}
 	}
+	requireFourEyes(z, p)
 	var fit []inventory.Member
 	for _, m := range own {
 		if inventory.InTarget(m, t.Cluster, t.Role, t.Pods) {
@@ -107,6 +105,20 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 	planned := z.DeepCopy()
 	planned.Status.Targets = targets
 	return targets, checkQuota(ctx, pl.kube.Live, pl.agents.Status, planned), nil
+}
+
+// requireFourEyes raises the approvals of a resize to what the policy's fourEyes needs.
+func requireFourEyes(z *v1alpha1.InstanceResize, p *v1alpha1.DatabasePolicy) {
+	d := p.Spec.Resize
+	if d == nil || !d.FourEyes || lifecycle.AutomaticGrowth(z) {
+		return
+	}
+	z.Status.FourEyes = true
+	if d.Approval != v1alpha1.ApprovalPrimary {
+		z.Status.Approval = v1alpha1.ApprovalEach
+	} else if z.Status.Approval != v1alpha1.ApprovalEach {
+		z.Status.Approval = v1alpha1.ApprovalPrimary
+	}
 }
 
 // strictness orders approval modes by how many instances they apply to.

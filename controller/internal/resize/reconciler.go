@@ -312,6 +312,7 @@ func (r *Reconciler) checkHeld(ctx context.Context, z *v1alpha1.InstanceResize, 
 		return lifecycle.ReasonSuspended, fmt.Sprintf("the resize is suspended: %q and the remaining instances wait until spec.suspend is unset", x.Pod)
 	}
 	if p, err := policyOf(ctx, r.kube, z); err == nil {
+		requireFourEyes(z, p) // the policy may have changed while the resize waited
 		if closed := disruption.WindowBlocker(p, z, x, r.now()); closed != "" {
 			return reasonWaits, closed
 		}

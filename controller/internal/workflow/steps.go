@@ -208,9 +208,7 @@ func (sr *stepRunner) syncExperiment(ctx context.Context, w *v1alpha1.ChaosWorkf
 	case lifecycle.Finished(c.Phase):
 		c.Message = kube.Clip(failureMessage(e.Status.Conditions))
 	case end && !e.Spec.Abort:
-		after := e.DeepCopy()
-		after.Spec.Abort = true
-		if err := sr.kube.Patch(ctx, after, client.MergeFrom(&e)); client.IgnoreNotFound(err) != nil {
+		if err := sr.kube.Abort(ctx, &e); client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("abort experiment %q: %w", c.Name, err)
 		}
 	}

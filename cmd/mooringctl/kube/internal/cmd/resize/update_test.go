@@ -16,6 +16,18 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
+func TestAnApprovalThatDidNotCountIsRepeated(t *testing.T) {
+	r := &v1alpha1.InstanceResize{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "grow"}}
+	r.Spec.Approved = []string{"orders-1"}
+	r.Status = v1alpha1.InstanceResizeStatus{Phase: v1alpha1.ResizeRunning, Next: "orders-1", FourEyes: true}
+	c := plugintest.NewCluster(t, interceptor.Funcs{}, r)
+	out, _, err := c.Run(t.Context(), "resize", "approve", "grow")
+	require.NoError(t, err)
+	require.Contains(t, out, "it counts unless you requested")
+	require.NoError(t, c.Get(t.Context(), client.ObjectKeyFromObject(r), r))
+	require.Equal(t, []string{"orders-1"}, r.Spec.Reapproved)
+}
+
 func TestAnInstancesTurnIsApproved(t *testing.T) {
 	r := &v1alpha1.InstanceResize{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "grow"}}
 	r.Status = v1alpha1.InstanceResizeStatus{Phase: v1alpha1.ResizeRunning, Next: "orders-1", Targets: []v1alpha1.ResizeTargetStatus{{Pod: "orders-1"}, {Pod: "orders-0"}}}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -106,7 +107,7 @@ func newApproveCommand(c *plugin.Client) *cobra.Command {
 			switch {
 			case !slices.Contains(w.Spec.Approved, step):
 				after.Spec.Approved = append(after.Spec.Approved, step)
-			case fourEyes:
+			case fourEyes, mayNeedSecondUser(w, step):
 				after.Spec.Reapproved = append(after.Spec.Reapproved, step)
 			default:
 				fmt.Fprintf(c.Out, "step %s is already approved\n", step)
@@ -138,6 +139,12 @@ func needsSecondUser(w *v1alpha1.ChaosWorkflow, step string) bool {
 	return slices.ContainsFunc(w.Status.Steps, func(s v1alpha1.WorkflowStepStatus) bool {
 		return s.Name == step && s.State == v1alpha1.StepRunning && s.Message != ""
 	})
+}
+
+// mayNeedSecondUser reports whether a later step was approved by the requester or an unknown user.
+func mayNeedSecondUser(w *v1alpha1.ChaosWorkflow, step string) bool {
+	started := slices.ContainsFunc(w.Status.Steps, func(s v1alpha1.WorkflowStepStatus) bool { return s.Name == step })
+	return !started && w.Status.RequestedBy != "" && strings.HasSuffix(w.Status.RequestedBy, w.Status.Approvals[step])
 }
 
 func newAbortCommand(c *plugin.Client) *cobra.Command {

@@ -61,6 +61,19 @@ func TestAWorkflowIsFollowedToItsEnd(t *testing.T) {
 	require.Equal(t, 2, plugintest.ExitStatus(err))
 }
 
+func TestAnApprovalThatDidNotCountIsRepeated(t *testing.T) {
+	w := &v1alpha1.ChaosWorkflow{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "drill"}}
+	w.Spec.Approved = []string{"look"}
+	w.Status = workflowStatus(v1alpha1.WorkflowWaiting, "0/3", "Well?",
+		v1alpha1.WorkflowStepStatus{Name: "look", State: v1alpha1.StepRunning, Message: `"alice" is the requester`})
+	c := plugintest.NewCluster(t, interceptor.Funcs{}, w)
+	out, _, err := c.Run(t.Context(), "chaos", "workflow", "approve", "drill")
+	require.NoError(t, err)
+	require.Contains(t, out, "it counts unless you requested")
+	require.NoError(t, c.Get(t.Context(), client.ObjectKeyFromObject(w), w))
+	require.Equal(t, []string{"look"}, w.Spec.Reapproved)
+}
+
 func TestAStepIsApprovedByName(t *testing.T) {
 	w := &v1alpha1.ChaosWorkflow{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "drill"}, Spec: v1alpha1.ChaosWorkflowSpec{Steps: []v1alpha1.WorkflowStep{
 		{Name: "look", Approval: &v1alpha1.Approval{Question: "Well?"}}, {Name: "go", Run: []string{"x"}}, {Name: "again", Approval: &v1alpha1.Approval{Question: "Well?"}},
