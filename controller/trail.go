@@ -19,7 +19,7 @@ import (
 
 // serveUsers serves the webhook that records users on l until ctx ends.
 func (r *reconcilers) serveUsers(ctx context.Context, l net.Listener) error {
-	const connections = 256 // the kill switch aborts 128 experiments at once
+	const connections = 256 // the kill switch aborts 128 experiments concurrently
 	l = tls.NewListener(crowd.New(l, connections), r.usersRegistrar.TLSConfig())
 	return serveOn(ctx, l, r.usersRegistrar.Protect(webhook.Reviewer(r.admission.RecordUser)))
 }

@@ -89,7 +89,7 @@ func TestTrailNeverGuessesAUser(t *testing.T) {
 		"no webhook":                    {want: "by unknown user"},
 		"anonymous":                     {user: "system:anonymous", want: "by unknown user"},
 		"the controller":                {user: controllerUser, want: "automatically"},
-		"two users at once":             {rival: "bob", user: "alice", want: "by unknown user"},
+		"concurrent users":              {rival: "bob", user: "alice", want: "by unknown user"},
 		"a retry":                       {rival: "alice", user: "alice", want: "by alice"},
 		"after a failed request":        {earlier: "bob", user: "alice", want: "by alice"},
 		"unseen after a failed request": {earlier: "bob", want: "by unknown user"},

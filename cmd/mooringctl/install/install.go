@@ -1,6 +1,7 @@
 package install
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -124,14 +125,13 @@ func (c *Cluster) plan(ctx context.Context, r Request) (p plan, err error) {
 	if p.installed, err = c.detect(ctx, r.Namespace, helmUpgrade); err != nil {
 		return p, err
 	}
-	if p.wanted, err = r.resolve(p.installed.settings); err != nil {
+	p.wanted, err = r.resolve(p.installed.settings)
+	// An impossible transition comes first, because changing the other options would not help.
+	if err := cmp.Or(p.checkTransition(), err); err != nil {
 		return p, err
 	}
 	if p.installed.controller == nil {
 		p.wanted.addDefaults(r)
-	}
-	if err := p.checkTransition(); err != nil {
-		return p, err
 	}
 	if err := c.planChanges(ctx, &p); err != nil {
 		return p, err

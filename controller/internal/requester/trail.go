@@ -36,7 +36,7 @@ func (t *Trail) Observe(was, is client.Object) {
 		t.reportRequests(cmp.Or(is, was), actionsOf(was, is), from, to)
 		remaining := controlsOf(is).approvals
 		for name, n := range controlsOf(was).approvals {
-			if remaining[name] != n { // nobody else may bring a withdrawn approval back
+			if remaining[name] != n { // other users must not restore a withdrawn approval
 				t.users.forget(ApprovalKey(was, name), from)
 			}
 		}
