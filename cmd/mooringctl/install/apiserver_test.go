@@ -40,6 +40,8 @@ type APIServer struct {
 	// userCert and userKey log in as the user dana.
 	userCert, userKey []byte
 	agentListener     net.Listener
+	// These belong to the controller that was started last.
+	metricsAddress, usersAddress, controllerLog string
 }
 
 // cachedProgram returns the path of a program that cmd/test/vmtest/setup.sh installs.

@@ -51,7 +51,7 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 	if no := inventory.CheckRolesKnown(p, own, t.Role); no != nil {
 		return nil, no, nil
 	}
-	z.Status.Soak, z.Status.Approval = z.Spec.Soak, z.Spec.Approval
+	z.Status.Soak, z.Status.Approval, z.Status.FourEyes = z.Spec.Soak, z.Spec.Approval, false
 	if d := p.Spec.Resize; d != nil && !lifecycle.AutomaticGrowth(z) {
 		if z.Spec.Soak == nil {
 			z.Status.Soak = d.Soak
@@ -60,6 +60,7 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 			z.Status.Approval = d.Approval
 		}
 	}
+	requireFourEyes(z, p)
 	var fit []inventory.Member
 	for _, m := range own {
 		if inventory.InTarget(m, t.Cluster, t.Role, t.Pods) {
@@ -104,6 +105,20 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 	planned := z.DeepCopy()
 	planned.Status.Targets = targets
 	return targets, checkQuota(ctx, pl.kube.Live, pl.agents.Status, planned), nil
+}
+
+// requireFourEyes raises the approvals of a resize to what the policy's fourEyes needs.
+func requireFourEyes(z *v1alpha1.InstanceResize, p *v1alpha1.DatabasePolicy) {
+	d := p.Spec.Resize
+	if d == nil || !d.FourEyes || lifecycle.AutomaticGrowth(z) {
+		return
+	}
+	z.Status.FourEyes = true
+	if d.Approval != v1alpha1.ApprovalPrimary {
+		z.Status.Approval = v1alpha1.ApprovalEach
+	} else if z.Status.Approval != v1alpha1.ApprovalEach {
+		z.Status.Approval = v1alpha1.ApprovalPrimary
+	}
 }
 
 // strictness orders approval modes by how many instances they apply to.

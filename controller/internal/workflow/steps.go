@@ -63,18 +63,7 @@ func (sr *stepRunner) run(ctx context.Context, w *v1alpha1.ChaosWorkflow, step *
 		setPhase(w, v1alpha1.WorkflowRunning, "step %q: paused until %s", step.Name, x.StartedAt.Add(length).UTC().Format(time.RFC3339))
 		return length - since, nil
 	case step.Approval != nil:
-		limit, err := step.Approval.Timeout.Or(faults.ApprovedWithin)
-		switch {
-		case err != nil:
-			return sr.end(x, v1alpha1.StepFailed, err.Error()), nil
-		case slices.Contains(w.Spec.Approved, step.Name) && since < limit+faults.LateStart:
-			x.ApprovedBy = w.Status.Approvals[step.Name]
-			return sr.end(x, v1alpha1.StepDone, ""), nil
-		case since >= limit:
-			return sr.end(x, v1alpha1.StepFailed, fmt.Sprintf("not approved within %v", limit)), nil
-		}
-		setPhase(w, v1alpha1.WorkflowWaiting, "step %q is waiting for approval: %s", step.Name, step.Approval.Question)
-		return limit - since, nil
+		return sr.runApproval(ctx, w, step, x)
 	}
 	return sr.runSettled(ctx, w, step, x)
 }
@@ -219,9 +208,7 @@ func (sr *stepRunner) syncExperiment(ctx context.Context, w *v1alpha1.ChaosWorkf
 	case lifecycle.Finished(c.Phase):
 		c.Message = kube.Clip(failureMessage(e.Status.Conditions))
 	case end && !e.Spec.Abort:
-		after := e.DeepCopy()
-		after.Spec.Abort = true
-		if err := sr.kube.Patch(ctx, after, client.MergeFrom(&e)); client.IgnoreNotFound(err) != nil {
+		if err := sr.kube.Abort(ctx, &e); client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("abort experiment %q: %w", c.Name, err)
 		}
 	}

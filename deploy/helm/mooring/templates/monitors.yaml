@@ -17,6 +17,16 @@ spec:
   endpoints:
   - port: metrics
     interval: 15s
+    {{- if .Values.secureMetrics }}
+    scheme: https
+    bearerTokenSecret: {name: mooring-metrics, key: token}
+    tlsConfig:
+      serverName: mooring-agent
+      ca:
+        secret:
+          name: {{ .Values.tls.agentSecret }}
+          key: ca.crt
+    {{- end }}
     # namespace, pod and instance are the database's, not the agent's.
     honorLabels: true
     relabelings:
@@ -41,6 +51,16 @@ spec:
   endpoints:
   - port: metrics
     interval: 15s
+    {{- if .Values.secureMetrics }}
+    scheme: https
+    bearerTokenSecret: {name: mooring-metrics, key: token}
+    tlsConfig:
+      serverName: mooring-agent
+      ca:
+        secret:
+          name: {{ .Values.tls.agentSecret }}
+          key: ca.crt
+    {{- end }}
     # namespace is the policy's or the resize's, not the controller's.
     honorLabels: true
 {{- end }}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"strings"
 
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
@@ -11,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/mooring-dev/mooring/cmd/internal/metricsauth"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/plugin"
 )
 
@@ -28,7 +30,7 @@ func ReadMetricsAt(ctx context.Context, c *plugin.Client, s *plugin.Session, age
 	if agent.Labels[NameLabel] == ControllerName {
 		program, port = "controller", controllerPort
 	}
-	data, err := s.Pods.Read(ctx, c.SystemNamespace, agent.Name, port, path)
+	data, err := readerFor(s, agent).Read(ctx, c.SystemNamespace, agent.Name, port, path)
 	switch {
 	case apierrors.IsServiceUnavailable(err), apierrors.IsInternalError(err):
 		return nil, plugin.Failf("%s %s on node %q is not responding on port %s: %w; see `kubectl -n %s logs %s`", program, agent.Name, agent.Spec.NodeName, port, err, c.SystemNamespace, agent.Name)
@@ -41,6 +43,18 @@ func ReadMetricsAt(ctx context.Context, c *plugin.Client, s *plugin.Session, age
 		return nil, plugin.Failf("read metrics of %s: %w", agent.Name, err)
 	}
 	return m, nil
+}
+
+// readerFor decides for each pod, because agents differ during a rollout.
+func readerFor(s *plugin.Session, pod *corev1.Pod) plugin.PodReader {
+	for _, container := range pod.Spec.Containers {
+		for _, arg := range container.Args {
+			if strings.HasPrefix(arg, "--"+metricsauth.Flag) {
+				return s.SecurePods
+			}
+		}
+	}
+	return s.Pods
 }
 
 // Metrics are the metrics of one agent, by name.
