@@ -14,6 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/fault"
 	"github.com/mooring-dev/mooring/agent/internal/kubelet"
 	"github.com/mooring-dev/mooring/agent/internal/placement"
+	"github.com/mooring-dev/mooring/agent/internal/safeopen"
 	"github.com/mooring-dev/mooring/agent/internal/statement"
 	"github.com/mooring-dev/mooring/agent/load"
 	"github.com/mooring-dev/mooring/agent/mapper"
@@ -72,6 +73,7 @@ func (a *Agent) probeOthers(ctx context.Context) []state.Capability {
 		{"disk-throttle", func() (string, error) { return fault.ProbeDisk(a.host) }},
 		{"disk-delay", mapper.Probe},
 		{"process-kill", fault.ProbeSignals},
+		{"container-files", safeopen.Probe},
 		{"directory-contents", collect.ProbeDirectories},
 		{"load", a.load.Probe},
 		{"io-hang", load.ProbeReads},

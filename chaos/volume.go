@@ -69,7 +69,7 @@ func dedicatedVolume(t Target, directory, others, instead string) (volume, error
 		}
 	}
 	if t.Taken == nil {
-		return v, fmt.Errorf("cannot determine whether the file system of instance %q is shared: the agent needs the host PID namespace, CAP_SYS_PTRACE and Linux 5.6 or later", in.ID)
+		return v, fmt.Errorf("cannot determine whether the file system of instance %q is shared: the agent needs the host PID namespace and CAP_SYS_PTRACE", in.ID)
 	}
 	if what := t.Taken[v.Device]; what != "" {
 		return v, fmt.Errorf("%s of instance %q is on a file system (%s) that also contains %s: use a dedicated volume%s", v.holds, in.ID, v.Device, what, instead)

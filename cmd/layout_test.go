@@ -28,7 +28,7 @@ const plugin = "cmd/mooringctl/kube/internal/"
 // arrows says which packages of ours each package may import outside its
 // tests. A package that is not here fails the test: add it on purpose.
 var arrows = map[string][]string{
-	"agent":                         {"agent/active", "agent/atomicfile", "agent/cgroup", "agent/cri", "agent/crowd", "agent/digest", "agent/explain", "agent/internal/capacity", "agent/internal/collect", "agent/internal/fault", "agent/internal/format", "agent/internal/host", "agent/internal/isolation", "agent/internal/kubelet", "agent/internal/placement", "agent/internal/policy", "agent/internal/reject", "agent/internal/resize", "agent/internal/snapshot", "agent/internal/statement", "agent/internal/writer", "agent/journal", "agent/load", "agent/mapper", "agent/pages", "agent/pods", "agent/pool", "agent/profile", "agent/record", "agent/service", "agent/soak", "agent/sqltext", "agent/tlsdir", "agent/trend", "bpf", "chaos", "numa", "agent/internal/autoscale"},
+	"agent":                         {"agent/active", "agent/atomicfile", "agent/cgroup", "agent/cri", "agent/crowd", "agent/digest", "agent/explain", "agent/internal/capacity", "agent/internal/collect", "agent/internal/fault", "agent/internal/format", "agent/internal/host", "agent/internal/isolation", "agent/internal/kubelet", "agent/internal/placement", "agent/internal/policy", "agent/internal/reject", "agent/internal/resize", "agent/internal/snapshot", "agent/internal/statement", "agent/internal/writer", "agent/journal", "agent/load", "agent/mapper", "agent/pages", "agent/pods", "agent/pool", "agent/profile", "agent/record", "agent/service", "agent/soak", "agent/sqltext", "agent/tlsdir", "agent/trend", "bpf", "chaos", "numa", "agent/internal/autoscale", "agent/internal/safeopen"},
 	"agent/internal/autoscale":      {"agent/internal/sizing"},
 	"agent/internal/sizing":         {},
 	"agent/internal/sizing/replay":  {"agent/internal/sizing"},
@@ -47,7 +47,7 @@ var arrows = map[string][]string{
 	"agent/internal/collect":         {"agent/active", "agent/cgroup", "agent/cri", "agent/internal/format", "agent/internal/host", "agent/internal/kubelet", "agent/pods", "agent/resource", "bpf", "numa"},
 	"agent/internal/session":         {"agent/digest", "agent/record", "agent/sqltext", "bpf"},
 	"agent/internal/statement":       {"agent/digest", "agent/internal/format", "agent/internal/host", "agent/internal/session", "agent/record", "agent/resource", "agent/sqltext", "bpf"},
-	"agent/internal/fault":           {"agent/active", "agent/cgroup", "agent/command", "agent/internal/format", "agent/internal/host", "agent/internal/reject", "agent/internal/snapshot", "agent/journal", "agent/keeper", "agent/load", "agent/machine", "agent/mapper", "agent/peek", "agent/pods", "agent/proc", "agent/request", "agent/service", "agent/trend", "bpf", "chaos", "numa"},
+	"agent/internal/fault":           {"agent/active", "agent/cgroup", "agent/command", "agent/internal/format", "agent/internal/host", "agent/internal/reject", "agent/internal/snapshot", "agent/journal", "agent/keeper", "agent/load", "agent/machine", "agent/mapper", "agent/peek", "agent/pods", "agent/proc", "agent/request", "agent/service", "agent/trend", "bpf", "chaos", "numa", "agent/internal/safeopen", "agent/internal/pidfd"},
 	"agent/internal/resize":          {"agent/active", "agent/cgroup", "agent/cri", "agent/digest", "agent/internal/capacity", "agent/internal/format", "agent/internal/host", "agent/internal/kubelet", "agent/internal/reject", "agent/internal/snapshot", "agent/internal/writer", "agent/pages", "agent/peek", "agent/servercache", "agent/service", "agent/soak", "numa"},
 	"agent/internal/placement":       {"agent/cgroup", "agent/cri", "agent/internal/capacity", "agent/internal/format", "agent/internal/host", "agent/internal/kubelet", "agent/internal/reject", "agent/internal/snapshot", "agent/internal/writer", "agent/pages", "agent/pods", "agent/pool", "agent/profile", "agent/trend", "numa"},
 	"agent/internal/isolation":       {"agent/cgroup", "agent/internal/format", "agent/internal/host", "agent/internal/neighbor", "agent/internal/writer", "agent/keeper", "agent/pods", "bpf", "numa"},
@@ -55,7 +55,7 @@ var arrows = map[string][]string{
 	"agent/explain":                  {"agent/state", "agent/trend"},
 	"agent/tlsdir":                   {},
 	"agent/trend":                    {"agent/state"},
-	"agent/active":                   {"agent/osthread", "agent/peek", "agent/state"},
+	"agent/active":                   {"agent/osthread", "agent/peek", "agent/state", "agent/internal/safeopen"},
 	"agent/agentpb":                  {},
 	"agent/atomicfile":               {},
 	"agent/cgroup":                   {"agent/change"},
@@ -64,13 +64,15 @@ var arrows = map[string][]string{
 	"agent/command":                  {"agent/change"},
 	"agent/journal":                  {},
 	"agent/keeper":                   {"agent/cgroup", "agent/change", "agent/command", "agent/mapper", "agent/proc"},
-	"agent/load":                     {"agent/active", "agent/cgroup", "agent/change", "agent/peek", "agent/state"},
+	"agent/load":                     {"agent/active", "agent/cgroup", "agent/change", "agent/peek", "agent/state", "agent/internal/safeopen", "agent/internal/pidfd"},
 	"agent/machine":                  {"agent/change"},
 	"agent/mapper":                   {"agent/change"},
 	"agent/operators":                {"agent/state"},
 	"agent/osthread":                 {},
-	"agent/peek":                     {},
-	"agent/pages":                    {},
+	"agent/peek":                     {"agent/internal/safeopen"},
+	"agent/internal/pidfd":           {},
+	"agent/internal/safeopen":        {},
+	"agent/pages":                    {"agent/internal/safeopen"},
 	"agent/podresources":             {},
 	"agent/pods":                     {"agent/operators", "agent/osthread", "agent/peek", "agent/state"},
 	"agent/servercache":              {"agent/state"},
@@ -82,10 +84,10 @@ var arrows = map[string][]string{
 	"agent/digest":                   {"agent/sqltext", "agent/state"},
 	"agent/record":                   {},
 	"agent/pool":                     {"agent/state", "numa"},
-	"agent/proc":                     {"agent/change"},
+	"agent/proc":                     {"agent/change", "agent/internal/pidfd"},
 	"agent/profile":                  {"agent/state"},
 	"agent/request":                  {"agent/sqltext"},
-	"agent/resource":                 {"agent/osthread", "agent/state"},
+	"agent/resource":                 {"agent/osthread", "agent/state", "agent/internal/safeopen"},
 	"agent/state":                    {},
 	"bpf":                            {"agent/change", "agent/osthread", "agent/peek", "agent/proc", "agent/request", "bpf/internal/kernel", "bpf/internal/probe"},
 	"bpf/internal/elftest":           {},
@@ -96,6 +98,7 @@ var arrows = map[string][]string{
 	"bpf/kerneltest/dbserver":        {"bpf/kerneltest/cgroups", "bpf/kerneltest/wire"},
 	"bpf/kerneltest/fatal":           {},
 	"bpf/kerneltest/hits":            {},
+	"bpf/kerneltest/oldkernel":       {},
 	"bpf/kerneltest/timing":          {},
 	"bpf/kerneltest/wire":            {},
 	"chaos":                          {"agent/change", "agent/request", "agent/state"},
@@ -358,6 +361,7 @@ func TestEveryPackageSaysWhatItIs(t *testing.T) {
 }
 
 func TestFilesKeepTheHouseRules(t *testing.T) {
+	newCall := regexp.MustCompile(`unix\.(Openat2|Pidfd)`)
 	note := regexp.MustCompile(`\b(TODO|FIXME|XXX)\b`)
 	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
 		require.NoError(t, err)
@@ -373,6 +377,9 @@ func TestFilesKeepTheHouseRules(t *testing.T) {
 		if !strings.HasSuffix(path, "layout_test.go") {
 			require.Nil(t, note.Find(b), "%s leaves a note for later", path)
 			require.NotRegexp(t, `\bt\.Skip(f|Now)?\(`, string(b), "%s skips", path)
+		}
+		if dir := filepath.Base(filepath.Dir(path)); dir != "safeopen" && dir != "pidfd" && !strings.HasSuffix(path, "_test.go") {
+			require.Empty(t, string(newCall.Find(b)), "%s fails on Linux 4.19: use package safeopen or pidfd", path)
 		}
 		if strings.HasSuffix(path, ".bpf.c") {
 			require.True(t, strings.HasPrefix(string(b), "//go:build ignore\n"), "%s would be built by cgo", path)

@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/mooring-dev/mooring/agent/internal/safeopen"
 	"github.com/mooring-dev/mooring/agent/peek"
 	"github.com/mooring-dev/mooring/agent/state"
 )
@@ -183,7 +184,7 @@ func socketsOf(dir string) (map[uint64]bool, error) {
 }
 
 // connectBelow connects to a socket path inside the process's root or working directory. Symlinks cannot
-// escape that directory (RESOLVE_IN_ROOT, Linux 5.6 and later). It connects through a file descriptor,
+// escape that directory. It connects through a file descriptor,
 // so the path may exceed the 108 bytes of sun_path.
 func connectBelow(ctx context.Context, proc, p string, user int) (net.Conn, error) {
 	base, how := "root", uint64(unix.RESOLVE_IN_ROOT)
@@ -195,7 +196,7 @@ func connectBelow(ctx context.Context, proc, p string, user int) (net.Conn, erro
 		return nil, fmt.Errorf("open %s: %w", base, err)
 	}
 	defer unix.Close(dir)
-	fd, err := unix.Openat2(dir, p, &unix.OpenHow{Flags: unix.O_PATH | unix.O_CLOEXEC, Resolve: how | unix.RESOLVE_NO_MAGICLINKS})
+	fd, err := safeopen.At(dir, p, &unix.OpenHow{Flags: unix.O_PATH | unix.O_CLOEXEC, Resolve: how | unix.RESOLVE_NO_MAGICLINKS})
 	if err != nil {
 		return nil, fmt.Errorf("open socket: %w", err)
 	}

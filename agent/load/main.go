@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/mooring-dev/mooring/agent/change"
+	"github.com/mooring-dev/mooring/agent/internal/pidfd"
 )
 
 // Command is the agent subcommand that runs Main.
@@ -138,11 +139,17 @@ type guard struct {
 // exitReason waits up to one poll interval and returns the reason to exit, or "" to continue.
 func (g *guard) exitReason() (string, error) {
 	fds := []unix.PollFd{{Fd: controlFD, Events: unix.POLLIN}, {Fd: lifeFD, Events: unix.POLLIN}}
+	if !pidfd.Pollable(lifeFD) {
+		fds = fds[:1]
+	}
 	wait := max(0, min(pollInterval, g.deadline-bootTime()+time.Millisecond))
 	if _, err := unix.Poll(fds, int(wait.Milliseconds())); err != nil && !errors.Is(err, unix.EINTR) {
 		return "", fmt.Errorf("wait for the agent: %w", err)
 	}
-	if fds[1].Revents != 0 {
+	switch exited, err := pidfd.Exited(lifeFD); {
+	case err != nil:
+		return "", fmt.Errorf("check the target process: %w", err)
+	case exited:
 		return "the target process has exited", nil
 	}
 	if fds[0].Revents != 0 {

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/mooring-dev/mooring/agent/internal/pidfd"
 	"github.com/mooring-dev/mooring/agent/peek"
 )
 
@@ -41,7 +42,7 @@ type process struct {
 // start runs "mooring-agent load RULE" and waits until it is ready to be moved to its cgroups. The load
 // ends when the process with the given PID exits. It inherits the additional files.
 func start(rule string, life int, more ...*os.File) (*process, error) {
-	alive, err := unix.PidfdOpen(life, 0)
+	alive, err := pidfd.Open(life)
 	if errors.Is(err, unix.ESRCH) {
 		return nil, fmt.Errorf("process %d of the instance has exited: retry when the instance is running again", life)
 	}

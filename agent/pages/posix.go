@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/mooring-dev/mooring/agent/internal/safeopen"
 )
 
 // maxShmFiles limits the number of files examined in /dev/shm. PostgreSQL has a few dozen.
@@ -74,7 +76,7 @@ func openShm(dir string) (*os.File, error) {
 		return nil, fmt.Errorf("open the root of %s: %w", dir, err)
 	}
 	defer unix.Close(root)
-	fd, err := unix.Openat2(root, "dev/shm", &unix.OpenHow{
+	fd, err := safeopen.At(root, "dev/shm", &unix.OpenHow{
 		Flags:   unix.O_RDONLY | unix.O_DIRECTORY | unix.O_CLOEXEC,
 		Resolve: unix.RESOLVE_NO_SYMLINKS | unix.RESOLVE_NO_MAGICLINKS,
 	})

@@ -12,6 +12,8 @@ import (
 
 	"golang.org/x/sync/singleflight"
 	"golang.org/x/sys/unix"
+
+	"github.com/mooring-dev/mooring/agent/internal/safeopen"
 )
 
 // fileTimeout is the timeout of a file operation.
@@ -101,7 +103,7 @@ func find(procRoot string, pid int, name string) (fd int, st unix.Stat_t, err er
 		return -1, st, fmt.Errorf("open the root of process %d: %w", pid, err)
 	}
 	defer unix.Close(root)
-	fd, err = unix.Openat2(root, name, &unix.OpenHow{Flags: unix.O_PATH | unix.O_CLOEXEC, Resolve: unix.RESOLVE_IN_ROOT | unix.RESOLVE_NO_MAGICLINKS})
+	fd, err = safeopen.At(root, name, &unix.OpenHow{Flags: unix.O_PATH | unix.O_CLOEXEC, Resolve: unix.RESOLVE_IN_ROOT | unix.RESOLVE_NO_MAGICLINKS})
 	if err != nil {
 		return -1, st, fmt.Errorf("find %q in the instance: %w", name, err)
 	}

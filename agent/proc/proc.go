@@ -2,7 +2,7 @@
 // with SIGCONT. It does not trace the process or read its memory.
 //
 // A process is identified by its PID and start time, and signaled through a pidfd that is opened before
-// that check. A reused PID is therefore never signaled.
+// that check. This protects against reused PIDs; see package pidfd.
 //
 // The kernel sends SIGCHLD to the parent unless the parent has opted out, as PostgreSQL does.
 package proc
@@ -20,6 +20,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/mooring-dev/mooring/agent/change"
+	"github.com/mooring-dev/mooring/agent/internal/pidfd"
 )
 
 // signalTimeout is how long to wait for all threads to stop or resume. A thread finishes its disk I/O first.
@@ -89,7 +90,7 @@ func (h Handler) await(p *change.ProcessStop, done func(stopped, all int) bool) 
 
 // signal sends a signal to the process. Signal 0 only checks the permission.
 func (h Handler) signal(p *change.ProcessStop, sig unix.Signal) error {
-	fd, err := unix.PidfdOpen(p.PID, 0)
+	fd, err := pidfd.Open(p.PID)
 	if errors.Is(err, unix.ESRCH) {
 		return ErrEnded
 	}
@@ -100,7 +101,7 @@ func (h Handler) signal(p *change.ProcessStop, sig unix.Signal) error {
 	if _, err := h.dir(p); err != nil {
 		return err
 	}
-	err = unix.PidfdSendSignal(fd, sig, nil, 0)
+	err = pidfd.Signal(fd, p.PID, sig)
 	if errors.Is(err, unix.ESRCH) {
 		return ErrEnded
 	}

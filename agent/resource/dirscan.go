@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/mooring-dev/mooring/agent/internal/safeopen"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -159,7 +160,7 @@ func (w *walk) run(path string) (err error) {
 	if err != nil {
 		return err
 	}
-	dir, err := unix.Openat2(root, path, noAtime(unix.RESOLVE_IN_ROOT))
+	dir, err := safeopen.At(root, path, noAtime(unix.RESOLVE_IN_ROOT))
 	unix.Close(root) // an O_PATH descriptor, so errors do not matter
 	if err != nil {
 		return err
@@ -230,7 +231,7 @@ func (w *walk) entry(dir int, name string, depth int) error {
 		w.add(&st, max(1, st.Nlink))
 		return nil
 	}
-	below, err := unix.Openat2(dir, name, noAtime(unix.RESOLVE_NO_XDEV|unix.RESOLVE_NO_SYMLINKS))
+	below, err := safeopen.At(dir, name, noAtime(unix.RESOLVE_NO_XDEV|unix.RESOLVE_NO_SYMLINKS))
 	switch {
 	case errors.Is(err, unix.EXDEV), errors.Is(err, unix.ENOENT), errors.Is(err, unix.ENOTDIR), errors.Is(err, unix.ELOOP):
 		return nil

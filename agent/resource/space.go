@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/mooring-dev/mooring/agent/internal/safeopen"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -155,7 +156,7 @@ func firstOf(root int, dataDir string, w directorySpec) (state.Directory, error)
 		if !path.IsAbs(c) {
 			where = path.Join(dataDir, c)
 		}
-		fd, err := unix.Openat2(root, where, &unix.OpenHow{
+		fd, err := safeopen.At(root, where, &unix.OpenHow{
 			Flags: unix.O_PATH | unix.O_DIRECTORY | unix.O_CLOEXEC, Resolve: unix.RESOLVE_IN_ROOT,
 		})
 		if errors.Is(err, unix.ENOENT) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/change"
 	"github.com/mooring-dev/mooring/agent/internal/host"
+	"github.com/mooring-dev/mooring/agent/internal/pidfd"
 	"github.com/mooring-dev/mooring/agent/machine"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/chaos"
@@ -97,12 +98,12 @@ func ProbeDisk(h *host.Host) (string, error) {
 
 // ProbeSignals checks whether the agent can signal the processes of other users.
 func ProbeSignals() (string, error) {
-	fd, err := unix.PidfdOpen(os.Getpid(), 0)
+	fd, err := pidfd.Open(os.Getpid())
 	if err != nil {
 		return "", fmt.Errorf("open a process: %w", err)
 	}
 	defer unix.Close(fd)
-	if err := unix.PidfdSendSignal(fd, 0, nil, 0); err != nil {
+	if err := pidfd.Signal(fd, os.Getpid(), 0); err != nil {
 		return "", fmt.Errorf("signal a process: %w", err)
 	}
 	may, err := host.Capable(unix.CAP_KILL)
@@ -111,6 +112,9 @@ func ProbeSignals() (string, error) {
 	}
 	if !may {
 		return "", errors.New("the agent lacks the capability KILL, which it needs to signal database processes")
+	}
+	if !pidfd.Pollable(fd) {
+		return "uses /proc and the capability KILL, because pidfd_open is unavailable", nil
 	}
 	return "uses pidfd and the capability KILL", nil
 }

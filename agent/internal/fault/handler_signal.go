@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/mooring-dev/mooring/agent/change"
+	"github.com/mooring-dev/mooring/agent/internal/pidfd"
 	"github.com/mooring-dev/mooring/agent/proc"
 )
 
@@ -27,7 +28,7 @@ func (h signalHandler) Prepare(c *change.Change) error {
 	}
 	defer unix.Close(fd)
 	// With signal 0, the kernel runs its checks but sends nothing.
-	if err := unix.PidfdSendSignal(fd, 0, nil, 0); err != nil {
+	if err := pidfd.Signal(fd, c.Signal.PID, 0); err != nil {
 		return explainSignal(c.Signal, err)
 	}
 	return h.checkNotIgnored(c.Signal)
@@ -39,7 +40,7 @@ func (h signalHandler) Apply(c change.Change) error {
 		return err
 	}
 	defer unix.Close(fd)
-	return explainSignal(c.Signal, unix.PidfdSendSignal(fd, unix.SignalNum("SIG"+c.Signal.Signal), nil, 0))
+	return explainSignal(c.Signal, pidfd.Signal(fd, c.Signal.PID, unix.SignalNum("SIG"+c.Signal.Signal)))
 }
 
 // Hits returns 1, because the signal is sent once.
@@ -53,7 +54,7 @@ func (h signalHandler) open(s *change.SignalSent) (int, error) {
 	if unix.SignalNum("SIG"+s.Signal) == 0 {
 		return -1, fmt.Errorf("unknown signal %q", s.Signal)
 	}
-	fd, err := unix.PidfdOpen(s.PID, 0)
+	fd, err := pidfd.Open(s.PID)
 	if errors.Is(err, unix.ESRCH) {
 		return -1, fmt.Errorf("process %d has exited", s.PID)
 	}

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/mooring-dev/mooring/agent/change"
+	"github.com/mooring-dev/mooring/agent/internal/safeopen"
 )
 
 const (
@@ -54,7 +55,7 @@ func readResolvConf(root string) (string, error) {
 	}
 	defer dir.Close()
 	how := &unix.OpenHow{Flags: unix.O_PATH | unix.O_CLOEXEC, Resolve: unix.RESOLVE_IN_ROOT | unix.RESOLVE_NO_MAGICLINKS}
-	fd, err := unix.Openat2(int(dir.Fd()), "etc/resolv.conf", how)
+	fd, err := safeopen.At(int(dir.Fd()), "etc/resolv.conf", how)
 	if errors.Is(err, unix.ENOENT) {
 		return "", nil
 	}

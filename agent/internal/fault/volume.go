@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/mooring-dev/mooring/agent/internal/host"
+	"github.com/mooring-dev/mooring/agent/internal/safeopen"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/chaos"
 )
@@ -91,7 +92,7 @@ func (ins *Inspector) VolumeUsers(in *state.Instance, volume state.Device) map[s
 		case err == nil:
 			all[d] = p.what
 		case !errors.Is(err, unix.ENOENT):
-			return nil // Linux before 5.6 has no openat2
+			return nil
 		}
 	}
 	if in.PodUID == "" || volume == (state.Device{}) || all[volume] != "" {
@@ -147,7 +148,7 @@ var volumeOf = regexp.MustCompile(`/pods/([^/]+)/volume(?:s|-subpaths)/`)
 
 // deviceIn returns the device of the file system that holds a directory.
 func deviceIn(root int, path string, resolve uint64) (state.Device, error) {
-	fd, err := unix.Openat2(root, path, &unix.OpenHow{Flags: unix.O_PATH | unix.O_DIRECTORY | unix.O_CLOEXEC, Resolve: resolve})
+	fd, err := safeopen.At(root, path, &unix.OpenHow{Flags: unix.O_PATH | unix.O_DIRECTORY | unix.O_CLOEXEC, Resolve: resolve})
 	if err != nil {
 		return state.Device{}, err
 	}

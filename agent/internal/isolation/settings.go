@@ -149,7 +149,7 @@ func (e *enforcer) locate(t *tenant, snap *state.Snapshot) {
 	users := e.Volumes.VolumeUsers(in, in.DataDevice)
 	if users == nil {
 		if t.volumeChecked.IsZero() { // otherwise the server has probably just exited
-			t.noVolume = "cannot verify that the data volume has its own file system; this requires Linux 5.6"
+			t.noVolume = "cannot verify that the data volume has its own file system; the agent needs the host PID namespace and CAP_SYS_PTRACE"
 		}
 		return
 	}

@@ -1,0 +1,47 @@
+// Package oldkernel imitates older kernels in tests, with a seccomp filter that makes system calls fail.
+// A filter cannot be removed, and child processes inherit it.
+package oldkernel
+
+import (
+	"fmt"
+	"math"
+	"runtime"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// After419 and Last delimit the system calls that Linux 4.19 lacks.
+const (
+	After419 = unix.SYS_PIDFD_SEND_SIGNAL
+	Last     = math.MaxUint32
+)
+
+// Block makes the system calls from first to last return ENOSYS in this process.
+func Block(first, last uint32) error {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	return install(first, last, unix.ENOSYS, unix.SECCOMP_FILTER_FLAG_TSYNC)
+}
+
+// BlockInThread makes the calls return errno in the current thread, to which the goroutine must stay locked.
+func BlockInThread(first, last uint32, errno unix.Errno) error { return install(first, last, errno, 0) }
+
+func install(first, last uint32, errno unix.Errno, flags uintptr) error {
+	filter := []unix.SockFilter{
+		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}, // the number of the call
+		{Code: unix.BPF_JMP | unix.BPF_JGE, K: first, Jf: 2},
+		{Code: unix.BPF_JMP | unix.BPF_JGT, K: last, Jt: 1},
+		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ERRNO | uint32(errno)},
+		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW},
+	}
+	program := unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}
+	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
+		return fmt.Errorf("set no_new_privs: %w", err)
+	}
+	_, _, err := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags, uintptr(unsafe.Pointer(&program)))
+	if err != 0 {
+		return fmt.Errorf("install a seccomp filter: %w", err)
+	}
+	return nil
+}
