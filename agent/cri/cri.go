@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -33,19 +30,6 @@ const (
 
 // Modes returns the modes that New accepts.
 func Modes() []string { return []string{Auto, NRI, CRI, Off} }
-
-// Socket paths on the host. They avoid /var/run, an absolute symlink that would resolve outside the
-// mounted host root.
-const (
-	nriSocket        = "/run/nri/nri.sock"
-	containerdSocket = "/run/containerd/containerd.sock"
-)
-
-// sockets lists the CRI sockets in order of preference. K3s, RKE2 and k0s bundle their own containerd.
-// On their nodes, the default socket may belong to another program, such as Docker.
-var sockets = []string{
-	"/run/k3s/containerd/containerd.sock", "/run/k0s/containerd.sock", containerdSocket, "/run/crio/crio.sock", "/run/isulad.sock",
-}
 
 const (
 	// requestTimeout is the timeout of one request to the runtime.
@@ -87,7 +71,7 @@ type Runtime struct {
 	cpusets map[Container]cpusetRecord
 	// pinnedAtCreation contains the containers that the NRI plug-in pinned at creation, until Noted is called.
 	pinnedAtCreation map[Container]bool
-	updater          resourceUpdater
+	updater          backend
 	// wasConnected is true if the runtime has ever been connected.
 	wasConnected bool
 	// description describes the connection, or why there is none.
@@ -102,9 +86,10 @@ type cpusetRecord struct {
 	seen         time.Time
 }
 
-// resourceUpdater sends resource updates to the runtime.
-type resourceUpdater interface {
+// backend changes and reads the runtime's record of containers.
+type backend interface {
 	update(ctx context.Context, id string, p Place, l Limits) error
+	spec(ctx context.Context, id string) (*Spec, error)
 }
 
 // New returns a Runtime for the host file system mounted at root, without connecting. socket is the host
@@ -178,7 +163,7 @@ func (r *Runtime) How() (string, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
-	case r.pluggedIn:
+	case r.pinsAtCreation():
 		return r.description + "; the NRI plug-in pins restarted containers before they start", r.updater != nil
 	case r.updater != nil:
 		return r.description + "; without the NRI plug-in, restarted containers are pinned shortly after they start", true
@@ -193,13 +178,19 @@ func (r *Runtime) Way() string {
 	switch {
 	case r.updater == nil:
 		return Off
-	case r.pluggedIn:
+	case r.pinsAtCreation():
 		return NRI
 	}
 	return CRI
 }
 
-func (r *Runtime) setConnection(t resourceUpdater, how string) {
+// pinsAtCreation reports whether the NRI plug-in sees the pods, which it does not with Docker. The caller holds mu.
+func (r *Runtime) pinsAtCreation() bool {
+	_, docker := r.updater.(dockerClient)
+	return r.pluggedIn && !docker
+}
+
+func (r *Runtime) setConnection(t backend, how string) {
 	r.mu.Lock()
 	changed := r.description != how
 	r.updater, r.description, r.wasConnected = t, how, r.wasConnected || t != nil
@@ -237,7 +228,7 @@ func (r *Runtime) Tell(ctx context.Context, id string, p Place, l Limits) error 
 // Once is like Tell, but opens its own CRI connection, for processes that do not call Run. It does
 // nothing if there is no runtime or the mode is Off.
 func (r *Runtime) Once(ctx context.Context, id string, p Place, l Limits) error {
-	socket, err := r.socket()
+	socket, err := r.socket(ctx)
 	if r.mode == Off || errors.Is(err, errNoRuntime) {
 		return nil
 	}
@@ -249,9 +240,13 @@ func (r *Runtime) Once(ctx context.Context, id string, p Place, l Limits) error 
 		return err
 	}
 	defer conn.Close()
+	b, _, err := r.identify(ctx, c, socket)
+	if err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	return c.update(ctx, id, p, l)
+	return b.update(ctx, id, p, l)
 }
 
 // Run stays connected until ctx ends. The CRI client and the NRI plug-in reconnect independently.
@@ -286,25 +281,10 @@ func reconnect(ctx context.Context, connect func()) {
 	}
 }
 
-var errNoRuntime = errors.New("no CRI socket found")
-
 // ErrAway means that the runtime is disconnected, or that the first connection attempt has not finished.
 var ErrAway = errors.New("the container runtime is not connected")
 
 const notConnectedYet = "not connected yet"
-
-// socket returns the first CRI socket that exists.
-func (r *Runtime) socket() (string, error) {
-	for _, s := range r.sockets {
-		path := filepath.Join(r.root, s)
-		if _, err := os.Stat(path); err == nil {
-			return path, nil
-		} else if !errors.Is(err, fs.ErrNotExist) {
-			return "", fmt.Errorf("find the container runtime: %w", err)
-		}
-	}
-	return "", fmt.Errorf("%w at %s: specify its path with --runtime-socket", errNoRuntime, strings.Join(r.sockets, ", "))
-}
 
 func dial(socket string) (client, *grpc.ClientConn, error) {
 	conn, err := grpc.NewClient("unix:"+socket, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithUnaryInterceptor(retryV1alpha2))
@@ -330,7 +310,7 @@ func retryV1alpha2(ctx context.Context, method string, req, reply any, conn *grp
 
 // client connects through CRI and blocks until a health check fails or ctx ends.
 func (r *Runtime) client(ctx context.Context) error {
-	socket, err := r.socket()
+	socket, err := r.socket(ctx)
 	if err != nil {
 		return err
 	}
@@ -339,20 +319,20 @@ func (r *Runtime) client(ctx context.Context) error {
 		return err
 	}
 	defer conn.Close()
-	for t := time.NewTicker(time.Minute); ; {
-		callCtx, cancel := context.WithTimeout(ctx, requestTimeout)
-		v, err := c.Version(callCtx, &runtime.VersionRequest{})
-		cancel()
+	for {
+		b, how, err := r.identify(ctx, c, socket)
 		if err != nil {
-			t.Stop()
-			return fmt.Errorf("query the runtime version: %w", err)
+			return err
 		}
-		r.setConnection(c, fmt.Sprintf("%s %s receives updates through CRI", v.GetRuntimeName(), v.GetRuntimeVersion()))
+		r.setConnection(b, how)
 		select {
 		case <-ctx.Done():
-			t.Stop()
 			return ctx.Err()
-		case <-t.C:
+		case <-time.After(time.Minute):
+		}
+		// The socket of a shim is missing while it restarts.
+		if better, err := r.socket(ctx); err == nil && better != socket {
+			return errors.New("the pods belong to another runtime")
 		}
 	}
 }

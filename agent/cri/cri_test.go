@@ -355,7 +355,7 @@ func TestTheSocketOfTheRuntimeIsFound(t *testing.T) {
 				require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(root, s)), 0o755))
 				require.NoError(t, os.WriteFile(filepath.Join(root, s), nil, 0o600))
 			}
-			got, err := New(CRI, c.asked, root, slog.New(slog.DiscardHandler)).socket()
+			got, err := New(CRI, c.asked, root, slog.New(slog.DiscardHandler)).socket(t.Context())
 			if c.want == "" {
 				require.ErrorIs(t, err, errNoRuntime)
 				return

@@ -14,8 +14,8 @@
 // events. For an unsolicited update, CRI-O and containerd before 2.4 take two locks in the opposite
 // order from a container event, and can then neither start nor stop any container.
 //
-// The sockets of containerd, k3s, RKE2, k0s, CRI-O and iSulad are detected automatically. Other paths
-// require --runtime-socket.
+// The sockets of containerd, k3s, RKE2, k0s, CRI-O, iSulad, dockershim and cri-dockerd are detected
+// automatically. Other paths require --runtime-socket. With Docker, the Engine API provides what the shims lack.
 //
 // The runtime is updated both before and after a memory migration. Otherwise an update during the
 // migration would restore the old memory nodes, and the kernel would move all pages back. Updates are

@@ -42,13 +42,17 @@ var errNoSpec = errors.New("the container runtime does not report an OCI spec")
 // no runtime is connected.
 func (r *Runtime) Spec(ctx context.Context, id string) (*Spec, error) {
 	r.mu.Lock()
-	c, connected := r.updater.(client)
+	b := r.updater
 	r.mu.Unlock()
-	if !connected {
+	if b == nil {
 		return nil, ErrAway
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+	return b.spec(ctx, id)
+}
+
+func (c client) spec(ctx context.Context, id string) (*Spec, error) {
 	reply, err := c.ContainerStatus(ctx, &runtime.ContainerStatusRequest{ContainerId: id, Verbose: true})
 	if err != nil {
 		return nil, fmt.Errorf("get the status of container %.12s: %w", id, err)
