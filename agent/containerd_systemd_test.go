@@ -66,10 +66,23 @@ func actAsDatabase(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer listener.Close()
+	go useDevice()
 	<-fill
 	_, err = syscall.Mmap(-1, 0, filledBytes, syscall.PROT_WRITE, syscall.MAP_ANON|syscall.MAP_PRIVATE|syscall.MAP_POPULATE)
 	require.NoError(t, err)
 	<-fill
+}
+
+// useDevice keeps opening a device while the file "watch" exists, and creates the file "denied" if that fails.
+func useDevice() {
+	for {
+		if syscall.Access("watch", 0) != nil {
+			time.Sleep(100 * time.Millisecond)
+		} else if err := os.WriteFile(os.DevNull, nil, 0); err != nil {
+			_ = os.WriteFile("denied", nil, 0o600)
+		}
+		time.Sleep(time.Millisecond)
+	}
 }
 
 func mustRun(t *testing.T, program string, args ...string) string {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -103,8 +104,26 @@ func (n *systemdNode) await(t *testing.T, check func(*assert.CollectT, *state.In
 	return in
 }
 
+// watchDevices returns a check that the container has neither lost nor gained a device since the call.
+func (n *systemdNode) watchDevices(t *testing.T) (check func()) {
+	rules := func() []string {
+		list := filepath.Join("/sys/fs/cgroup/devices", n.instance.Cgroup.Path, "devices.list")
+		return strings.Split(nodetest.Read(t, list), "\n")
+	}
+	before, dir := rules(), "/proc/"+strconv.Itoa(n.instance.MainPID)+"/cwd/"
+	require.NoError(t, os.WriteFile(dir+"watch", nil, 0o600))
+	return func() {
+		require.NoError(t, os.Remove(dir+"watch"))
+		require.NoFileExists(t, dir+"denied")
+		require.ElementsMatch(t, before, rules())
+	}
+}
+
 func (n *systemdNode) resize(t *testing.T, millicores, bytes int64) {
 	t.Helper()
+	if n.v1 {
+		defer n.watchDevices(t)()
+	}
 	_, err := n.agent.Resize(t.Context(), podInstance, cgroup.Size{CPUMillicores: &millicores, MemoryBytes: &bytes}, ResizeOptions{Force: true})
 	require.NoError(t, err)
 }
@@ -131,6 +150,7 @@ func (n *systemdNode) reloadWithoutAgent(t *testing.T, runtimeMode string, check
 
 func (n *systemdNode) testGrowth(t *testing.T) {
 	n.resize(t, 1234, 384<<20)
+	require.NoDirExists(t, filepath.Join(n.stateDir, "keepers"), "the runtime updates the scope, so the agent must not freeze")
 	require.NoError(t, syscall.Kill(n.instance.MainPID, syscall.SIGUSR1))
 	n.await(t, func(c *assert.CollectT, in *state.InstanceStatus) {
 		assert.GreaterOrEqual(c, in.Resources.MemoryInUseBytes, int64(filledBytes))
@@ -236,7 +256,11 @@ func (n *systemdNode) testRecovery(t *testing.T) {
 	require.NoError(t, n.agent.writer.Executor().Apply(t.Context(), op, true))
 	n.stop()
 	require.NoError(t, cgroup.Files{}.Revert(op.Changes[len(files)-1]))
-	require.Equal(t, slices.Repeat([]string{"469762048"}, limited), n.recordedMemory(t))
+	recorded := slices.Repeat([]string{"469762048"}, limited)
+	if n.v1 && limited == 2 { // the scope waits for the runtime
+		recorded[1] = "369098752"
+	}
+	require.Equal(t, recorded, n.recordedMemory(t))
 
 	n.startAgent(t, cri.CRI)
 	require.EventuallyWithT(t, func(c *assert.CollectT) {

@@ -92,7 +92,7 @@ func TestAResizeIsNotUndoneByWhatTheRuntimeIsToldMeanwhile(t *testing.T) {
 	require.Contains(t, nodetest.Read(t, limit), "150000 ")
 }
 
-func TestNobodyIsToldOfDockersContainers(t *testing.T) {
+func TestDockerContainersOutsidePodsAreNotSynced(t *testing.T) {
 	f := newFixture(t)
 	in := f.AddInstance(t, "/db/"+strings.Repeat("a", 64), "orders")
 	a := f.agent(t)

@@ -49,6 +49,8 @@ type Duty struct {
 	// Changes are of class File, Freeze, Stall, Process, Command or Table, and include the original
 	// state.
 	Changes []change.Change `json:"changes"`
+	// Devices, if set, are restored before the changes are reverted.
+	Devices *DeviceRules `json:"devices,omitempty"`
 	// Deadline is on CLOCK_BOOTTIME.
 	Deadline time.Duration `json:"deadline"`
 }
@@ -373,6 +375,9 @@ func read(marker string) (Duty, error) {
 // restore reverts the changes in reverse order, except values that another program has changed since.
 func restore(d Duty) error {
 	var errs []error
+	if d.Devices != nil {
+		errs = append(errs, d.Devices.Restore())
+	}
 	for _, c := range slices.Backward(d.Changes) {
 		var h change.Handler = cgroup.Files{Yield: true}
 		switch c.Class {

@@ -20,6 +20,9 @@ var ErrUnreachable = errors.New("cannot reach systemd")
 
 // Units updates systemd's record of the slices and scopes of pods. It is safe for concurrent use.
 type Units struct {
+	// Protect, if set before the first use, wraps each update that makes systemd rewrite a cgroup.
+	Protect func(cgroup string, update func() error) error
+
 	root    string
 	connect func(context.Context) (manager, error)
 }
@@ -109,10 +112,7 @@ func (u *Units) Update(name string, desired func() (Resources, error)) error {
 		if len(changed) == 0 {
 			return nil
 		}
-		if err := m.SetUnitPropertiesContext(ctx, name, true, changed...); err != nil {
-			return fmt.Errorf("set the limits of %s in systemd: %w", name, err)
-		}
-		if record, err = unitTypeProperties(ctx, m, name); err != nil {
+		if record, err = u.set(ctx, m, name, record, changed...); err != nil {
 			return err
 		}
 		if left := r.changedIn(record); len(left) > 0 {
@@ -134,10 +134,25 @@ func (u *Units) Set(name, property string, n uint64) error {
 		if err != nil || record.text("ControlGroup") == "" || record[property] == n {
 			return err
 		}
-		err = m.SetUnitPropertiesContext(ctx, name, true, dbus.Property{Name: property, Value: value.MakeVariant(n)})
-		if err != nil {
-			return fmt.Errorf("set %s of %s in systemd: %w", property, name, err)
-		}
-		return nil
+		_, err = u.set(ctx, m, name, record, dbus.Property{Name: property, Value: value.MakeVariant(n)})
+		return err
 	})
+}
+
+// set changes properties and returns the new record. systemd has rewritten the cgroup by the time it sends that.
+func (u *Units) set(ctx context.Context, m manager, name string, record unit, changed ...dbus.Property) (unit, error) {
+	update := func() (err error) {
+		if err := m.SetUnitPropertiesContext(ctx, name, true, changed...); err != nil {
+			return fmt.Errorf("set the limits of %s in systemd: %w", name, err)
+		}
+		record, err = unitTypeProperties(ctx, m, name)
+		return err
+	}
+	var err error
+	if u.Protect == nil {
+		err = update()
+	} else {
+		err = u.Protect(record.text("ControlGroup"), update)
+	}
+	return record, err
 }

@@ -46,15 +46,19 @@ func NewRuntimeSync(w *Writer, runtime *cri.Runtime, faults Faults) *RuntimeSync
 	}
 }
 
-// Sync updates systemd and then calls send with the container's current limits, including its cpuset if
+// Sync updates systemd and calls send with the container's current limits, including its cpuset if
 // placed is set. If that fails or a fault is active, the update is queued for Retry. An error means that
 // the runtime wrote different limits.
 func (rs *RuntimeSync) Sync(ctx context.Context, in *state.Instance, placed bool, send func(context.Context, string, cri.Place, cri.Limits) error) error {
-	rs.syncUnits(in)
+	if scope := cgroup.ContainerPath(in.Cgroup.Path); resetsDevices(rs.host.Cgroups(), scope) {
+		rs.raiseDuringFault(in, scope)
+		defer rs.syncUnits(in) // the runtime usually leaves nothing to copy to the scope
+	} else {
+		rs.syncUnits(in)
+	}
 	id := pods.ContainerID(in.Cgroup.Path)
-	// Docker needs no update, because it writes only the values that a request changes. Any other CRI
-	// endpoint on the node, such as Docker's containerd, does not know the container.
-	if id == "" || strings.HasPrefix(in.ContainerID, "docker://") {
+	// No CRI endpoint knows the containers that Docker runs outside pods.
+	if id == "" || strings.HasPrefix(in.ContainerID, "docker://") && !pods.InPod(in.Cgroup.Path) {
 		return nil
 	}
 	if _, ok := rs.faults.ActiveOn(in.ID); ok {

@@ -27,6 +27,10 @@ import (
 //   - A limit grows in systemd first, as part of the journaled write (growFirst).
 //   - Everything else reaches systemd afterwards, as a copy of the kernel's values (RuntimeSync.syncUnits). That
 //     also covers rollbacks and crash recovery. It waits for faults, whose limits systemd must never record.
+//
+// A scope on cgroup v1 is the exception, because an update resets its device rules. The runtime updates it right after
+// the write. Only what still differs then is copied, under protectDevices. A reload in between cannot kill the
+// database, because cgroup v1 rejects a memory limit below the usage.
 
 // Systemd updates the record of units. service.Units implements it.
 type Systemd interface {
@@ -56,6 +60,9 @@ type staleRecord struct {
 
 // forgetStale is how long a stale instance can be absent, for example until discovery has found it.
 const forgetStale = time.Hour
+
+// runtimeHeadStart keeps RetryUnits from freezing a container whose scope the runtime is about to update.
+const runtimeHeadStart = 5 * time.Second
 
 // Units returns the writer's view of systemd.
 func (wr *Writer) Units() *Units { return wr.units }
@@ -109,7 +116,11 @@ func (u *Units) Capabilities() []state.Capability {
 func (u *Units) Invalidate(id string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.stale[id] = staleRecord{since: time.Now(), err: u.stale[id].err}
+	s := staleRecord{since: time.Now(), err: u.stale[id].err}
+	if u.cgroups.Version() == 1 {
+		s.retry = s.since.Add(runtimeHeadStart)
+	}
+	u.stale[id] = s
 }
 
 // Stale reports whether an instance's record can differ from the kernel.
@@ -180,6 +191,15 @@ func (u *Units) resources(unit string, override cgroup.Size) (service.Resources,
 	}, errors.Join(errCPUs, errMems)
 }
 
+// raise updates a unit without lowering a limit, because the kernel's value may be that of a fault.
+func (u *Units) raise(unit string, override cgroup.Size) error {
+	return u.systemd.Update(path.Base(unit), func() (service.Resources, error) {
+		r, err := u.resources(unit, override)
+		r.KeepHigher = true
+		return r, err
+	})
+}
+
 // growFirst raises a limit in systemd before it writes the control file.
 type growFirst struct {
 	cgroup.Files
@@ -188,12 +208,8 @@ type growFirst struct {
 
 func (h growFirst) Apply(c change.Change) error {
 	growth, err := h.units.cgroups.GrowthOf(*c.File)
-	if err == nil && growth != nil && h.units.isUnit(growth.Path) {
-		err = h.units.systemd.Update(path.Base(growth.Path), func() (service.Resources, error) {
-			r, err := h.units.resources(growth.Path, growth.Size)
-			r.KeepHigher = true // a fault may have lowered the other limit
-			return r, err
-		})
+	if err == nil && growth != nil && h.units.isUnit(growth.Path) && !resetsDevices(h.units.cgroups, growth.Path) {
+		err = h.units.raise(growth.Path, growth.Size)
 	}
 	if err != nil {
 		return err
@@ -221,6 +237,17 @@ func (rs *RuntimeSync) syncUnits(in *state.Instance) {
 		units.Invalidate(in.ID)
 	case units.recordResult(in.ID, err):
 		rs.log.Warn("cannot update systemd; a reload might revert a resize or pin", "component", "agent", "instance", in.ID, "err", err)
+	}
+}
+
+// raiseDuringFault records the growth of a scope that growFirst has skipped, if a fault postpones all other updates.
+func (rs *RuntimeSync) raiseDuringFault(in *state.Instance, scope string) {
+	units := rs.writer.units
+	if _, ok := rs.faults.ActiveOn(in.ID); ok && units.Manages(in) {
+		defer rs.writer.Hold(in.ID)()
+		if err := units.raise(scope, cgroup.Size{}); err != nil {
+			units.recordResult(in.ID, err)
+		}
 	}
 }
 

@@ -44,15 +44,16 @@ type Writer struct {
 
 // New returns a Writer. Call Recover before the first change.
 func New(h *host.Host, j change.Journal, files cgroup.Files, log *slog.Logger) *Writer {
-	units := &Units{
-		systemd: service.NewUnits(filepath.Join(h.ProcRoot(), "1/root")), cgroups: h.Cgroups(), stale: map[string]staleRecord{},
-	}
+	systemd := service.NewUnits(filepath.Join(h.ProcRoot(), "1/root"))
+	units := &Units{systemd: systemd, cgroups: h.Cgroups(), stale: map[string]staleRecord{}}
 	executor := change.NewExecutor(map[change.Class]change.Handler{change.File: growFirst{files, units}}, j)
-	return &Writer{
+	wr := &Writer{
 		host: h, journal: j, log: log, executor: executor, units: units,
 		rollback:    change.NewExecutor(map[change.Class]change.Handler{change.File: revertIfUnchanged{files}}, j, executor),
 		interrupted: map[string]*change.Operation{}, notes: map[string]string{},
 	}
+	systemd.Protect = wr.protectDevices
+	return wr
 }
 
 // Executor returns the executor of changes. Executors that are linked to it cannot change the same file concurrently.
