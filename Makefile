@@ -134,7 +134,7 @@ runtime-test: ## pins on containerd 1.7 with NRI while containers start and stop
 	PATH="$(CACHE)/containerd/usr/bin:$(CACHE)/control/usr/sbin:$(CURDIR)/bin:$$PATH" \
 	  go test -tags $(TAGS),containerd -count 1 -timeout 20m -run '^TestPinningOnContainerd17$$' ./cmd/test/e2e/testbed
 
-e2e: vm build ## Mooring on a real one-node Kubernetes cluster (PROFILE=current, middle or legacy; E2EFLAGS="-acts NAME,NAME")
+e2e: vm build ## Mooring on a real one-node Kubernetes cluster (PROFILE=current, middle, legacy or docker; E2EFLAGS="-acts NAME,NAME")
 	@$(SETUP) profile $(PROFILE)
 	$(BUILD) ./cmd/test/e2e ./cmd/test/e2e/pause
 	bin/e2e -profile $(PROFILE) $(E2EFLAGS)
@@ -192,6 +192,8 @@ test-release: ## every slow suite, without cached results; takes several hours
 	$(MAKE) e2e PROFILE=current
 	$(MAKE) e2e PROFILE=middle
 	$(MAKE) e2e PROFILE=legacy
+	$(MAKE) e2e PROFILE=docker
+	$(MAKE) hosts-test
 	$(MAKE) failover-test
 	$(MAKE) e2e E2EFLAGS="-acts less-memory,cri,quiet-hours,clock,stays-down"
 	$(MAKE) e2e E2EFLAGS="-acts isolation"
@@ -237,6 +239,12 @@ systemd-test: vm ## resizes, pins and faults across systemd reloads, with runc a
 	  go test -tags $(TAGS),systemd -count 1 -timeout 60m -run '^TestPodsUnderSystemd$$' \
 	    -exec "$(CURDIR)/bin/vmtest -systemd bookworm -cpus 4 -timeout 60m -cgroup $$version" ./agent || exit; \
 	done
+
+hosts-test: vm programs-hosts ## the main jobs under the shipped systemd unit, and without BTF and the system calls that Linux 4.19 lacks
+	@$(SETUP) node postgres
+	@$(SETUP) kernel 5.10
+	bin/vmtest -timeout 30m -disk 2G -kernel $(KERNEL) -systemd postgres -- bin/hosts -unit deploy/standalone/mooring-agent.service
+	bin/vmtest -timeout 30m -disk 2G -kernel 5.10 -cgroup 1 -- bin/hosts
 
 soak: vm programs-soak ## random resizes, agent kills and faults (SOAKFLAGS="--resizes 100")
 	bin/vmtest -cpus 4 -memory 4G -disk 4G -timeout 300m -kernel $(KERNEL) -- bin/soak $(SOAKFLAGS)

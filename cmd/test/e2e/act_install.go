@@ -52,12 +52,13 @@ func (s *stage) install(ctx context.Context) error {
 	for _, args := range [][]string{
 		{"patch", "daemonset", "mooring-agent", "-n", system, "--type=json", "-p", agentTuning},
 		{"scale", "deployment", "mooring-controller", "-n", system, "--replicas=1"},
-		{"wait", "deployment/mooring-controller", "-n", system, "--for=jsonpath={.status.replicas}=1", timeoutFlag()},
-		{"uncordon", node.Name},
 	} {
 		if _, err := s.Kubectl(ctx, args...); err != nil {
 			return err
 		}
+	}
+	if err := s.uncordonForOneController(ctx); err != nil {
+		return err
 	}
 	out, err := s.plugin(ctx, "install")
 	if err != nil {
@@ -72,6 +73,17 @@ func (s *stage) install(ctx context.Context) error {
 		s.scraped = s.prometheusRuns(ctx)
 	}
 	return nil
+}
+
+func (s *stage) uncordonForOneController(ctx context.Context) error {
+	return s.Eventually(ctx, "the controller to be scaled down", func(ctx context.Context) error {
+		_, deploy, err := s.workloads(ctx)
+		if err != nil || deploy.Status.Replicas != 1 {
+			return errors.Join(err, fmt.Errorf("it has %d replicas", deploy.Status.Replicas))
+		}
+		_, err = s.Kubectl(ctx, "uncordon", node.Name)
+		return err
+	})
 }
 
 // checkInstallation checks that the packaged images run, that install kept the administrator's edits and wrote

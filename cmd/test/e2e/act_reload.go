@@ -28,7 +28,7 @@ spec:
 // cacheInUse is more memory than cache-0 was created with, so the old limit would kill it.
 const cacheInUse = 90 << 20
 
-// keepSize grows a pod, fills its memory, and then has systemd, containerd and the kubelet write what they
+// keepSize grows a pod, fills its memory, and then has systemd, the runtime and the kubelet write what they
 // have on record.
 func (s *stage) keepSize(ctx context.Context) error {
 	if err := s.Apply(ctx, []byte(grownCache)); err != nil {
@@ -53,7 +53,7 @@ func (s *stage) keepSize(ctx context.Context) error {
 		do   func(context.Context) error
 	}{
 		{"daemon-reload", s.reloadDuringFault},
-		{"a restart of containerd and the kubelet", s.restartServices},
+		{"a restart of the runtime and the kubelet", s.restartServices},
 		{"another daemon-reload", s.reload},
 	} {
 		if err := errors.Join(event.do(ctx), s.checkGrown(ctx, event.name, placed)); err != nil {
@@ -70,7 +70,7 @@ func (s *stage) checkGrown(ctx context.Context, event string, placed []string) e
 		return err
 	}
 	grown := true
-	for _, cgroup := range slices.Compact([]string{podSlice(p), containerScope(p), s.containerCgroup(p)}) {
+	for _, cgroup := range slices.Compact([]string{podSlice(p), s.containerScope(p), s.containerCgroup(p)}) {
 		limits, err := s.readCgroup(ctx, cgroup, "cpu.max", "memory.max")
 		if err != nil {
 			return err
@@ -127,11 +127,11 @@ func (s *stage) reloadDuringFault(ctx context.Context) error {
 	return err
 }
 
-// restartServices restarts containerd and the kubelet, and waits until the kubelet has synchronized every pod.
+// restartServices restarts the runtime and the kubelet, and waits until the kubelet has synchronized every pod.
 func (s *stage) restartServices(ctx context.Context) error {
 	if err := errors.Join(
-		s.Node.StopService(ctx, node.Kubelet), s.Node.StopService(ctx, node.Containerd),
-		s.Node.StartService(ctx, node.Containerd), s.Node.StartService(ctx, node.Kubelet),
+		s.Node.StopService(ctx, node.Kubelet), s.Node.StopService(ctx, s.Profile.RuntimeService()),
+		s.Node.StartService(ctx, s.Profile.RuntimeService()), s.Node.StartService(ctx, node.Kubelet),
 	); err != nil {
 		return err
 	}

@@ -45,6 +45,7 @@ func (s *stage) acts() []act {
 		{name: "networks", title: "network faults cover every interface of one pod, and nothing else", play: s.breakNetworks},
 		{name: "files", title: "temporary files of one database fail, and its neighbor's do not", play: s.fillDisk},
 		{name: "reload", title: "a grown pod keeps its size when systemd reloads and services restart", play: s.keepSize},
+		{name: "docker", title: "Docker records sizes and pins", play: s.checkDocker, needs: []string{"reload"}, aside: true},
 		{name: "verdicts", title: "verdicts say whether a real client was affected", play: s.checkVerdicts},
 		{name: "delay", title: "a replica's network is delayed for 20 s", play: s.delay},
 		{name: "statement", title: "one statement of a replica is slow, then its storage hangs", play: s.breakFinely},
@@ -112,6 +113,9 @@ func without(all []act, list string) ([]act, error) {
 
 // selected returns the acts that the command line asks for.
 func (s *stage) selected(o options) ([]act, error) {
+	if o.profile.Docker && o.acts == "" && o.from == "" {
+		o.acts = dockerActs
+	}
 	chosen, err := choose(s.acts(), o.acts)
 	if err != nil {
 		return nil, err

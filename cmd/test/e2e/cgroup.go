@@ -20,16 +20,19 @@ func podSlice(p *corev1.Pod) string {
 }
 
 // containerScope returns the systemd scope of a pod's only container.
-func containerScope(p *corev1.Pod) string {
+func (s *stage) containerScope(p *corev1.Pod) string {
+	if s.Profile.Docker {
+		return path.Join(podSlice(p), "docker-"+containerOf(p)+".scope")
+	}
 	return path.Join(podSlice(p), "cri-containerd-"+containerOf(p)+".scope")
 }
 
 // containerCgroup returns the cgroup that holds the processes of a pod's only container.
 func (s *stage) containerCgroup(p *corev1.Pod) string {
 	if s.Profile.Runtime == "crun" {
-		return path.Join(containerScope(p), "container")
+		return path.Join(s.containerScope(p), "container")
 	}
-	return containerScope(p)
+	return s.containerScope(p)
 }
 
 // v1Files gives the files of cgroup v1 that hold what a file of v2 does, each as CONTROLLER/NAME.

@@ -76,7 +76,7 @@ func parse(arguments []string, w io.Writer) (options, error) {
 		fmt.Fprint(w, usage)
 		f.PrintDefaults()
 	}
-	profile := f.String("profile", node.Profiles()[0].Name, "kind of node: current, middle or legacy; failover runs the failover drills on two nodes")
+	profile := f.String("profile", node.Profiles()[0].Name, "kind of node: current, middle, legacy or docker; failover runs the failover drills on two nodes")
 	f.IntVar(&o.cpus, "cpus", 2, "processors of the guest, half of them on each of its two NUMA nodes")
 	f.StringVar(&o.memory, "memory", "2G", "memory of the guest, in M or G")
 	f.DurationVar(&o.limit, "timeout", 0, "time limit; 0 is 2 hours for run and 24 hours for up")

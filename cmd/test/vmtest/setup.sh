@@ -10,7 +10,7 @@ PATH=$PATH:/usr/sbin:/sbin
 usage() {
 	cat <<USAGE
 usage: setup.sh build | vm | kernel VERSION | control | containerd | browser | kube |
-                kubernetes VERSION | node SUITE | profile NAME | operators | servers | engines | patroni |
+                kubernetes VERSION | node NAME | profile NAME | operators | servers | engines | patroni |
                 drivers | all
   vm              QEMU, the guest's Debian tree and the 6.1 kernel
   kernel VERSION  another kernel: 5.10, 6.1 or 6.12
@@ -24,8 +24,9 @@ usage: setup.sh build | vm | kernel VERSION | control | containerd | browser | k
                   they are compiled, which takes about 15 minutes.
   kubernetes VERSION
                   an older Kubernetes from conda-forge: 1.17, 1.20, 1.24, 1.25, 1.29 or 1.30; needs micromamba
-  node SUITE      a Debian tree with systemd and container runtimes, for vmtest -systemd: bookworm or trixie
-  profile NAME    everything that one end-to-end profile needs: current, middle or legacy
+  node NAME       a Debian tree with systemd and container runtimes, for vmtest -systemd: bookworm, trixie,
+                  or docker (bookworm with Docker); postgres has PostgreSQL instead of the runtimes
+  profile NAME    everything that one end-to-end profile needs: current, middle, legacy or docker
   operators       CloudNativePG, CoreDNS and kube-proxy, for the failover test; needs micromamba
   servers         the database servers of Debian 11 and 13, and two servers written in Go
   engines         MySQL and MongoDB from conda-forge; needs micromamba
@@ -494,20 +495,25 @@ operators() {
 
 # node_tree installs the operating system of a Kubernetes node. No service is enabled: the test starts them.
 node_tree() {
-	local suite=$1 stamp options
-	[[ $suite == bookworm || $suite == trixie ]] || refuse "no node tree for $suite: use bookworm or trixie"
-	stamp=$(stamp_of "$suite" "${node_packages[@]}")
-	! stamp_is "$cache/nodes/$suite" "$stamp" || return 0
+	local name=$1 suite=$1 packages=("${node_packages[@]}") stamp options
+	case $name in
+	bookworm | trixie) ;;
+	docker) suite=bookworm packages+=(docker.io) ;;
+	postgres) suite=bookworm packages=(dbus dmsetup e2fsprogs iproute2 kmod postgresql systemd) ;;
+	*) refuse "no node tree $name: use bookworm, trixie, docker or postgres" ;;
+	esac
+	stamp=$(stamp_of "$suite" "${packages[@]}")
+	! stamp_is "$cache/nodes/$name" "$stamp" || return 0
 	[[ -n $(mirror) ]] || rootfs
-	say "installing Debian $suite with systemd into $cache/nodes/$suite (about 40 seconds)"
+	say "installing Debian $suite with systemd into $cache/nodes/$name (about 40 seconds)"
 	mapfile -t options < <(proxy_options)
 	source_line "$(mirror)" "$suite" >"$work/node.list"
 	mmdebstrap --quiet --mode=root --variant=essential --architectures=amd64 "${options[@]}" \
-		--dpkgopt=force-unsafe-io --include="$(IFS=,; printf %s "${node_packages[*]}")" \
+		--dpkgopt=force-unsafe-io --include="$(IFS=,; printf %s "${packages[*]}")" \
 		--customize-hook='rm -rf "$1"/etc/systemd/system/*.wants' \
 		"$suite" "$work/node" - <"$work/node.list"
 	mkdir -p "$cache/nodes"
-	put "$work/node" "$cache/nodes/$suite" "$stamp"
+	put "$work/node" "$cache/nodes/$name" "$stamp"
 }
 
 # server_tree makes a Debian tree of one release with the packages in NAME_servers. NAME is the second
@@ -662,7 +668,8 @@ profile() {
 	current) set -- 6.12 bookworm ;;
 	middle) set -- 6.1 trixie 1.30 ;;
 	legacy) set -- 5.10 bookworm 1.24 ;;
-	*) refuse "no profile $1: use current, middle or legacy" ;;
+	docker) set -- 5.10 docker 1.20 ;;
+	*) refuse "no profile $1: use current, middle, legacy or docker" ;;
 	esac
 	kernel "$1"
 	node_tree "$2"

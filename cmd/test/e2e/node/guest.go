@@ -20,6 +20,7 @@ const Ready = "node: kubelet serves"
 // Names of the node's services.
 const (
 	Containerd = "containerd"
+	Docker     = "docker"
 	Kubelet    = "kubelet"
 )
 
@@ -51,6 +52,7 @@ func Run(ctx context.Context, profile Profile, member Member, credentials string
 	}
 	g.services = map[string]*service{
 		Containerd: newService(Containerd, g.ended, listens("unix", "/run/containerd/containerd.sock")),
+		Docker:     newService(Docker, g.ended, listens("unix", "/run/docker.sock")),
 		Kubelet:    newService(Kubelet, g.ended, healthy("http://127.0.0.1:10248/healthz")),
 	}
 	defer g.stopServices()
@@ -65,7 +67,7 @@ func Run(ctx context.Context, profile Profile, member Member, credentials string
 		{"volumes", g.volumes},
 		{"configuration", g.configure},
 		{"kube-proxy", g.startProxy},
-		{Containerd, g.startContainerd},
+		{profile.RuntimeService(), g.startRuntime},
 		{Kubelet, g.startKubelet},
 	} {
 		if err := step.do(ctx); err != nil {
@@ -101,7 +103,12 @@ func boottime() time.Duration {
 	return time.Duration(t.Nano())
 }
 
-func (g *guest) startContainerd(context.Context) error { return g.services[Containerd].start() }
+func (g *guest) startRuntime(context.Context) error {
+	if err := g.services[Containerd].start(); err != nil || !g.profile.Docker {
+		return err
+	}
+	return g.services[Docker].start()
+}
 
 func (g *guest) startKubelet(context.Context) error { return g.services[Kubelet].start() }
 
@@ -131,7 +138,7 @@ func healthy(address string) func() bool {
 }
 
 func (g *guest) stopServices() {
-	for _, name := range []string{Kubelet, Containerd} {
+	for _, name := range []string{Kubelet, Docker, Containerd} {
 		if err := g.services[name].stop(); err != nil {
 			fmt.Println("node:", err)
 		}

@@ -12,11 +12,13 @@ type Profile struct {
 	// Kubernetes is an older release, or empty for the newest one, which resizes pods in place.
 	Kubernetes string
 	Kernel     string
-	// Debian is the release of the node's operating system.
+	// Debian names the tree of the node's operating system.
 	Debian string
 	Cgroup int
 	// Containerd is "2", or the version that Debian ships.
 	Containerd string
+	// Docker makes the kubelet use dockershim. containerd still serves CRI, as it does by default on Debian.
+	Docker bool
 	// Runtime is the OCI runtime: runc or crun.
 	Runtime string
 	// Networks gives the pods that are not only on the bridge.
@@ -58,6 +60,10 @@ func Profiles() []Profile {
 			Networks: map[string]Network{"orders-1": Macvlan, "cache-0": HostNetwork},
 			Volumes:  []string{"orders-0", "orders-1"},
 		},
+		{
+			Name: "docker", Kubernetes: "1.20", Kernel: "5.10", Debian: "docker", Cgroup: 1,
+			Containerd: "1.6", Docker: true, Runtime: "runc",
+		},
 	}
 }
 
@@ -88,7 +94,7 @@ func FindProfile(name string) (Profile, error) {
 	all := append(Profiles(), Failover())
 	i := slices.IndexFunc(all, func(p Profile) bool { return p.Name == name })
 	if i < 0 {
-		return Profile{}, fmt.Errorf("no profile %q: use current, middle, legacy or failover", name)
+		return Profile{}, fmt.Errorf("no profile %q: use current, middle, legacy, docker or failover", name)
 	}
 	return all[i], nil
 }
@@ -100,7 +106,15 @@ func (p Profile) NRI() bool { return p.Containerd != "1.6" }
 func (p Profile) ResizesPods() bool { return p.Kubernetes == "" }
 
 // AdmissionPolicies reports whether the API server serves ValidatingAdmissionPolicy.
-func (p Profile) AdmissionPolicies() bool { return p.Kubernetes != "1.24" }
+func (p Profile) AdmissionPolicies() bool { return p.Kubernetes == "" || p.Kubernetes >= "1.30" }
+
+// RuntimeService returns the service that runs containers for the kubelet.
+func (p Profile) RuntimeService() string {
+	if p.Docker {
+		return Docker
+	}
+	return Containerd
+}
 
 // VolumeDir returns the mount point of the logical volume of a pod.
 func VolumeDir(pod string) string { return "/mnt/" + pod }

@@ -120,6 +120,7 @@ func configuration(p Profile, m Member) (map[string]string, error) {
 		"/etc/cni/multi-homed/10-bridge.conflist":  "bridge.conflist",
 		"/etc/cni/multi-homed/20-macvlan.conflist": "macvlan-second.conflist",
 		"/etc/systemd/system/containerd.service":   "containerd.service",
+		"/etc/systemd/system/docker.service":       "docker.service",
 		"/etc/systemd/system/kubelet.service":      "kubelet.service",
 		"/etc/systemd/system/kube-proxy.service":   "kube-proxy.service",
 		"/etc/systemd/system/warm.slice":           "warm.slice",

@@ -46,6 +46,9 @@ func (b *builder) nodePrograms() map[string]string {
 	for _, name := range []string{"bridge", "host-local", "loopback", "macvlan"} {
 		list["cni/"+name] = b.cache.Control("usr/lib/cni/" + name)
 	}
+	if p.Docker {
+		list["bin/dockerd"] = b.cache.nodeFile(p, "usr/sbin/dockerd")
+	}
 	if p.Services {
 		list["bin/kube-proxy"] = b.cache.operators("bin/kube-proxy")
 	}
@@ -56,11 +59,6 @@ func (b *builder) nodePrograms() map[string]string {
 // test, and the node's programs. It returns the image file.
 func (b *builder) make(ctx context.Context, note func(string)) (string, error) {
 	stage := filepath.Join(b.dir, "disk")
-	store := filepath.Join(stage, "containerd")
-	if err := b.copyDatabaseStore(ctx, store); err != nil {
-		return "", err
-	}
-	note("database images")
 	pause, err := b.writePauseImage()
 	if err != nil {
 		return "", err
@@ -77,10 +75,10 @@ func (b *builder) make(ctx context.Context, note func(string)) (string, error) {
 		}
 		archives = append(archives, services)
 	}
-	if err := b.importArchives(ctx, store, append(archives, pause)...); err != nil {
+	if err := b.storeImages(ctx, stage, append(archives, pause)...); err != nil {
 		return "", err
 	}
-	note("images under test")
+	note("images")
 	for to, from := range b.nodePrograms() {
 		to = filepath.Join(stage, to)
 		if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
@@ -96,6 +94,18 @@ func (b *builder) make(ctx context.Context, note func(string)) (string, error) {
 	}
 	note("disk")
 	return disk, os.RemoveAll(stage)
+}
+
+// storeImages puts the database images and the archives into the runtime's store below stage.
+func (b *builder) storeImages(ctx context.Context, stage string, archives ...imageArchive) error {
+	if b.profile.Docker {
+		return b.loadIntoDocker(ctx, archives...)
+	}
+	store := filepath.Join(stage, "containerd")
+	if err := b.copyDatabaseStore(ctx, store); err != nil {
+		return err
+	}
+	return b.importArchives(ctx, store, archives...)
 }
 
 // format makes an ext4 with what lies in stage on it, by the Debian tree's

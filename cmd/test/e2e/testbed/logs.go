@@ -13,7 +13,7 @@ import (
 )
 
 // nodeLogs are the guest's own.
-func nodeLogs() []string { return []string{node.Kubelet, node.Containerd} }
+func nodeLogs() []string { return []string{node.Kubelet, node.Containerd, node.Docker} }
 
 // Report says what is known of a cluster that broke: the ends of the logs, and
 // of what the node still tells.

@@ -100,7 +100,7 @@ func Load(ctx context.Context, b Build, n *node.Client) error {
 		return err
 	}
 	for _, a := range imageArchives(r) {
-		if err := a.importInto(ctx, n); err != nil {
+		if err := a.importInto(ctx, b, n); err != nil {
 			return err
 		}
 	}
@@ -110,7 +110,7 @@ func Load(ctx context.Context, b Build, n *node.Client) error {
 // Load is Load for this cluster.
 func (c *Cluster) Load(ctx context.Context) error { return Load(ctx, c.Build, c.Node) }
 
-func (a imageArchive) importInto(ctx context.Context, n *node.Client) error {
+func (a imageArchive) importInto(ctx context.Context, b Build, n *node.Client) error {
 	f, err := os.Open(a.file)
 	if err != nil {
 		return fmt.Errorf("open image archive: %w", err)
@@ -120,7 +120,7 @@ func (a imageArchive) importInto(ctx context.Context, n *node.Client) error {
 	if err := n.WriteFile(ctx, there, f); err != nil {
 		return err
 	}
-	_, err = n.Must(ctx, fmt.Sprintf(
-		"ctr --namespace k8s.io images import --local --discard-unpacked-layers --base-name %s %s && rm %[2]s", a.name, there))
+	ctr := "ctr --namespace k8s.io images import --local --discard-unpacked-layers --base-name " + a.name + " " + there
+	_, err = n.Must(ctx, fmt.Sprintf("set -e; if [ -S /run/docker.sock ]; then %s; else %s; fi; rm %s", a.dockerLoad(there, b), ctr, there))
 	return err
 }

@@ -130,7 +130,7 @@ func (d *Bed) StartDatabases(ctx context.Context) error {
 		return err
 	}
 	if d.OnVolume {
-		if err := d.makeVolume(); err != nil {
+		if err := d.MakeVolume(); err != nil {
 			return err
 		}
 	}

@@ -84,8 +84,14 @@ func (d *Bed) NewNode(pods ...Pod) (*Node, error) {
 	config := fmt.Appendf(nil, "clusters: [{name: c, cluster: {server: %q}}]\n"+
 		"contexts: [{name: c, context: {cluster: c}}]\ncurrent-context: c\n", httptest.NewServer(mux).URL)
 	d.Agent.Args = []string{"--kubernetes", "--kubeconfig", kubeconfig, "--node", "node", "--runtime", "off", "--discover", "5s"}
+	node, err := Connect()
+	return node, errors.Join(err, os.WriteFile(kubeconfig, config, 0o600))
+}
+
+// Connect returns a client of the agent, which need not run yet.
+func Connect() (*Node, error) {
 	conn, err := grpc.NewClient("unix://"+Socket, grpc.WithTransportCredentials(insecure.NewCredentials()))
-	return &Node{agentpb.NewAgentClient(conn)}, errors.Join(err, os.WriteFile(kubeconfig, config, 0o600))
+	return &Node{agentpb.NewAgentClient(conn)}, err
 }
 
 // Configure sends a policy, and waits until the agent has found its instances and enforces all of it.

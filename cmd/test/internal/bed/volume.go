@@ -14,9 +14,9 @@ const (
 	volumeImage = "/scratch/orders.img"
 )
 
-// makeVolume gives orders a volume of its own, as LVM would make it. After a restart of the
+// MakeVolume gives orders a volume of its own, as LVM would make it. After a restart of the
 // machine it has what was on it.
-func (d *Bed) makeVolume() error {
+func (d *Bed) MakeVolume() error {
 	kept := d.KeepData
 	if !kept {
 		if err := errors.Join(os.WriteFile(volumeImage, nil, 0o600), os.Truncate(volumeImage, 1<<30)); err != nil {

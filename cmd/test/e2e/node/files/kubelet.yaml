@@ -14,7 +14,7 @@ clusterDNS: [172.31.0.1]
 clusterDomain: cluster.local
 {{- end}}
 makeIPTablesUtilChains: false
-{{- if eq .Kubernetes "1.24"}}
+{{- if eq .Kubernetes "1.20" "1.24"}}
 featureGates: {LocalStorageCapacityIsolation: false}
 {{- else}}
 localStorageCapacityIsolation: false

@@ -1,0 +1,131 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/bpf/kerneltest/cgroups"
+	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
+	"github.com/mooring-dev/mooring/bpf/kerneltest/oldkernel"
+	"github.com/mooring-dev/mooring/chaos"
+	"github.com/mooring-dev/mooring/cmd/test/internal/bed"
+)
+
+// onOldKernel must run on cgroup v1.
+func (s *suite) onOldKernel(ctx context.Context) (err error) {
+	err = errors.Join(
+		oldkernel.Block(oldkernel.After419, oldkernel.Last),
+		unix.Mount("none", "/sys/kernel/btf", "tmpfs", unix.MS_RDONLY, ""),
+		bed.MountState(), s.MakeVolume())
+	if err != nil {
+		return err
+	}
+	if s.Orders, err = s.StartDatabase(ctx, "orders", 1, 5432, dbserver.StartPostgres); err != nil {
+		return err
+	}
+	if err := inOrder(ctx, s.prepare, s.Agent.Start, s.discover, s.checkFallbacks); err != nil {
+		return err
+	}
+	return errors.Join(s.monitor(ctx), s.removeBPF(ctx), s.pin(ctx), s.resize(ctx), s.injectWithoutBPF(ctx),
+		s.measureData(ctx), inOrder(ctx, s.killServer, s.injectIntoPod))
+}
+
+func (s *suite) checkFallbacks(ctx context.Context) error {
+	all, err := s.capabilities(ctx)
+	for name, missing := range map[string]string{"container-files": "openat2 is", "process-kill": "pidfd_open is", "io-error": "BTF"} {
+		s.check(name+" names what is missing", strings.Contains(all[name].GetDetail(), missing))
+	}
+	for name, c := range all {
+		s.Logf("%s: %s", name, c.GetDetail())
+	}
+	return err
+}
+
+// removeBPF restarts the agent without any BPF, because the verifier of Linux 4.19 may reject every program.
+func (s *suite) removeBPF(ctx context.Context) error {
+	s.Agent.Kill()
+	if err := oldkernel.Block(unix.SYS_BPF, unix.SYS_BPF); err != nil {
+		return err
+	}
+	return inOrder(ctx, s.Agent.Start, s.discover)
+}
+
+// killServer also checks that a load ends with its target.
+func (s *suite) killServer(ctx context.Context) error {
+	_, err := s.client.Apply(ctx, bed.Request("last-load", bed.NewFault("cpu-burn", "percent=20"), 10*time.Minute))
+	if err := errors.Join(err, s.start(ctx, bed.NewFault("process-kill", "signal=QUIT"))); err != nil {
+		return err
+	}
+	return await(ctx, "the server and the load to exit", func() bool { return s.Orders.Ended() && !loadRuns() })
+}
+
+// startPod runs Redis as PID 1 of a container, and restarts the agent for Kubernetes.
+func (s *suite) startPod(ctx context.Context, pod bed.Pod) error {
+	s.Agent.Kill()
+	_, err := s.NewNode(pod)
+	if err != nil {
+		return err
+	}
+	const netns = "--net=/run/netns/orders"
+	sandbox := exec.Command("nsenter", netns, "sleep", "inf")
+	server := exec.Command("nsenter", netns, "redis-server", "--dir", "/scratch/orders")
+	server.SysProcAttr = &syscall.SysProcAttr{Cloneflags: unix.CLONE_NEWPID}
+	if err := errors.Join(
+		bed.WriteControls(pod.Dir(""), map[string]string{"memory.limit_in_bytes": "128M"}),
+		cgroups.Start(pod.Dir("sidecar"), sandbox), cgroups.Start(pod.Dir("main"), server), s.Agent.Start(ctx),
+	); err != nil {
+		return err
+	}
+	policy := &agentpb.Policy{Digest: "1", Instances: []*agentpb.Declared{pod.Declared("redis")}}
+	if _, err := s.client.Apply(ctx, &agentpb.ApplyRequest{Desired: &agentpb.ApplyRequest_Policy{Policy: policy}}); err != nil {
+		return err
+	}
+	return s.discover(ctx)
+}
+
+func (s *suite) injectIntoPod(ctx context.Context) error {
+	pod := bed.Pod{Namespace: "shop", Name: "orders"}
+	if err := s.startPod(ctx, pod); err != nil {
+		return err
+	}
+	filled := func() bool { return bed.Float(pod.File("", "memory.usage_in_bytes")) > 50<<20 }
+	if err := errors.Join(
+		s.inject(ctx, trial{bed.NewFault("memory-load"), filled}), s.start(ctx, bed.NewFault("port-occupied")),
+		s.checkRejections(ctx), s.start(ctx, bed.NewFault("container-kill")),
+	); err != nil {
+		return err
+	}
+	return await(ctx, "the load to take the port of the killed container", func() bool {
+		return pod.File("main", "cgroup.procs") == "" && shell("ss -N orders -ltn | grep :6379") == nil
+	})
+}
+
+// checkRejections checks that each remaining kind is rejected with the reason that its capability gives.
+func (s *suite) checkRejections(ctx context.Context) error {
+	all, err := s.capabilities(ctx)
+	for _, kind := range chaos.Kinds() {
+		if s.injected[kind.Name] || kind.WholeNode() || slices.Contains([]string{"pod-kill", "container-kill"}, kind.Name) {
+			continue
+		}
+		f := bed.NewFault(kind.Name)
+		for _, p := range kind.Params {
+			if p.Required || p.Usual {
+				f.Set = append(f.Set, p.Name+"="+p.Example)
+			}
+		}
+		_, rejection := s.client.Apply(ctx, bed.Request(kind.Name, f, 10*time.Second))
+		s.Logf("%s: %v", kind.Name, rejection)
+		reason := all[kind.Needs].GetDetail()
+		s.check(kind.Name+" is rejected with the reason", reason != "" && strings.Contains(fmt.Sprint(rejection), reason))
+	}
+	return err
+}
