@@ -92,11 +92,11 @@ func TestAResizeIsNotUndoneByWhatTheRuntimeIsToldMeanwhile(t *testing.T) {
 	require.Contains(t, nodetest.Read(t, limit), "150000 ")
 }
 
-func TestDockerContainersOutsidePodsAreNotSynced(t *testing.T) {
+func TestDockerContainersAreSyncedToo(t *testing.T) {
 	f := newFixture(t)
 	in := f.AddInstance(t, "/db/"+strings.Repeat("a", 64), "orders")
 	a := f.agent(t)
-	for id, asked := range map[string]int{"containerd://aa": 1, "docker://aa": 0} {
+	for id, asked := range map[string]int{"containerd://aa": 1, "docker://aa": 1} {
 		in.ContainerID = id
 		n := 0
 		require.NoError(t, a.runtimeSync.Sync(t.Context(), in, false, func(context.Context, string, cri.Place, cri.Limits) error { n++; return nil }))

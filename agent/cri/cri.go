@@ -220,7 +220,7 @@ func (r *Runtime) Tell(ctx context.Context, id string, p Place, l Limits) error 
 	case status.Code(err) == codes.Unavailable:
 		return fmt.Errorf("%w: %w", ErrAway, err)
 	case err != nil:
-		return fmt.Errorf("update container %s through CRI (CPUs %q, memory nodes %q): %w", id[:min(12, len(id))], p.CPUs, p.Mems, err)
+		return fmt.Errorf("update container %s in the runtime (CPUs %q, memory nodes %q): %w", id[:min(12, len(id))], p.CPUs, p.Mems, err)
 	}
 	return nil
 }
@@ -228,8 +228,11 @@ func (r *Runtime) Tell(ctx context.Context, id string, p Place, l Limits) error 
 // Once is like Tell, but opens its own CRI connection, for processes that do not call Run. It does
 // nothing if there is no runtime or the mode is Off.
 func (r *Runtime) Once(ctx context.Context, id string, p Place, l Limits) error {
+	if r.mode == Off {
+		return nil
+	}
 	socket, err := r.socket(ctx)
-	if r.mode == Off || errors.Is(err, errNoRuntime) {
+	if errors.Is(err, errNoRuntime) {
 		return nil
 	}
 	if err != nil {

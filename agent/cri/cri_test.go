@@ -209,6 +209,8 @@ func (s slowLog) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
+func (slowRuntime) spec(context.Context, string) (*Spec, error) { return nil, errNoSpec }
+
 func (s slowRuntime) update(context.Context, string, Place, Limits) error {
 	s()
 	return nil

@@ -37,9 +37,9 @@ type dockerResources struct {
 }
 
 // update avoids the shims that do not pass on the limit of memory and swap together: dockershim and early versions of
-// cri-dockerd. Docker rejects any growth through them.
+// cri-dockerd. Docker rejects any growth through them. No shim can keep an allowance of swap.
 func (d dockerClient) update(ctx context.Context, id string, p Place, l Limits) error {
-	if !d.dockershim {
+	if !d.dockershim && l.MemorySwapBytes == 0 {
 		if err := d.shim.update(ctx, id, p, l); err == nil || !strings.Contains(err.Error(), "memoryswap") {
 			return err
 		}

@@ -54,6 +54,7 @@ const (
 	tableLoad     = 9
 	tableClear    = 10
 	tableStatus   = 12
+	listVersions  = 13
 	targetVersion = 17 // since Linux 5.4
 )
 
@@ -270,18 +271,24 @@ func encode(table []string) ([]byte, error) {
 	return data, nil
 }
 
-// version returns the version of a device-mapper target type. The kernel loads its module if needed.
+// version returns the version of a device-mapper target type.
 func (c control) version(kind string) (string, error) {
 	var h header
 	copy(h.Name[:], kind)
-	_, data, err := c.call(targetVersion, h, nil)
+	_, _, _ = c.call(targetVersion, h, nil) // only to load the module, which older kernels cannot do here
+	_, data, err := c.call(listVersions, header{}, nil)
 	if err != nil {
-		return "", fmt.Errorf("the kernel has no dm-%s: %w", kind, err)
+		return "", fmt.Errorf("list device-mapper targets: %w", err)
 	}
-	// struct dm_target_versions
-	var v struct{ Next, Major, Minor, Patch uint32 }
-	if _, err := binary.Decode(data, binary.NativeEndian, &v); err != nil {
-		return "", fmt.Errorf("read version of dm-%s: %w", kind, err)
+	for {
+		var v struct{ Next, Major, Minor, Patch uint32 } // struct dm_target_versions, followed by the name
+		size, err := binary.Decode(data, binary.NativeEndian, &v)
+		if err == nil && text(data[size:]) == kind {
+			return fmt.Sprintf("%d.%d.%d", v.Major, v.Minor, v.Patch), nil
+		}
+		if v.Next == 0 || int(v.Next) > len(data) {
+			return "", fmt.Errorf("the kernel module dm-%s is not loaded", kind)
+		}
+		data = data[v.Next:]
 	}
-	return fmt.Sprintf("%d.%d.%d", v.Major, v.Minor, v.Patch), nil
 }

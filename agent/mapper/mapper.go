@@ -46,7 +46,7 @@ func Probe() (string, error) {
 	defer c.close()
 	v, err := c.version("delay")
 	if err != nil {
-		return "", fmt.Errorf("%w: install the kernel module dm-delay, or use disk-throttle instead", err)
+		return "", fmt.Errorf("%w: run `modprobe dm-delay` on the node and restart the agent, or use disk-throttle instead", err)
 	}
 	return "by dm-delay " + v, nil
 }

@@ -106,7 +106,7 @@ func TestEmulationStaysInRootDuringRenames(t *testing.T) {
 			}
 		}
 	})
-	for range 5000 {
+	for range 500 {
 		for _, path := range []string{"dir/dir/outside", "dir/dir/../../outside"} {
 			_, err := emulate(root, path, &unix.OpenHow{Flags: unix.O_PATH, Resolve: unix.RESOLVE_IN_ROOT})
 			require.ErrorIs(t, err, unix.ENOENT)

@@ -69,6 +69,13 @@ func TestV1DeviceRulesSurviveAnUpdate(t *testing.T) {
 		return nil
 	}))
 
+	start := time.Now()
+	require.NoError(t, wr.protectDevices(scope, func() error { return nil }))
+	write(freezer, "FROZEN") // as an old runc does
+	inTime := time.Since(start) < maxFreeze
+	wr.Close()
+	require.True(t, restored() || !inTime)
+
 	write(freezer, "FROZEN")
 	require.ErrorContains(t, wr.protectDevices(scope, nil), "another program has frozen")
 	require.Equal(t, "FROZEN\n", read(freezer))

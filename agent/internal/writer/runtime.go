@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"math"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/cgroup"
@@ -40,6 +39,7 @@ type RuntimeSync struct {
 
 // NewRuntimeSync returns a RuntimeSync that resumes the updates which the previous agent left pending.
 func NewRuntimeSync(w *Writer, runtime *cri.Runtime, faults Faults) *RuntimeSync {
+	w.faults = faults
 	return &RuntimeSync{
 		host: w.host, log: w.log, writer: w, runtime: runtime, faults: faults,
 		pending: pendingUpdates{path: filepath.Join(w.host.StateDir(), PendingFile)},
@@ -50,15 +50,13 @@ func NewRuntimeSync(w *Writer, runtime *cri.Runtime, faults Faults) *RuntimeSync
 // placed is set. If that fails or a fault is active, the update is queued for Retry. An error means that
 // the runtime wrote different limits.
 func (rs *RuntimeSync) Sync(ctx context.Context, in *state.Instance, placed bool, send func(context.Context, string, cri.Place, cri.Limits) error) error {
-	if scope := cgroup.ContainerPath(in.Cgroup.Path); resetsDevices(rs.host.Cgroups(), scope) {
-		rs.raiseDuringFault(in, scope)
+	if resetsDevices(rs.host.Cgroups(), cgroup.ContainerPath(in.Cgroup.Path)) {
 		defer rs.syncUnits(in) // the runtime usually leaves nothing to copy to the scope
 	} else {
 		rs.syncUnits(in)
 	}
 	id := pods.ContainerID(in.Cgroup.Path)
-	// No CRI endpoint knows the containers that Docker runs outside pods.
-	if id == "" || strings.HasPrefix(in.ContainerID, "docker://") && !pods.InPod(in.Cgroup.Path) {
+	if id == "" {
 		return nil
 	}
 	if _, ok := rs.faults.ActiveOn(in.ID); ok {

@@ -43,6 +43,8 @@ type Systemd interface {
 type Units struct {
 	systemd Systemd
 	cgroups *cgroup.FS
+	// duringFault is true while an instance that has a fault is being changed. The node lock guards it.
+	duringFault bool
 
 	mu sync.Mutex
 	// stale holds the instances whose record can differ from the kernel, by ID.
@@ -140,7 +142,11 @@ func (u *Units) recordResult(id string, err error) bool {
 		return false
 	}
 	previous, now := u.stale[id].err, time.Now()
-	u.stale[id] = staleRecord{since: now, retry: now.Add(RetryInterval), err: format.OneLine(err)}
+	wait := RetryInterval
+	if errors.Is(err, errFreezeFailed) {
+		wait = freezeRetry
+	}
+	u.stale[id] = staleRecord{since: now, retry: now.Add(wait), err: format.OneLine(err)}
 	return u.stale[id].err != previous
 }
 
@@ -208,8 +214,13 @@ type growFirst struct {
 
 func (h growFirst) Apply(c change.Change) error {
 	growth, err := h.units.cgroups.GrowthOf(*c.File)
-	if err == nil && growth != nil && h.units.isUnit(growth.Path) && !resetsDevices(h.units.cgroups, growth.Path) {
+	switch {
+	case err != nil || growth == nil || !h.units.isUnit(growth.Path):
+	case !resetsDevices(h.units.cgroups, growth.Path):
 		err = h.units.raise(growth.Path, growth.Size)
+	case h.units.duringFault: // the runtime must wait for its end
+		// This fails if the fault has frozen the container. RetryUnits then updates the scope afterwards.
+		_ = h.units.raise(growth.Path, growth.Size)
 	}
 	if err != nil {
 		return err
@@ -228,8 +239,8 @@ func (rs *RuntimeSync) syncUnits(in *state.Instance) {
 	if units.Manages(in) {
 		defer rs.writer.Hold(in.ID)()
 		err = rs.copyToSystemd(in.ID, cgroup.ContainerPath(in.Cgroup.Path))
-		if err == nil {
-			err = rs.copyToSystemd(in.ID, cgroup.PodPath(in.Cgroup.Path))
+		if err == nil || errors.Is(err, errFreezeFailed) {
+			err = errors.Join(err, rs.copyToSystemd(in.ID, cgroup.PodPath(in.Cgroup.Path)))
 		}
 	}
 	switch {
@@ -237,17 +248,6 @@ func (rs *RuntimeSync) syncUnits(in *state.Instance) {
 		units.Invalidate(in.ID)
 	case units.recordResult(in.ID, err):
 		rs.log.Warn("cannot update systemd; a reload might revert a resize or pin", "component", "agent", "instance", in.ID, "err", err)
-	}
-}
-
-// raiseDuringFault records the growth of a scope that growFirst has skipped, if a fault postpones all other updates.
-func (rs *RuntimeSync) raiseDuringFault(in *state.Instance, scope string) {
-	units := rs.writer.units
-	if _, ok := rs.faults.ActiveOn(in.ID); ok && units.Manages(in) {
-		defer rs.writer.Hold(in.ID)()
-		if err := units.raise(scope, cgroup.Size{}); err != nil {
-			units.recordResult(in.ID, err)
-		}
 	}
 }
 

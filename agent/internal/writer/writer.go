@@ -26,6 +26,9 @@ type Writer struct {
 	log     *slog.Logger
 	journal change.Journal
 	units   *Units
+	faults  Faults // nil until NewRuntimeSync
+	// thawing holds the functions that finish recent freezes, by cgroup.
+	thawing sync.Map
 
 	// executor applies changes. rollback reverts interrupted ones, unless another process has changed the value since.
 	executor, rollback *change.Executor
@@ -64,6 +67,9 @@ func (wr *Writer) Close() {
 	wr.mu.Lock()
 	defer wr.mu.Unlock()
 	wr.closed = true
+	for _, finish := range wr.thawing.Range {
+		finish.(func())()
+	}
 }
 
 // Lock takes the node lock, which serializes all placement and resize decisions and the state that records them.
@@ -195,6 +201,10 @@ func (wr *Writer) execute(ctx context.Context, op *change.Operation, dryRun bool
 		return wr.executor.Prepare(op)
 	}
 	defer wr.units.Invalidate(op.Instance) // also after a rollback
+	if wr.faults != nil {
+		_, wr.units.duringFault = wr.faults.ActiveOn(op.Instance)
+		defer func() { wr.units.duringFault = false }()
+	}
 	return wr.executor.Apply(ctx, op, len(op.InsteadOf) > 0)
 }
 

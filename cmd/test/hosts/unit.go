@@ -28,6 +28,8 @@ MemoryMax=384M
 // installScript follows "Without Kubernetes" in docs/installation.md.
 const installScript = `cp "$1/mooring-agent" /usr/local/bin
 cp "$2" /etc/systemd/system
+mkdir /etc/systemd/system/mooring-agent.service.d
+printf '[Service]\nDelegate=cpu cpuset io\n' >/etc/systemd/system/mooring-agent.service.d/override.conf
 echo "MOORING_ARGS=$3" >/etc/default/mooring-agent
 systemctl enable --now mooring-agent`
 

@@ -37,7 +37,7 @@ agent:
   # Grant the capability SETUID. Required if a policy's spec.probe.socketUser is not root.
   socketLogins: false
   # Path of the container runtime's CRI socket on the nodes. Leave empty for the default path of
-  # containerd, k3s, RKE2, CRI-O or iSulad.
+  # containerd, k3s, RKE2, CRI-O, iSulad or Docker.
   runtimeSocket: ""
   # Where to write slow, failed and audited statements: stdout, or a file below /var/lib/mooring
   # on each node, such as /var/lib/mooring/records.jsonl. If empty, no audit log is kept.
