@@ -79,6 +79,9 @@ func OpenIOFaults() (*IOFaults, error) {
 	if err := rlimit.RemoveMemlock(); err != nil {
 		return nil, fmt.Errorf("raise memlock limit: %w", err)
 	}
+	if _, err := kernel.Types().Kernel(); err != nil {
+		return nil, fmt.Errorf("file faults require a kernel with BTF: %w", err)
+	}
 	var causes []error
 	for _, h := range ioHooks() {
 		f, err := openIOHook(h)

@@ -220,7 +220,7 @@ func (r *Runtime) Tell(ctx context.Context, id string, p Place, l Limits) error 
 	case status.Code(err) == codes.Unavailable:
 		return fmt.Errorf("%w: %w", ErrAway, err)
 	case err != nil:
-		return fmt.Errorf("update container %s in the runtime (CPUs %q, memory nodes %q): %w", id[:min(12, len(id))], p.CPUs, p.Mems, err)
+		return fmt.Errorf("update container %s through CRI (CPUs %q, memory nodes %q): %w", id[:min(12, len(id))], p.CPUs, p.Mems, err)
 	}
 	return nil
 }

@@ -35,13 +35,12 @@ func (s *stage) checkDocker(ctx context.Context) error {
 		return err
 	}
 	return s.Eventually(ctx, "doctor to accept Docker", func(ctx context.Context) error {
-		out, err := s.program(ctx, s.ctl(), "doctor", node.Name)
+		out, err := s.program(ctx, s.ctl(), "doctor", node.Name, "-o", "json")
 		for _, name := range []string{"runtime", "runtime-spec", "limits-of-pods", "places-of-pods"} {
-			if !regexp.MustCompile(`(?m)^` + name + ` +yes `).MatchString(out) {
+			if !regexp.MustCompile(`"` + name + `",\s*"ok":\s*true`).MatchString(out) {
 				return errors.Join(err, fmt.Errorf("%s is not available:\n%s", name, out))
 			}
 		}
-		s.show("kubectl mooring doctor "+node.Name, out)
 		return err
 	})
 }

@@ -199,7 +199,7 @@ func (s *stage) compareWriters(ctx context.Context) error {
 		return err
 	}
 	var files []string
-	for _, cgroup := range []string{containerScope(p), podSlice(p)} {
+	for _, cgroup := range []string{s.containerScope(p), podSlice(p)} {
 		files = slices.Concat(files, s.cgroupFiles(cgroup, "cpu.max"), s.cgroupFiles(cgroup, "memory.max"))
 	}
 	kubelet, err := s.timeWrites(ctx, files, func() error {

@@ -69,6 +69,7 @@ func (s *suite) inject(ctx context.Context, trials ...trial) error {
 			err = errors.Join(await(ctx, "the effect", t.active), s.stop(ctx, t))
 		}
 		if s.check(t.Kind+" takes effect and ends", err == nil); err != nil {
+			s.Logf("%v", err)
 			errs = append(errs, fmt.Errorf("%s: %w", t.Kind, err))
 		}
 	}
@@ -81,7 +82,6 @@ func (s *suite) start(ctx context.Context, f bed.Fault) error {
 	if err != nil {
 		return err
 	}
-	s.injected[f.Kind] = true
 	s.Logf("injecting %s", f.Kind)
 	for range 20 {
 		if _, err = s.client.Apply(ctx, bed.Request(f.Kind, f, min(kind.MaxDuration, 5*time.Minute))); !bed.Rejected(err) {

@@ -69,19 +69,13 @@ func (s *suite) measureData(ctx context.Context) error {
 	})
 }
 
-// pin uses both NUMA nodes in turn, so that memory must migrate.
+// pin chooses the NUMA node that has less of the database's memory, so that most of it must migrate.
 func (s *suite) pin(ctx context.Context) error {
-	for node := range 2 {
-		if err := s.Show(ctx, "pin", "orders", "--node", fmt.Sprint(node)); err != nil {
-			return err
-		}
-		err := bed.Await(ctx, "the pin", func() (bool, error) { return s.Orders.File("cpuset.mems") == fmt.Sprint(node), nil })
-		if err != nil {
-			return err
-		}
-		s.Figures.AtLeast(fmt.Sprint("share of memory on NUMA node ", node), s.Orders.MappedOnNode(node), "", 0.95)
-	}
-	return nil
+	node := int(bed.Bit(s.Orders.MappedOnNode(0) > 0.5))
+	err := s.Show(ctx, "pin", "orders", "--node", fmt.Sprint(node), "--timeout", "15m")
+	s.Figures.Equal("cpuset.mems", bed.Float(s.Orders.File("cpuset.mems")), "", float64(node))
+	s.Figures.AtLeast("share of memory on the NUMA node", s.Orders.MappedOnNode(node), "", 0.95)
+	return err
 }
 
 func (s *suite) resize(ctx context.Context) error {
@@ -97,7 +91,7 @@ func (s *suite) resize(ctx context.Context) error {
 		s.Figures.Equal(cpu, bed.Float(strings.Fields(s.Orders.File(cpu))[0]), "", float64(100*size[0]))
 		s.Figures.Equal(memory, bed.Float(s.Orders.File(memory)), "", float64(size[1]))
 	}
-	s.check("the pin survives resizes", s.Orders.File("cpuset.mems") == "1")
+	s.check("the pin survives resizes", len(s.Orders.File("cpuset.mems")) == 1)
 	return nil
 }
 

@@ -4,7 +4,10 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
+	"fmt"
+	"slices"
 
 	"github.com/mooring-dev/mooring/cmd/test/internal/bed"
 )
@@ -12,18 +15,26 @@ import (
 type suite struct {
 	*bed.Bed
 	client *bed.Node
-	// injected contains the kinds of faults that have been tried.
-	injected map[string]bool
+	// only names the parts to run. Empty means all.
+	only []string
 }
 
 func main() {
 	unit := flag.String("unit", "", "run the agent under this systemd unit file, instead of imitating an old kernel")
+	var only []string
+	parts := []string{"statements", "limits", "faults", "pod"}
+	flag.Func("only", fmt.Sprint("run only this part, one of ", parts, "; repeatable"), func(part string) error {
+		if only = append(only, part); !slices.Contains(parts, part) {
+			return errors.New("unknown part")
+		}
+		return nil
+	})
 	bed.Main(func(ctx context.Context, b *bed.Bed) int {
 		client, err := bed.Connect()
 		if err != nil {
 			return b.Report(err)
 		}
-		s := &suite{Bed: b, client: client, injected: map[string]bool{}}
+		s := &suite{Bed: b, client: client, only: only}
 		if *unit != "" {
 			return b.Report(s.underUnit(ctx, *unit))
 		}
@@ -39,6 +50,16 @@ func inOrder(ctx context.Context, steps ...func(context.Context) error) error {
 		}
 	}
 	return nil
+}
+
+// part runs the steps of a part, if it is selected.
+func (s *suite) part(ctx context.Context, name string, steps ...func(context.Context) error) error {
+	if len(s.only) > 0 && !slices.Contains(s.only, name) {
+		return nil
+	}
+	err := inOrder(ctx, steps...)
+	s.Logf("%s: error %v; all checks so far have passed: %t", name, err, s.Figures.OK())
+	return err
 }
 
 func (s *suite) check(name string, ok bool) { s.Figures.Equal(name, bed.Bit(ok), "", 1) }

@@ -32,11 +32,29 @@ func (s *suite) onOldKernel(ctx context.Context) (err error) {
 	if s.Orders, err = s.StartDatabase(ctx, "orders", 1, 5432, dbserver.StartPostgres); err != nil {
 		return err
 	}
-	if err := inOrder(ctx, s.prepare, s.Agent.Start, s.discover, s.checkFallbacks); err != nil {
-		return err
+	return errors.Join(
+		s.prepare(ctx),
+		s.part(ctx, "statements", s.startAgent, s.checkFallbacks, s.monitor, s.stopAgent),
+		// The verifier of Linux 4.19 may reject every program, so the rest must work without any.
+		oldkernel.Block(unix.SYS_BPF, unix.SYS_BPF),
+		s.part(ctx, "limits", s.startAgent, s.pin, s.resize),
+		s.part(ctx, "faults", s.startAgent, s.injectWithoutBPF, s.measureData, s.killServer),
+		s.part(ctx, "pod", s.stopAgent, s.injectIntoPod))
+}
+
+func (s *suite) startAgent(ctx context.Context) error {
+	if s.Agent.Cmd != nil {
+		return nil
 	}
-	return errors.Join(s.monitor(ctx), s.removeBPF(ctx), s.pin(ctx), s.resize(ctx), s.injectWithoutBPF(ctx),
-		s.measureData(ctx), inOrder(ctx, s.killServer, s.injectIntoPod))
+	return inOrder(ctx, s.Agent.Start, s.discover)
+}
+
+func (s *suite) stopAgent(context.Context) error {
+	if s.Agent.Cmd != nil {
+		s.Agent.Kill()
+		s.Agent.Cmd = nil
+	}
+	return nil
 }
 
 func (s *suite) checkFallbacks(ctx context.Context) error {
@@ -50,15 +68,6 @@ func (s *suite) checkFallbacks(ctx context.Context) error {
 	return err
 }
 
-// removeBPF restarts the agent without any BPF, because the verifier of Linux 4.19 may reject every program.
-func (s *suite) removeBPF(ctx context.Context) error {
-	s.Agent.Kill()
-	if err := oldkernel.Block(unix.SYS_BPF, unix.SYS_BPF); err != nil {
-		return err
-	}
-	return inOrder(ctx, s.Agent.Start, s.discover)
-}
-
 // killServer also checks that a load ends with its target.
 func (s *suite) killServer(ctx context.Context) error {
 	_, err := s.client.Apply(ctx, bed.Request("last-load", bed.NewFault("cpu-burn", "percent=20"), 10*time.Minute))
@@ -68,9 +77,8 @@ func (s *suite) killServer(ctx context.Context) error {
 	return await(ctx, "the server and the load to exit", func() bool { return s.Orders.Ended() && !loadRuns() })
 }
 
-// startPod runs Redis as PID 1 of a container, and restarts the agent for Kubernetes.
+// startPod runs Redis as PID 1 of a container, and starts the agent for Kubernetes.
 func (s *suite) startPod(ctx context.Context, pod bed.Pod) error {
-	s.Agent.Kill()
 	_, err := s.NewNode(pod)
 	if err != nil {
 		return err
@@ -109,11 +117,12 @@ func (s *suite) injectIntoPod(ctx context.Context) error {
 	})
 }
 
-// checkRejections checks that each remaining kind is rejected with the reason that its capability gives.
+// checkRejections checks that each kind that needs BPF is rejected with the reason that its capability gives.
 func (s *suite) checkRejections(ctx context.Context) error {
 	all, err := s.capabilities(ctx)
+	needBPF := []string{"net-loss", "net-delay", "io-error", "disk-corruption", "start-denied", "clock-skew"}
 	for _, kind := range chaos.Kinds() {
-		if s.injected[kind.Name] || kind.WholeNode() || slices.Contains([]string{"pod-kill", "container-kill"}, kind.Name) {
+		if kind.WholeNode() || !slices.Contains(needBPF, kind.Needs) {
 			continue
 		}
 		f := bed.NewFault(kind.Name)

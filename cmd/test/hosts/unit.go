@@ -37,8 +37,8 @@ func (s *suite) underUnit(ctx context.Context, unit string) error {
 	install := func(context.Context) error { return shell(installScript, s.Bin, unit, strings.Join(s.Agent.Args, " ")) }
 	err := inOrder(ctx, s.startService, s.prepare, install, s.discover, s.checkUnrestricted)
 	if err == nil {
-		err = errors.Join(s.monitor(ctx), s.pin(ctx), s.resize(ctx), s.injectWithoutBPF(ctx), s.measureData(ctx),
-			s.injectIntoService(ctx))
+		err = errors.Join(s.part(ctx, "statements", s.monitor), s.part(ctx, "limits", s.pin, s.resize),
+			s.part(ctx, "faults", s.injectWithoutBPF, s.measureData, s.injectIntoService))
 	}
 	if err != nil {
 		log, _ := bed.Output("sh", "-c", "journalctl --output=cat --unit=mooring-agent | grep -v INFO")
