@@ -209,6 +209,8 @@ func (s slowLog) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
+func (slowRuntime) spec(context.Context, string) (*Spec, error) { return nil, errNoSpec }
+
 func (s slowRuntime) update(context.Context, string, Place, Limits) error {
 	s()
 	return nil
@@ -355,7 +357,7 @@ func TestTheSocketOfTheRuntimeIsFound(t *testing.T) {
 				require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(root, s)), 0o755))
 				require.NoError(t, os.WriteFile(filepath.Join(root, s), nil, 0o600))
 			}
-			got, err := New(CRI, c.asked, root, slog.New(slog.DiscardHandler)).socket()
+			got, err := New(CRI, c.asked, root, slog.New(slog.DiscardHandler)).socket(t.Context())
 			if c.want == "" {
 				require.ErrorIs(t, err, errNoRuntime)
 				return

@@ -26,6 +26,9 @@ type Writer struct {
 	log     *slog.Logger
 	journal change.Journal
 	units   *Units
+	faults  Faults // nil until NewRuntimeSync
+	// thawing holds the functions that finish recent freezes, by cgroup.
+	thawing sync.Map
 
 	// executor applies changes. rollback reverts interrupted ones, unless another process has changed the value since.
 	executor, rollback *change.Executor
@@ -44,15 +47,16 @@ type Writer struct {
 
 // New returns a Writer. Call Recover before the first change.
 func New(h *host.Host, j change.Journal, files cgroup.Files, log *slog.Logger) *Writer {
-	units := &Units{
-		systemd: service.NewUnits(filepath.Join(h.ProcRoot(), "1/root")), cgroups: h.Cgroups(), stale: map[string]staleRecord{},
-	}
+	systemd := service.NewUnits(filepath.Join(h.ProcRoot(), "1/root"))
+	units := &Units{systemd: systemd, cgroups: h.Cgroups(), stale: map[string]staleRecord{}}
 	executor := change.NewExecutor(map[change.Class]change.Handler{change.File: growFirst{files, units}}, j)
-	return &Writer{
+	wr := &Writer{
 		host: h, journal: j, log: log, executor: executor, units: units,
 		rollback:    change.NewExecutor(map[change.Class]change.Handler{change.File: revertIfUnchanged{files}}, j, executor),
 		interrupted: map[string]*change.Operation{}, notes: map[string]string{},
 	}
+	systemd.Protect = wr.protectDevices
+	return wr
 }
 
 // Executor returns the executor of changes. Executors that are linked to it cannot change the same file concurrently.
@@ -63,6 +67,9 @@ func (wr *Writer) Close() {
 	wr.mu.Lock()
 	defer wr.mu.Unlock()
 	wr.closed = true
+	for _, finish := range wr.thawing.Range {
+		finish.(func())()
+	}
 }
 
 // Lock takes the node lock, which serializes all placement and resize decisions and the state that records them.
@@ -194,6 +201,10 @@ func (wr *Writer) execute(ctx context.Context, op *change.Operation, dryRun bool
 		return wr.executor.Prepare(op)
 	}
 	defer wr.units.Invalidate(op.Instance) // also after a rollback
+	if wr.faults != nil {
+		_, wr.units.duringFault = wr.faults.ActiveOn(op.Instance)
+		defer func() { wr.units.duringFault = false }()
+	}
 	return wr.executor.Apply(ctx, op, len(op.InsteadOf) > 0)
 }
 
