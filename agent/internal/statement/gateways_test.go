@@ -26,3 +26,14 @@ func TestGatewayInTheContainerOfADatabase(t *testing.T) {
 	require.True(t, hideGatewayTexts(state.StatementsPolicy{}, &all[2], all).NoText, "its database's policy is unknown")
 	require.False(t, hideGatewayTexts(state.StatementsPolicy{}, &state.Instance{Engine: state.Mongos}, all).NoText)
 }
+
+func TestEnforcedAuditCoversASidecarGateway(t *testing.T) {
+	mo := Monitor{
+		defaults: state.StatementsPolicy{Audit: state.AuditWrite, KeepAgentAudit: true},
+		instances: []state.Instance{
+			{Pod: "a", Declared: &state.Declared{Statements: state.StatementsPolicy{Set: true, DigestsOff: true}}},
+			{Pod: "a", Engine: state.PgBouncer},
+		},
+	}
+	require.Equal(t, mo.defaults, mo.policyOf(&mo.instances[1]))
+}

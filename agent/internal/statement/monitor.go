@@ -61,7 +61,7 @@ func (mo *Monitor) policyOf(in *state.Instance) state.StatementsPolicy {
 	if in.Declared != nil && in.Declared.Statements.Set {
 		return withAuditFloor(in.Declared.Statements, mo.defaults)
 	}
-	return hideGatewayTexts(mo.defaults, in, mo.instances)
+	return withAuditFloor(hideGatewayTexts(mo.defaults, in, mo.instances), mo.defaults)
 }
 
 // Watch sets the instances that the probe observes.
