@@ -3,6 +3,7 @@ package controller
 import (
 	"context"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/controller/internal/diagnosis"
@@ -12,7 +13,10 @@ import (
 
 // answerQueries answers DiagnosticQueries until ctx ends.
 func (c *Controller) answerQueries(ctx context.Context) {
-	own, err := client.NewWithWatch(c.opts.Config, client.Options{Scheme: newScheme()})
+	// Discovery cannot be canceled, so it could delay the end of the leader's term.
+	mapper := meta.NewDefaultRESTMapper(nil)
+	mapper.Add(v1alpha1.GroupVersion().WithKind("DiagnosticQuery"), meta.RESTScopeNamespace)
+	own, err := client.NewWithWatch(c.opts.Config, client.Options{Scheme: newScheme(), Mapper: mapper})
 	if err != nil {
 		c.log.Error("cannot create the client for DiagnosticQueries", "component", "query", "err", err)
 		return
