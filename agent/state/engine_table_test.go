@@ -87,6 +87,7 @@ func TestEngineTableMatchesTheCRD(t *testing.T) {
 		"probe.write is not supported":           func(r EngineTraits) bool { return r.Dialect != "" && !r.Heartbeat },
 		"probe is not supported":                 func(r EngineTraits) bool { return r.Dialect == "" && r.facts.Wire != "" },
 		"probe and statements are not supported": func(r EngineTraits) bool { return r.facts.Wire == "" },
+		"sessions is not supported":              func(r EngineTraits) bool { return r.facts.Wire == "" },
 		"probe.socketUser is supported only":     func(r EngineTraits) bool { return r.SocketLogin },
 		"statements.tlsText is not supported":    func(r EngineTraits) bool { return r.OpaqueTLS },
 
