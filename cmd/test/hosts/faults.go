@@ -76,6 +76,12 @@ func (s *suite) inject(ctx context.Context, trials ...trial) error {
 	return errors.Join(errs...)
 }
 
+func (s *suite) request(uid string, f bed.Fault, duration time.Duration) *agentpb.ApplyRequest {
+	r := bed.Request(uid, f, duration)
+	r.Instance = s.instance
+	return r
+}
+
 // start retries rejections, because some faults wait for the agent's next login.
 func (s *suite) start(ctx context.Context, f bed.Fault) error {
 	kind, err := chaos.Find(f.Kind)
@@ -84,7 +90,7 @@ func (s *suite) start(ctx context.Context, f bed.Fault) error {
 	}
 	s.Logf("injecting %s", f.Kind)
 	for range 20 {
-		if _, err = s.client.Apply(ctx, bed.Request(f.Kind, f, min(kind.MaxDuration, 5*time.Minute))); !bed.Rejected(err) {
+		if _, err = s.client.Apply(ctx, s.request(f.Kind, f, min(kind.MaxDuration, 5*time.Minute))); !bed.Rejected(err) {
 			break
 		}
 		time.Sleep(time.Second)

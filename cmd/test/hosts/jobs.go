@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
@@ -20,8 +21,8 @@ const (
 
 // prepare creates the agent's login and custom command, and the table that a fault locks.
 func (s *suite) prepare(ctx context.Context) error {
-	id := strings.TrimPrefix(s.Orders.CgroupDir, cgroups.Dir(""))
-	login := fmt.Appendf(nil, `{%q: {"username": "mooring", "password": "unused", "read": "2s", "write": "off"}}`, id)
+	s.instance = strings.TrimPrefix(s.Orders.CgroupDir, cgroups.Dir(""))
+	login := fmt.Appendf(nil, `{%q: {"username": "mooring", "password": "unused", "read": "2s", "write": "off"}}`, s.instance)
 	command := fmt.Appendf(nil, `[{"name": "mark", "start": ["/usr/bin/touch", %q], "revert": ["/usr/bin/rm", "-f", %[1]q]}]`,
 		commandMark)
 	s.Agent.Args = []string{"--probe-logins", bed.ProbeLogins, "--commands", commandsFile}
@@ -30,11 +31,11 @@ func (s *suite) prepare(ctx context.Context) error {
 	return errors.Join(err, os.WriteFile(bed.ProbeLogins, login, 0o600), os.WriteFile(commandsFile, command, 0o600))
 }
 
-// discover waits until the agent has found the only database.
+// discover waits until the agent has found the database.
 func (s *suite) discover(ctx context.Context) error {
 	return bed.Await(ctx, "the database to be discovered", func() (bool, error) {
 		status, _ := s.client.Status(ctx, &agentpb.StatusRequest{}) // fails while the agent starts
-		return len(status.GetInstances()) == 1, nil
+		return slices.ContainsFunc(status.GetInstances(), func(in *agentpb.Instance) bool { return in.GetId() == s.instance }), nil
 	})
 }
 
@@ -72,7 +73,7 @@ func (s *suite) measureData(ctx context.Context) error {
 // pin chooses the NUMA node that has less of the database's memory, so that most of it must migrate.
 func (s *suite) pin(ctx context.Context) error {
 	node := int(bed.Bit(s.Orders.MappedOnNode(0) > 0.5))
-	err := s.Show(ctx, "pin", "orders", "--node", fmt.Sprint(node), "--timeout", "15m")
+	err := s.Show(ctx, "pin", s.instance, "--node", fmt.Sprint(node), "--timeout", "15m")
 	s.Figures.Equal("cpuset.mems", bed.Float(s.Orders.File("cpuset.mems")), "", float64(node))
 	s.Figures.AtLeast("share of memory on the NUMA node", s.Orders.MappedOnNode(node), "", 0.95)
 	return err
@@ -84,7 +85,7 @@ func (s *suite) resize(ctx context.Context) error {
 		cpu, memory = "cpu.cfs_quota_us", "memory.limit_in_bytes"
 	}
 	for _, size := range [][2]int64{{1000, 512 << 20}, {900, 448 << 20}} {
-		err := s.Show(ctx, "resize", "orders", "--at-once", fmt.Sprintf("--cpu=%dm", size[0]), fmt.Sprintf("--memory=%dMi", size[1]>>20))
+		err := s.Show(ctx, "resize", s.instance, "--at-once", fmt.Sprintf("--cpu=%dm", size[0]), fmt.Sprintf("--memory=%dMi", size[1]>>20))
 		if err := errors.Join(err, s.Agent.Refresh(ctx)); err != nil {
 			return err
 		}

@@ -15,6 +15,8 @@ import (
 type suite struct {
 	*bed.Bed
 	client *bed.Node
+	// instance is the ID of the database under test.
+	instance string
 	// only names the parts to run. Empty means all.
 	only []string
 }

@@ -70,7 +70,7 @@ func (s *suite) checkFallbacks(ctx context.Context) error {
 
 // killServer also checks that a load ends with its target.
 func (s *suite) killServer(ctx context.Context) error {
-	_, err := s.client.Apply(ctx, bed.Request("last-load", bed.NewFault("cpu-burn", "percent=20"), 10*time.Minute))
+	_, err := s.client.Apply(ctx, s.request("last-load", bed.NewFault("cpu-burn", "percent=20"), 10*time.Minute))
 	if err := errors.Join(err, s.start(ctx, bed.NewFault("process-kill", "signal=QUIT"))); err != nil {
 		return err
 	}
@@ -97,6 +97,7 @@ func (s *suite) startPod(ctx context.Context, pod bed.Pod) error {
 	if _, err := s.client.Apply(ctx, &agentpb.ApplyRequest{Desired: &agentpb.ApplyRequest_Policy{Policy: policy}}); err != nil {
 		return err
 	}
+	s.instance = pod.Namespace + "/" + pod.Name + "/main"
 	return s.discover(ctx)
 }
 
@@ -131,7 +132,7 @@ func (s *suite) checkRejections(ctx context.Context) error {
 				f.Set = append(f.Set, p.Name+"="+p.Example)
 			}
 		}
-		_, rejection := s.client.Apply(ctx, bed.Request(kind.Name, f, 10*time.Second))
+		_, rejection := s.client.Apply(ctx, s.request(kind.Name, f, 10*time.Second))
 		s.Logf("%s: %v", kind.Name, rejection)
 		reason := all[kind.Needs].GetDetail()
 		s.check(kind.Name+" is rejected with the reason", reason != "" && strings.Contains(fmt.Sprint(rejection), reason))

@@ -25,8 +25,11 @@ CPUQuota=50%
 MemoryMax=384M
 `
 
-// installScript follows "Without Kubernetes" in docs/installation.md.
-const installScript = `cp "$1/mooring-agent" /usr/local/bin
+// installScript follows "Without Kubernetes" in docs/installation.md. The test of block latency needs the state
+// directory on a disk.
+const installScript = `mkdir /scratch/state /var/lib/mooring
+mount --bind /scratch/state /var/lib/mooring
+cp "$1/mooring-agent" /usr/local/bin
 cp "$2" /etc/systemd/system
 mkdir /etc/systemd/system/mooring-agent.service.d
 printf '[Service]\nDelegate=cpu cpuset io\n' >/etc/systemd/system/mooring-agent.service.d/override.conf
@@ -35,7 +38,7 @@ systemctl enable --now mooring-agent`
 
 func (s *suite) underUnit(ctx context.Context, unit string) error {
 	install := func(context.Context) error { return shell(installScript, s.Bin, unit, strings.Join(s.Agent.Args, " ")) }
-	err := inOrder(ctx, s.startService, s.prepare, install, s.discover, s.checkUnrestricted)
+	err := inOrder(ctx, s.startService, s.prepare, install, s.Agent.AwaitReady, s.discover, s.checkUnrestricted)
 	if err == nil {
 		err = errors.Join(s.part(ctx, "statements", s.monitor), s.part(ctx, "limits", s.pin, s.resize),
 			s.part(ctx, "faults", s.injectWithoutBPF, s.measureData, s.injectIntoService))

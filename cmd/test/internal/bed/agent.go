@@ -65,11 +65,11 @@ func (a *Agent) Start(ctx context.Context) error {
 	}
 	a.done = make(chan error, 1)
 	go func(cmd *exec.Cmd, done chan<- error) { done <- cmd.Wait() }(a.Cmd, a.done)
-	return a.awaitReady(ctx)
+	return a.AwaitReady(ctx)
 }
 
-// awaitReady returns when the agent has published its first snapshot.
-func (a *Agent) awaitReady(ctx context.Context) error {
+// AwaitReady returns when the agent has published its first snapshot.
+func (a *Agent) AwaitReady(ctx context.Context) error {
 	deadline := time.Now().Add(10 * time.Minute)
 	for {
 		_, err := poll(ctx)
