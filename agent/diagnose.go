@@ -92,7 +92,7 @@ func diagnoseReply(h trend.History, page explain.Page) *agentpb.DiagnoseReply {
 	for _, d := range sum.Digests {
 		load := &agentpb.DigestLoad{
 			Id: d.ID, Text: sqltext.Shorten(sanitizeUTF8(h.Texts[d.ID]), defaultTextBytes),
-			Load: sum.Load(d.Active()), CallsPerSecond: sum.Rate(d.Calls), TimeSplit: timeSplitToPB(d.Time),
+			Load: sum.Load(d.Busy + d.Unfinished), CallsPerSecond: sum.Rate(d.Calls), TimeSplit: timeSplitToPB(d.Time),
 		}
 		if d.Timed() > 0 {
 			load.Mean = durationpb.New(d.Mean())
