@@ -134,6 +134,9 @@ func TestCompatStoredObjects(t *testing.T) {
 		if _, ok := reflect.New(typ).Interface().(client.Object); !ok {
 			continue
 		}
+		if kind == "DiagnosticQuery" {
+			continue // it is deleted after a minute, whether or not it can be decoded
+		}
 		compat.Fixture(t, kind+".yaml", func(t *testing.T, dir string) {
 			o := reflect.New(typ).Interface().(client.Object)
 			compat.Fill(o)
