@@ -19,10 +19,14 @@ var authorizerDenial = regexp.MustCompile(`cannot \w+ resource "[^"]+"(?: in API
 func (c *Client) permissionHint(err error) string {
 	var status apierrors.APIStatus
 	denial := authorizerDenial.FindStringSubmatch(err.Error())
-	if denial == nil || !errors.As(err, &status) || status.Status().Details == nil {
+	// A proxied request loses the message.
+	if denial == nil && !apierrors.IsUnexpectedServerError(err) || !errors.As(err, &status) || status.Status().Details == nil {
 		return ""
 	}
-	d, namespace := status.Status().Details, denial[1]
+	d, namespace := status.Status().Details, ""
+	if denial != nil {
+		namespace = denial[1]
+	}
 	is := func(resources ...string) bool { return slices.Contains(resources, d.Kind) }
 	role, where := "mooring-view", "a RoleBinding in the databases' namespace"
 	if is("mooringconfigs", "nodepools") {
@@ -31,7 +35,7 @@ func (c *Client) permissionHint(err error) string {
 		where = "a ClusterRoleBinding, or use -n and a RoleBinding in that namespace"
 	}
 	switch {
-	case is("pods", "daemonsets", "leases", "secrets") && (namespace == "" || namespace == c.SystemNamespace):
+	case is("pods", "pods/proxy", "daemonsets", "leases", "secrets") && (namespace == "" || namespace == c.SystemNamespace):
 		role, where = "mooring-doctor", "a RoleBinding in "+c.SystemNamespace+c.NamespaceHint()
 	case is("pods", "events", "configmaps"):
 		role = "view"

@@ -30,4 +30,6 @@ func TestARoleIsSuggestedOnlyIfItHasTheMissingPermission(t *testing.T) {
 		err := apierrors.NewForbidden(schema.ParseGroupResource(x.resource), "", errors.New(x.message))
 		require.Regexp(t, x.end, c.APIError("request", err).Error())
 	}
+	proxied := apierrors.NewGenericServerResponse(403, "get", schema.GroupResource{Resource: "pods"}, "x", "unknown", 0, true)
+	require.ErrorContains(t, (&Client{}).APIError("read metrics", proxied), "mooring-doctor")
 }
