@@ -63,6 +63,7 @@ func Profiles() []Profile {
 		{
 			Name: "docker", Kubernetes: "1.20", Kernel: "5.10", Debian: "docker", Cgroup: 1,
 			Containerd: "1.6", Docker: true, Runtime: "runc",
+			KernelParameters: "apparmor=0", // otherwise Docker needs apparmor_parser, which the tree lacks
 		},
 	}
 }
