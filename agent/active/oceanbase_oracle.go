@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/state"
@@ -32,12 +33,15 @@ type oracleLogin struct {
 	done, oracle bool
 }
 
-// Write implements net.Conn. It changes the driver's buffer, because a copy would keep the password's hash in memory.
+// Write implements net.Conn.
 func (c *oracleLogin) Write(b []byte) (int, error) {
-	if !c.done && len(b) > oracleCapabilityAt && b[3] == 1 {
-		b[oracleCapabilityAt] |= oracleCapability
+	if c.done || len(b) <= oracleCapabilityAt || b[3] != 1 {
+		return c.Conn.Write(b)
 	}
-	return c.Conn.Write(b)
+	login := slices.Clone(b)
+	defer clear(login) // it contains the password's hash
+	login[oracleCapabilityAt] |= oracleCapability
+	return c.Conn.Write(login)
 }
 
 // Read implements net.Conn.
