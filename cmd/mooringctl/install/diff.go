@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"hash/maphash"
 	"reflect"
 	"regexp"
 	"slices"
@@ -75,6 +76,13 @@ func (o outcome) diff() (string, error) {
 
 var urlLogin = regexp.MustCompile(`://[^/\s]+@`)
 
+var maskSeed = maphash.MakeSeed()
+
+// mask hides a value, but lets a diff show that it has changed. The result differs in each run.
+func mask(value string) string {
+	return fmt.Sprintf("(hidden-%08x)", uint32(maphash.String(maskSeed, value)))
+}
+
 // diffLines returns an object as YAML, without bookkeeping and without the values that can be credentials.
 func diffLines(o *object) ([]string, error) {
 	if o == nil {
@@ -98,8 +106,8 @@ func diffLines(o *object) ([]string, error) {
 	pod := child(o.Object, "spec", "template", "spec")
 	for _, container := range append(children(pod, "initContainers"), children(pod, "containers")...) {
 		for _, variable := range children(container, "env") {
-			if variable["value"] != nil {
-				variable["value"] = "(hidden)"
+			if value, ok := variable["value"].(string); ok {
+				variable["value"] = mask(value)
 			}
 		}
 	}
@@ -107,7 +115,8 @@ func diffLines(o *object) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode %s: %w", describe(o), err)
 	}
-	return slices.Collect(strings.Lines(urlLogin.ReplaceAllString(string(data), "://(hidden)@"))), nil
+	text := urlLogin.ReplaceAllStringFunc(string(data), func(login string) string { return "://" + mask(login) + "@" })
+	return slices.Collect(strings.Lines(text)), nil
 }
 
 func (o outcome) restartsPods() bool {
