@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -27,6 +28,8 @@ import (
 func TestTypesHaveTheNamesOfTheAPI(t *testing.T) {
 	files, err := filepath.Glob(plugintest.DeployDir + "crds/mooring.dev_*.yaml")
 	require.NoError(t, err)
+	// A query exists only while a command waits for its reply.
+	files = slices.DeleteFunc(files, func(file string) bool { return strings.HasSuffix(file, "_diagnosticqueries.yaml") })
 	require.Len(t, resources.Types(), len(files)+1, "instances have no file")
 	taken := map[string]bool{}
 	for _, n := range resources.Types() {
