@@ -9,6 +9,7 @@ import (
 	"os/user"
 	"path/filepath"
 	"strconv"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -50,13 +51,20 @@ func Dir(t testing.TB) string {
 	return dir
 }
 
-// Port returns a TCP port that was free a moment ago.
+// givenPorts holds the results of Port. The kernel can offer a port again before its server has bound it.
+var givenPorts sync.Map
+
+// Port returns a TCP port that was free a moment ago, and a different one each time.
 func Port(t testing.TB) uint16 {
 	t.Helper()
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer l.Close()
-	return uint16(l.Addr().(*net.TCPAddr).Port)
+	port := uint16(l.Addr().(*net.TCPAddr).Port)
+	if _, given := givenPorts.LoadOrStore(port, true); given {
+		return Port(t)
+	}
+	return port
 }
 
 // Run runs a client program to its end and returns what it wrote. Its failure
