@@ -248,7 +248,7 @@ func TestRelativesOfPostgreSQLTellTheSame(t *testing.T) {
 // logStreamsOfAReplica has a server of MariaDB answer what one of OceanBase is asked.
 const logStreamsOfAReplica = "CREATE DATABASE oceanbase; CREATE TABLE oceanbase.V$OB_LOG_STAT (TENANT_ID bigint, LS_ID bigint, ROLE varchar(32), ACCESS_MODE varchar(32), END_SCN bigint unsigned); " +
 	"INSERT INTO oceanbase.V$OB_LOG_STAT VALUES (1, 1, 'LEADER', 'APPEND', 1), (1001, 1, 'LEADER', 'APPEND', 1), (1002, 1, 'FOLLOWER', 'APPEND', (UNIX_TIMESTAMP() - 3600) * 1000000000); " +
-	"CREATE USER 'mooring@shop'@localhost IDENTIFIED BY 'pass word'; GRANT SELECT ON oceanbase.* TO 'mooring@shop'@localhost; GRANT SELECT, INSERT, UPDATE ON mooring.heartbeat TO 'mooring@shop'@localhost"
+	"CREATE USER 'mooring@shop'@127.0.0.1 IDENTIFIED BY 'pass word'; GRANT SELECT ON oceanbase.* TO 'mooring@shop'@127.0.0.1; GRANT SELECT, INSERT, UPDATE ON mooring.heartbeat TO 'mooring@shop'@127.0.0.1"
 
 func TestMariaDB(t *testing.T) {
 	s, err := dbserver.StartMariaDB(t.Context(), dbserver.Options{Root: tree(), Dir: dir(t, "maria"), Address: "127.0.0.1", Port: int(kerneltest.Port(t))})
