@@ -35,7 +35,7 @@ finish() {
 job() {
 	local place=$1 package=$2 log=$logs/$1${2//[.\/]/-}.log since=$SECONDS result
 	shift 2
-	if ! go_test "$@" && ! rerun $(not_passed "$@"); then
+	if ! go_test "$@" && ! boot_again "$@" && ! rerun $(not_passed "$@"); then
 		printf 'FAIL\t%s\t%s\t%s\n' "$place" "$package" "$(not_passed "$@" | xargs)"
 		return 1
 	fi
@@ -67,6 +67,13 @@ not_passed() {
 			echo "$name"
 		fi
 	done
+}
+
+# Rarely, the guest's kernel never gets its serial port from QEMU. No test has started then.
+boot_again() {
+	grep -q 'vmtest: guest: no virtio port' "$log" || return
+	echo "BOOT AGAIN $package"
+	go_test "$@"
 }
 
 # An emulated CPU can stall for longer than a fault's lease, so a few failed tests are rerun once.
