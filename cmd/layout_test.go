@@ -259,7 +259,7 @@ var owners = map[string][]string{
 
 // starters may start other programs. Everything else that needs one is wrong. Of what
 // is shipped there is one, for the commands that a node's operator allows.
-var starters = []string{"agent/command", "cmd/test/isolation", "cmd/test/vmtest", "cmd/test/testcache", "cmd/test/demo", "cmd/test/crash", "cmd/test/accuracy", "cmd/test/shrink", "cmd/test/move", "cmd/test/internal/bed", "cmd/test/bench", "cmd/internal/dist", "bpf/kerneltest", "bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "cmd/test/e2e", "cmd/test/e2e/failover", "cmd/test/e2e/node", "cmd/test/e2e/testbed", "cmd/test/internal/lab", "cmd/test/monitorcheck", "cmd/test/scale", "controller/browsing", "cmd/test/autoscale"}
+var starters = []string{"agent/command", "cmd/test/isolation", "cmd/test/hosts", "cmd/test/vmtest", "cmd/test/testcache", "cmd/test/demo", "cmd/test/crash", "cmd/test/accuracy", "cmd/test/shrink", "cmd/test/move", "cmd/test/internal/bed", "cmd/test/bench", "cmd/internal/dist", "bpf/kerneltest", "bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "cmd/test/e2e", "cmd/test/e2e/failover", "cmd/test/e2e/node", "cmd/test/e2e/testbed", "cmd/test/internal/lab", "cmd/test/monitorcheck", "cmd/test/scale", "controller/browsing", "cmd/test/autoscale"}
 
 type pkg struct {
 	ImportPath string
