@@ -168,7 +168,11 @@ func diagnose(t *testing.T, tree string, diagnoses ...diagnosis) {
 			t.Run(d.serverName(), func(t *testing.T) {
 				defer done()
 				c := d.prepare(t, tree)
-				id := a.await(t, c.server)
+				// The agent can find the server before it has moved to its own cgroup.
+				id := cgroupOf(d.serverName())
+				require.EventuallyWithT(t, func(try *assert.CollectT) {
+					assert.Equal(try, id, a.instance(try, c.server).ID)
+				}, 10*time.Minute, tick)
 				// A server that is starting would disturb the baseline of the others.
 				done()
 				started.Wait()
