@@ -162,7 +162,19 @@ func (v *view) details(d *trend.DigestSummary) []string {
 	return append([]string{"its time: " + splitText(d.Time)}, v.text(d.ID)...)
 }
 
+// specialDigests describes the digests that represent no single statement.
+var specialDigests = map[string]string{
+	state.DigestOther:     "all statements that are not tracked individually",
+	state.DigestUnsampled: "all statements whose text was not read",
+	state.DigestTLS:       "all encrypted requests whose text is not read",
+	state.DigestNone:      "all requests without a text, such as logins and pings",
+	state.DigestBatch:     "all pipelines whose statements are unknown",
+}
+
 func (v *view) text(id string) []string {
+	if meaning, ok := specialDigests[id]; ok {
+		return []string{fmt.Sprintf("the digest %q combines %s", id, meaning)}
+	}
 	if t := v.h.Texts[id]; t != "" {
 		return []string{"text: " + t}
 	}

@@ -120,6 +120,16 @@ func TestTheSplitPutsTheCauseFirstAndNamesTheDigest(t *testing.T) {
 	}
 }
 
+func TestFindingsExplainSpecialDigests(t *testing.T) {
+	for id, meaning := range map[string]string{
+		state.DigestNone: "logins", state.DigestTLS: "encrypted", state.DigestOther: "not tracked",
+		state.DigestUnsampled: "not read", state.DigestBatch: "pipelines",
+	} {
+		p := page(contended(func(p *trend.Summary) { spend(p, id, 10, state.TimeSplit{Disk: 30 * time.Second}) }))
+		require.Regexp(t, fmt.Sprintf("the digest %q combines .*%s", id, meaning), p.Findings[0].Evidence)
+	}
+}
+
 func TestRunningStatementsSuggestALockOnlyIfTheySleep(t *testing.T) {
 	const d = 40 * time.Second
 	for load, lock := range map[state.TimeSplit]bool{{Asleep: d}: true, {Unattributed: d}: true, {Disk: d}: false} {
