@@ -100,6 +100,16 @@ func (s timeScale) ticks() (all []time.Time) {
 	return all
 }
 
+// label names a tick. Near the right edge, a centered label would leave the page.
+func (s timeScale) label(t time.Time) g.Node {
+	anchor := "middle"
+	if s.x(t) > 95 {
+		anchor = "end"
+	}
+	return g.El("text", percent("x", s.x(t)), g.Attr("y", "14"), g.Attr("text-anchor", anchor),
+		g.Text(formatOffset(t.Sub(s.origin).Seconds())))
+}
+
 // bar draws a period. It has a minimum width, so that a very short period is visible.
 func (s timeScale) bar(class string, from, to time.Time) g.Node {
 	return g.El("rect", h.Class(class), percent("x", s.x(from)), percent("width", max(0.4, s.x(to)-s.x(from))),
@@ -151,10 +161,7 @@ func (c *Canary) drawTimeline(lasted time.Duration) g.Node {
 		lanes = append(lanes, s.lane("Split brain", strings.Join(clipped(p.Pods), " and ")+" accepted writes",
 			c.format(length(p.Period)), s.bar("down", p.Start.Time, p.End.Time)))
 	}
-	labels := g.Map(s.ticks(), func(t time.Time) g.Node {
-		return g.El("text", percent("x", s.x(t)), g.Attr("y", "14"), g.Attr("text-anchor", "middle"),
-			g.Text(formatOffset(t.Sub(s.origin).Seconds())))
-	})
+	labels := g.Map(s.ticks(), s.label)
 	return g.Group{
 		h.H3(g.Text("Failover timeline")),
 		h.Div(h.Class("lanes"), lanes,

@@ -227,3 +227,12 @@ func TestPartialMeasurementsDoNotPass(t *testing.T) {
 	e.Status.Targets = append(e.Status.Targets, other)
 	require.Equal(t, v1alpha1.CanaryResultUnknown, CanaryOf(e).Result)
 }
+
+func TestTimelineLabelsStayOnThePage(t *testing.T) {
+	s := timeScale{origin: noon, from: noon, to: noon.Add(241 * time.Second)}
+	for after, want := range map[time.Duration]string{3 * time.Minute: `"middle">+3 min`, 4 * time.Minute: `"end">+4 min`} {
+		var label strings.Builder
+		require.NoError(t, s.label(noon.Add(after)).Render(&label))
+		require.Contains(t, label.String(), "text-anchor="+want)
+	}
+}
