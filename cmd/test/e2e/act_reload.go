@@ -175,6 +175,9 @@ func (s *stage) podsStayReady(ctx context.Context) error {
 // update replaced it in the queue (pkg/kubelet/pod_workers.go).
 var podSyncs = regexp.MustCompile(`kubelet_pod_worker_duration_seconds_count\{operation_type="\w+"\} (\d+)`)
 
+// podSyncStarts is for the kubelet 1.20 of the Docker profile, whose podSyncs omits successful synchronizations.
+var podSyncStarts = regexp.MustCompile(`kubelet_pod_worker_start_duration_seconds_count (\d+)`)
+
 // podsSynchronized asks the kubelet's metrics, because the pods' status in the API outlives a restart.
 func (s *stage) podsSynchronized(ctx context.Context) error {
 	time.Sleep(2 * time.Second) // a scrape is expensive on the emulated node
@@ -183,8 +186,11 @@ func (s *stage) podsSynchronized(ctx context.Context) error {
 	if err := errors.Join(err, s.Client.List(ctx, &pods)); err != nil {
 		return err
 	}
-	syncs := 0
-	for _, match := range podSyncs.FindAllSubmatch(metrics, -1) {
+	syncs, counter := 0, podSyncs
+	if s.Profile.Docker {
+		counter = podSyncStarts
+	}
+	for _, match := range counter.FindAllSubmatch(metrics, -1) {
 		n, _ := strconv.Atoi(string(match[1]))
 		syncs += n
 	}
