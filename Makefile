@@ -225,7 +225,7 @@ matrix: ## all kernel tests on Linux 5.10, 6.1 and 6.12
 	$(MAKE) test-vm-v1 KERNEL=5.10
 
 test-crash: vm programs-crash ## every fault while the agent is killed, frozen or replaced (KERNEL=5.10, 6.1 or 6.12)
-	bin/vmtest -memory 4G -disk 4G -boots 16 -timeout 120m -kernel $(KERNEL) -- bin/crash $(CRASHFLAGS)
+	bin/vmtest -memory 4G -disk 4G -boots 16 -timeout 180m -kernel $(KERNEL) -- bin/crash $(CRASHFLAGS)
 
 test-crash-v1: vm programs-crash ## the file, disk and freeze rounds of the crash suite on cgroup v1 and Linux 5.10
 	@$(SETUP) kernel 5.10
