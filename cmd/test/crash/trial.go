@@ -5,8 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
+	"path/filepath"
 	"time"
 
+	"golang.org/x/sys/unix"
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -110,11 +113,29 @@ func enough(kind string) uint64 {
 	return 1
 }
 
+// readFromDisk evicts a file from the page cache and makes PostgreSQL read it.
+func readFromDisk(db *bed.Database) error {
+	file, err := os.Open(filepath.Join(db.Dir, "PG_VERSION"))
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	// The kernel evicts only clean pages.
+	if err := errors.Join(file.Sync(), unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED)); err != nil {
+		return err
+	}
+	return askInside(db, "SELECT pg_read_file('PG_VERSION')", answerWithin)
+}
+
 // strain brings orders to a limit that its clients do not reach.
 func (d *suite) strain(kind string) {
 	switch kind {
 	case "cpu-throttle", "memory-pressure":
 		_ = askInside(d.Orders, bed.SpillSQL, answerWithin) // an answer is not what this is for
+	case "disk-throttle":
+		if d.cgroupV1 { // only reads are limited there, and the clients' data is cached
+			_ = readFromDisk(d.Orders) // a failure shows as a fault without an effect
+		}
 	case "thread-limit":
 		refusals := d.Orders.File("pids.events")
 		for range 15 { // each of which has a process
