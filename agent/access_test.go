@@ -18,7 +18,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-func TestOfEachMethodItIsDecidedWhoMayCallIt(t *testing.T) {
+func TestEveryRPCHasAnAccessRule(t *testing.T) {
 	service := agentpb.Agent_ServiceDesc
 	var all []string
 	for _, m := range service.Methods {
@@ -65,7 +65,7 @@ func TestNodeWideStatementDataStaysOnTheNode(t *testing.T) {
 	require.Empty(t, s.GetInstances()[0].GetOperations(), "whether it asks for a brief one or not")
 }
 
-func TestAControllersRequestHasAnEnd(t *testing.T) {
+func TestControllerRequestsHaveADeadline(t *testing.T) {
 	deadlineOf := func(ctx context.Context) (end time.Time) {
 		_, err := admit(ctx, nil, &grpc.UnaryServerInfo{FullMethod: agentpb.Agent_Apply_FullMethodName}, func(ctx context.Context, _ any) (any, error) {
 			end, _ = ctx.Deadline()

@@ -53,7 +53,7 @@ func TestNothingActsUponActiveProbes(t *testing.T) {
 	require.Equal(t, may, seen, "the test finds the files that do read it")
 }
 
-func TestWhatProbesFoundIsPassedOn(t *testing.T) {
+func TestProbeResultsAreReported(t *testing.T) {
 	yes, no, lag, bytes, age, at := true, false, time.Second, int64(7), 2*time.Second, time.Date(2026, 11, 21, 7, 0, 0, 0, time.UTC)
 	r := activeToPB(&state.Active{
 		Up: &yes, Role: "replica", ReadOnly: &yes, Lag: &lag, LagBytes: &bytes, Replicating: &no, HeartbeatAge: &age, Stopped: "s", Note: "n",

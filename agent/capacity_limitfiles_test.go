@@ -44,8 +44,8 @@ func BenchmarkDryRun(b *testing.B) {
 	}
 }
 
-// TestADecisionReadsLimitsAlone compares times of the same machine at the same moment.
-func TestADecisionReadsLimitsAlone(t *testing.T) {
+// TestCapacityCheckReadsOnlyLimits compares times of the same machine at the same moment.
+func TestCapacityCheckReadsOnlyLimits(t *testing.T) {
 	_, a := manyInstances(t)
 	best := func(times int, do func()) time.Duration {
 		least := time.Hour
@@ -66,7 +66,7 @@ func TestADecisionReadsLimitsAlone(t *testing.T) {
 	require.Less(t, decision, everything/4)
 }
 
-func TestLimitFilesAreOpenWhileThereAreLines(t *testing.T) {
+func TestLimitFilesStayOpenWhileThresholdsAreSet(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders")
 	f.AddInstance(t, "/db/ledger", "ledger")

@@ -22,9 +22,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// TestRoomIsKeptForWhoMayGetItBack has one of two instances give up memory, which the other
+// TestCapacityIsReservedForRollback has one of two instances give up memory, which the other
 // cannot have before that is certain.
-func TestRoomIsKeptForWhoMayGetItBack(t *testing.T) {
+func TestCapacityIsReservedForRollback(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders")
 	f.AddInstance(t, "/db/ledger", "ledger")
@@ -69,8 +69,8 @@ func TestRoomIsKeptForWhoMayGetItBack(t *testing.T) {
 	require.ErrorContains(t, reserve(1<<50, time.Minute), "more than this machine has")
 }
 
-// TestOfTwoWhoAreAboutToGrowOneGetsTheRoom has kubelets that have written nothing yet.
-func TestOfTwoWhoAreAboutToGrowOneGetsTheRoom(t *testing.T) {
+// TestConcurrentGrowthReservesCapacityOnce has kubelets that have written nothing yet.
+func TestConcurrentGrowthReservesCapacityOnce(t *testing.T) {
 	f := newFixture(t)
 	ids := []string{f.AddInstance(t, "/db/orders", "orders").ID, f.AddInstance(t, "/db/ledger", "ledger").ID}
 	a := f.agent(t)
@@ -136,10 +136,10 @@ func (x *tenant) turn(a *Agent) error {
 	return err
 }
 
-// TestPromisesAddUpWhateverIsAskedAtOnce has the owners of eight instances ask for sizes all at
+// TestConcurrentReservationsAddUp has the owners of eight instances ask for sizes all at
 // once. No red line is ever passed, what somebody keeps room for is never refused, and in the end
 // each place has promised what those that are there have.
-func TestPromisesAddUpWhateverIsAskedAtOnce(t *testing.T) {
+func TestConcurrentReservationsAddUp(t *testing.T) {
 	f := newFixture(t)
 	var tenants []*tenant
 	for i := range 8 {

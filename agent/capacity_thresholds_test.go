@@ -64,8 +64,8 @@ func TestARaiseAboveRedIsRefusedWithWhatFits(t *testing.T) {
 	require.NoError(t, resize("orders", nil, new(int64(1)<<30+int64(os.Getpagesize())-1), ResizeOptions{}), "which is what the kernel makes of it")
 }
 
-// TestNobodyOutgrowsItsNUMANode is on a machine of two nodes with two CPUs and 4 GiB each.
-func TestNobodyOutgrowsItsNUMANode(t *testing.T) {
+// TestGrowthIsLimitedByTheNUMANode is on a machine of two nodes with two CPUs and 4 GiB each.
+func TestGrowthIsLimitedByTheNUMANode(t *testing.T) {
 	f := newFixture(t)
 	in := f.AddInstance(t, "/db/orders", "orders")
 	k := &kernel{t: t, dir: f.Root + "/cgroup/db/orders"}
@@ -102,7 +102,7 @@ func TestNobodyOutgrowsItsNUMANode(t *testing.T) {
 	require.NoError(t, resize(3000, 6<<30), "it is placed on both then")
 }
 
-func TestWhoCannotGrowOnItsNUMANodeIsToldOfAnother(t *testing.T) {
+func TestRejectedGrowthSuggestsAnotherNUMANode(t *testing.T) {
 	f := newFixture(t)
 	for name, bytes := range map[string]int64{"orders": 1 << 30, "ledger": 5 << 29} {
 		f.AddInstance(t, "/db/"+name, name)
@@ -121,9 +121,9 @@ func TestWhoCannotGrowOnItsNUMANodeIsToldOfAnother(t *testing.T) {
 	require.NotContains(t, resize(3<<30).Error(), "has enough capacity", "it would be above its blue line there")
 }
 
-// TestWhatAnInstanceHadIsGivenBack is on the same machine: a pod's limits may be above what its node
+// TestPreviousSizeCanBeRestored is on the same machine: a pod's limits may be above what its node
 // has. The agent writes them here, and is what could refuse them.
-func TestWhatAnInstanceHadIsGivenBack(t *testing.T) {
+func TestPreviousSizeCanBeRestored(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders")
 	k := &kernel{t: t, dir: f.Root + "/cgroup/db/orders"}
@@ -152,7 +152,7 @@ func TestWhatAnInstanceHadIsGivenBack(t *testing.T) {
 	}
 }
 
-func TestANodePoolsLinesTakeTheFlagsPlaceAndOutliveTheAgent(t *testing.T) {
+func TestNodePoolThresholdsOverrideFlagsAndPersist(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders")
 	a := f.agent(t)
@@ -186,7 +186,7 @@ func TestANodePoolsLinesTakeTheFlagsPlaceAndOutliveTheAgent(t *testing.T) {
 	}
 }
 
-func TestAPodThatNobodyDeclaredTakesNoRoom(t *testing.T) {
+func TestUndeclaredPodUsesNoCapacity(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/service", "service")
 	f.AddInstance(t, "/kubepods/burstable/pod1/a", "orders").Declared = &state.Declared{Policy: "db/postgres"}
@@ -202,7 +202,7 @@ func TestAPodThatNobodyDeclaredTakesNoRoom(t *testing.T) {
 	require.EqualValues(t, 1000, committed(true, ":9751"))
 }
 
-func TestARaiseThatIsAdvisedKnowsTheRedLine(t *testing.T) {
+func TestAdviceRespectsTheRedThreshold(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders")
 	f.AddInstance(t, "/db/ledger", "ledger")
@@ -219,7 +219,7 @@ func TestARaiseThatIsAdvisedKnowsTheRedLine(t *testing.T) {
 	require.Contains(t, r.GetAdvice()[0].GetEvidence(), "at most 1.6 CPUs fits below the red threshold of this machine")
 }
 
-func TestLinesThatCannotBeAreMistakesInUse(t *testing.T) {
+func TestInvalidThresholdsAreUsageErrors(t *testing.T) {
 	c := Default()
 	c.Pool.CPU = []float64{0.9, 0.75, 0.6}
 	require.ErrorContains(t, c.Validate(), "require --pool-class")

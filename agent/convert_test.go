@@ -70,7 +70,7 @@ func TestBytesFromOutsideCannotSpoilAReply(t *testing.T) {
 	require.Equal(t, bad, notes[0], "the snapshot is left as it is")
 }
 
-func TestTimesThatCannotBeAreRefused(t *testing.T) {
+func TestInvalidTimesAreRejected(t *testing.T) {
 	require.NoError(t, checkTimes(&agentpb.FaultSpec{}))
 	require.NoError(t, checkTimes(&agentpb.FaultSpec{Duration: durationpb.New(time.Second), Lease: durationpb.New(time.Second), NotAfter: timestamppb.Now()}))
 	for name, d := range map[string]*agentpb.FaultSpec{

@@ -103,7 +103,7 @@ func TestAKubeletWithADirectoryOfItsOwnIsSeen(t *testing.T) {
 	}
 }
 
-func TestWhatIsKeptForTheSystemIsNoRoomForNewcomers(t *testing.T) {
+func TestReservedCPUsAreNotAvailable(t *testing.T) {
 	f, a, cpus := besideKubelet(t)
 	room := a.Snapshot().Nodes[0].RoomMillicores
 	cpus(`{"policyName":"static","defaultCpuSet":"0-3","checksum":4}`)
@@ -117,7 +117,7 @@ func TestWhatIsKeptForTheSystemIsNoRoomForNewcomers(t *testing.T) {
 	require.Empty(t, nodes[1].GetReserved())
 }
 
-func TestWhatIsKeptForTheSystemStaysSoWhileTheKubeletRestarts(t *testing.T) {
+func TestReservedCPUsSurviveAKubeletRestart(t *testing.T) {
 	f, a, cpus := besideKubelet(t)
 	cpus(`{"policyName":"static","defaultCpuSet":"0-3","checksum":4}`)
 	f.kubeletReports(t, a, 1, 2, 3)
@@ -133,7 +133,7 @@ func TestWhatIsKeptForTheSystemStaysSoWhileTheKubeletRestarts(t *testing.T) {
 	require.Empty(t, a.kubelet.State().Reserved.String(), "it gives no CPUs away any more")
 }
 
-func TestNothingIsGivenBackThatIsAnothersNow(t *testing.T) {
+func TestReassignedCPUsAreNotRestored(t *testing.T) {
 	_, a, cpus := besideKubelet(t)
 	orders, err := a.Snapshot().Find("orders")
 	require.NoError(t, err)

@@ -82,8 +82,8 @@ func TestALimitDoesNotWaitForTheHooksOfFiles(t *testing.T) {
 	require.Equal(t, before, traces(t, in))
 }
 
-// TestAnInstanceBurnsWhatAThrottleLeavesIt has a limit lowered and used up at a time.
-func TestAnInstanceBurnsWhatAThrottleLeavesIt(t *testing.T) {
+// TestCPUBurnUnderAThrottle has a limit lowered and used up at a time.
+func TestCPUBurnUnderAThrottle(t *testing.T) {
 	a, in := tangible(t)
 	require.NoError(t, os.WriteFile(filepath.Join("/sys/fs/cgroup", in.Cgroup.Path, "cpu.max"), []byte("100000 100000"), 0))
 	a.capabilities = append(a.capabilities, state.Capability{Name: "load", OK: true})

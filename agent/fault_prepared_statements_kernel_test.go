@@ -63,9 +63,9 @@ func serve(t *testing.T, number int, engine state.Engine, start func(context.Con
 	return s
 }
 
-// TestWhatWasPreparedBeforeIsSlowedToo has clients that execute by name or number what
+// TestEarlierPreparedStatementsAreDelayed has clients that execute by name or number what
 // they prepared before the fault.
-func TestWhatWasPreparedBeforeIsSlowedToo(t *testing.T) {
+func TestEarlierPreparedStatementsAreDelayed(t *testing.T) {
 	// Nothing renews the lease during a statement, so it must outlast a slow machine.
 	const delay, lease = time.Second, 10 * time.Minute
 	for number, c := range []struct {

@@ -15,8 +15,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// TestADiskOfTheNodesIsNotAnInstances gives directories of the node disks of their own.
-func TestADiskOfTheNodesIsNotAnInstances(t *testing.T) {
+// TestNodeDiskIsNotAFaultTarget gives directories of the node disks of their own.
+func TestNodeDiskIsNotAFaultTarget(t *testing.T) {
 	root := t.TempDir()
 	inspector := fault.NewInspector(host.New(host.Config{ProcRoot: root, StateDir: root}), nil, nil, nil, nil)
 	for path, what := range map[string]string{"var/lib/etcd": "etcd", "var/lib/rancher": "the files of k3s or RKE2", "var/lib/kubelet": "the kubelet's directory"} {

@@ -62,7 +62,7 @@ func throttle(uid string) chaos.Spec {
 	return chaos.Spec{UID: uid, Kind: "cpu-throttle", Instance: "orders", Duration: time.Minute, Params: map[string]string{"cpu": "0.25"}}
 }
 
-func TestALimitIsTheFaultsUntilThatIsOver(t *testing.T) {
+func TestFaultOwnsItsLimitUntilItEnds(t *testing.T) {
 	f := newFixture(t)
 	a, cpu := throttled(t, f)
 	size := cgroup.Size{CPUMillicores: new(int64(700))}
@@ -87,7 +87,7 @@ func TestALimitIsTheFaultsUntilThatIsOver(t *testing.T) {
 	require.Empty(t, entries, "its keeper is dismissed")
 }
 
-func TestAPipeAmongTheDataHoldsUpNobody(t *testing.T) {
+func TestPipeInTheDataDirectoryDoesNotBlock(t *testing.T) {
 	f := newFixture(t)
 	in := f.AddInstance(t, "/db/orders", "orders")
 	in.DataDir = "/data"

@@ -81,7 +81,7 @@ func TestAnAgentThatLostItsRecordListensFirst(t *testing.T) {
 	}
 }
 
-func TestAHigherEpochWaitsForWhatIsUnderWay(t *testing.T) {
+func TestHigherEpochWaitsForRunningRequests(t *testing.T) {
 	f := openFence(t.TempDir(), func() time.Duration { return 1 })
 	older, err := f.enter(t.Context(), 1, false)
 	require.NoError(t, err)

@@ -12,7 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-func TestWhatIsNotKnownOfAKubeletIsSaid(t *testing.T) {
+func TestUnknownKubeletSettingsAreReported(t *testing.T) {
 	f := newFixture(t)
 	a := f.agent(t)
 	require.Empty(t, a.kubelet.Capabilities(""), "without Kubernetes there are no pods")
@@ -25,7 +25,7 @@ func TestWhatIsNotKnownOfAKubeletIsSaid(t *testing.T) {
 	}, a.Snapshot().Capability("limits-of-pods"))
 }
 
-func TestDoctorSaysWhoWritesWhat(t *testing.T) {
+func TestDoctorShowsCgroupOwners(t *testing.T) {
 	f := newFixture(t)
 	a := f.agent(t)
 	a = f.inCluster(t, a, nodetest.APIServer{ServesResize: new(true), Kubelet: "v1.36.1+k3s1"})
@@ -51,7 +51,7 @@ func TestDoctorSaysWhoWritesWhat(t *testing.T) {
 	require.Contains(t, limits(), "cgroup driver cgroupfs")
 }
 
-func TestNoPodIsPinnedWhoseKubeletWritesOverThat(t *testing.T) {
+func TestPinIsRejectedIfTheKubeletOverwritesIt(t *testing.T) {
 	f, a, cpus := besideKubelet(t)
 	cpus(`{"policyName":"static","defaultCpuSet":"0-3"}`)
 	a.kubelet.Refresh()

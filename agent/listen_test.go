@@ -18,7 +18,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/agentpb"
 )
 
-func TestWhatIsTooLargeIsRefusedAndTheRestServed(t *testing.T) {
+func TestOversizedRequestIsRejected(t *testing.T) {
 	e := newEdge(t, true)
 	c := e.up()
 	policy := func(size int) error {
@@ -34,7 +34,7 @@ func TestWhatIsTooLargeIsRefusedAndTheRestServed(t *testing.T) {
 }
 
 // A client of gRPC keeps to the number of streams that it is told, so this one speaks HTTP/2 itself.
-func TestWhoOpensTooManyStreamsIsRefusedAndTheRestServed(t *testing.T) {
+func TestStreamsPerClientAreLimited(t *testing.T) {
 	e := newEdge(t, true)
 	c := e.up()
 	conn := e.greet()

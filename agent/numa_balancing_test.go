@@ -9,7 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
 )
 
-func TestWhoPinsIsToldOfAutomaticBalancing(t *testing.T) {
+func TestPinWarnsOfNUMABalancing(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders")
 	kernel := filepath.Join(f.Root, "proc/sys/kernel")

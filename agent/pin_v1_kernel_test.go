@@ -74,7 +74,7 @@ func anonymous1(t *testing.T, name string) (bytes [2]int64) {
 	return bytes
 }
 
-func TestV1APinHoldsUpNobodyAndIsGivenBack(t *testing.T) {
+func TestV1PinDoesNotStallAndIsReverted(t *testing.T) {
 	in := holding1(t, "large", 256)
 	a := pinner(t, pinConfig(t), in)
 	require.Equal(t, 1, a.host.Cgroups().Version(), "this test needs cgroup version 1: make test-vm-v1")

@@ -18,8 +18,8 @@ import (
 	"github.com/mooring-dev/mooring/numa"
 )
 
-// TestCoresOfOnesOwn is on a machine with two cores on each of its two nodes.
-func TestCoresOfOnesOwn(t *testing.T) {
+// TestExclusiveCores is on a machine with two cores on each of its two nodes.
+func TestExclusiveCores(t *testing.T) {
 	alone, other := holding(t, "alone", 8), holding(t, "other", 8)
 	for _, in := range []state.Instance{alone, other} {
 		require.NoError(t, os.WriteFile(filepath.Join(in.ID, "cpu.max"), []byte("100000 100000"), 0))
@@ -58,8 +58,8 @@ func TestCoresOfOnesOwn(t *testing.T) {
 	require.Eventually(t, func() bool { return cpus(&alone).Len() == 1 }, time.Minute, 50*time.Millisecond)
 }
 
-// TestCoresOfOnesOwnOnOneNode is on a machine with two cores and one NUMA node.
-func TestCoresOfOnesOwnOnOneNode(t *testing.T) {
+// TestExclusiveCoresOnOneNode is on a machine with two cores and one NUMA node.
+func TestExclusiveCoresOnOneNode(t *testing.T) {
 	require.Equal(t, "0", nodetest.Read(t, "/sys/devices/system/node/online"))
 	alone, other := holding(t, "alone", 8), holding(t, "other", 8)
 	for _, in := range []state.Instance{alone, other} {

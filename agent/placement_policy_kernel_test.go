@@ -125,7 +125,7 @@ func shellWrites(t *testing.T, file, value string) {
 	require.NoError(t, err)
 }
 
-func TestAPlacementIsHeldByTheKernelUntilItIsAFight(t *testing.T) {
+func TestPlacementIsRepairedUntilConflict(t *testing.T) {
 	in := inhabited(t)
 	a := runHolder(t, in)
 	mems := func() string { return memsOf(t, in) }

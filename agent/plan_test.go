@@ -39,7 +39,7 @@ func planOf(t *testing.T, a *Agent) []*agentpb.PlannedMove {
 	return r.GetMoves()
 }
 
-func TestANodeThatGoesAwayAfterAPlanIsNoPlace(t *testing.T) {
+func TestPlannedNodeThatDisappearsIsRejected(t *testing.T) {
 	f := overfull(t)
 	a := f.agent(t)
 	m := planOf(t, a)[0]
@@ -54,7 +54,7 @@ func TestANodeThatGoesAwayAfterAPlanIsNoPlace(t *testing.T) {
 	require.Empty(t, planOf(t, a))
 }
 
-func TestAPlanBringsApartWhomTheirPolicyWantsApart(t *testing.T) {
+func TestPlanFollowsTheApartPolicy(t *testing.T) {
 	f := newFixture(t)
 	for _, name := range []string{"orders-0", "orders-1"} {
 		in := f.AddInstance(t, "/db/"+name, name)
@@ -130,7 +130,7 @@ func TestAPlanGivesRoomBelowABlueLineOnce(t *testing.T) {
 	require.EqualValues(t, 2, moves[0].GetTo())
 }
 
-func TestAPlanBeginsWithWhatTheLinesAskFor(t *testing.T) {
+func TestPlanStartsWithThresholdMoves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a := crowded(t)
 		week(a, 2, 4)
@@ -185,7 +185,7 @@ func TestANodeSaysWhatHugePagesItHas(t *testing.T) {
 	require.EqualValues(t, 1<<30, nodes[1].GetHugePages()[1].GetPageBytes())
 }
 
-func TestANodeSaysWhatItHasForNewcomers(t *testing.T) {
+func TestNodeReportsFreeCapacity(t *testing.T) {
 	f := overfull(t)
 	a := f.agent(t)
 	nodes := snapshotToPB(a.Snapshot()).GetNodes()

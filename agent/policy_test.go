@@ -154,7 +154,7 @@ func TestTheAPIServersStateIsInTheSnapshot(t *testing.T) {
 	require.Equal(t, "agent", a.Snapshot().LimitsWriter)
 }
 
-func TestAPodsLimitsAreItsKubeletsToWrite(t *testing.T) {
+func TestKubeletOwnsPodLimits(t *testing.T) {
 	f := newFixture(t)
 	in := f.AddInstance(t, "/db/orders", "orders")
 	in.Source, in.Namespace, in.Pod = "kubernetes", "bank", "orders-0"
@@ -193,7 +193,7 @@ func TestAPodsLimitsAreItsKubeletsToWrite(t *testing.T) {
 	}
 }
 
-func TestAPodMadeAgainUnderTheNameIsNotTakenForTheOneMeant(t *testing.T) {
+func TestRecreatedPodIsNotTheTarget(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders").PodUID = "u1"
 	a := f.agent(t)

@@ -27,7 +27,7 @@ func ownAddress(t *testing.T) netip.Addr {
 	return netip.Addr{}
 }
 
-func TestWhetherAnInstanceElsewhereCanBeReached(t *testing.T) {
+func TestRemoteInstanceReachability(t *testing.T) {
 	s := &Server{}
 	l, err := net.Listen("tcp", netip.AddrPortFrom(ownAddress(t), 0).String())
 	require.NoError(t, err)

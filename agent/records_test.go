@@ -115,7 +115,7 @@ func TestRecordsAreStreamedWhateverClientsCallThemselves(t *testing.T) {
 	require.NoError(t, <-ended)
 }
 
-func TestAnAuditThatNothingKeepsIsInTheLog(t *testing.T) {
+func TestAuditWithoutASinkIsLogged(t *testing.T) {
 	const says = "auditing is enabled but records are not stored"
 	log := &nodetest.Log{}
 	f := newFixture(t)

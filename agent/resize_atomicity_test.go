@@ -70,10 +70,10 @@ func (b *besieged) Write(fd int, file, value string) error {
 	return err
 }
 
-// TestAResizeIsWholeWhateverHappens resizes a container while the agent dies at any write and
+// TestResizeIsAtomic resizes a container while the agent dies at any write and
 // somebody else writes the same limits. In the end it has its old size or the new one, its pod
 // with it, and nobody was killed.
-func TestAResizeIsWholeWhateverHappens(t *testing.T) {
+func TestResizeIsAtomic(t *testing.T) {
 	b := &besieged{fixture: newFixture(t), t: t}
 	b.Files.Write = b.Write
 	b.AddInstance(t, "/db/orders", "orders").Source = "kubernetes"
@@ -123,9 +123,9 @@ func TestAResizeIsWholeWhateverHappens(t *testing.T) {
 	})
 }
 
-// TestOnVersion1AResizeIsWholeWhereverItsAgentDies has a limit on memory and swap to move along, and a kernel
+// TestVersion1ResizeIsAtomicAcrossCrashes has a limit on memory and swap to move along, and a kernel
 // that takes no CPU limit of a container above its pod's.
-func TestOnVersion1AResizeIsWholeWhereverItsAgentDies(t *testing.T) {
+func TestVersion1ResizeIsAtomicAcrossCrashes(t *testing.T) {
 	r := newRuled(t, 1)
 	r.a.Close()
 	dies := 0

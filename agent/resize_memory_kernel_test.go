@@ -186,8 +186,8 @@ func TestADatabaseWithAFullCacheShrinksAndServes(t *testing.T) {
 	})
 }
 
-// TestAFullCacheTakesWhatWasForetold doubles a buffer pool and then fills it.
-func TestAFullCacheTakesWhatWasForetold(t *testing.T) {
+// TestFullCacheUsesThePredictedMemory doubles a buffer pool and then fills it.
+func TestFullCacheUsesThePredictedMemory(t *testing.T) {
 	a, s, in := fitted(t)
 	fitUntilDone(t, a, largeLimit, 2*fullPool)
 	g, err := a.host.Open(in)

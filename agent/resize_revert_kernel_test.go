@@ -33,7 +33,7 @@ func TestAnAdministratorMayPutBackAFormerLimit(t *testing.T) {
 	require.Equal(t, "max 100000\n", string(b))
 }
 
-func TestALimitThatWasNotThereIsTakenAwayAgain(t *testing.T) {
+func TestRevertRestoresUnlimited(t *testing.T) {
 	in := inhabited(t)
 	in.Source, in.Declared = "standalone", nil
 	a := runHolder(t, in)

@@ -57,7 +57,7 @@ func (f *fixture) opens(t *testing.T, fd, name, flags string) {
 	nodetest.Write(t, filepath.Join(dir, "fdinfo", fd), "pos:\t4096\nflags:\t"+flags+"\nmnt_id:\t30\n")
 }
 
-func TestWhoIsAtWorkKeepsItsMemory(t *testing.T) {
+func TestBusyInstanceKeepsItsMemory(t *testing.T) {
 	for name, c := range map[string]struct {
 		engine state.Engine
 		begin  func(t *testing.T, f *fixture)
@@ -101,9 +101,9 @@ func TestWhoIsAtWorkKeepsItsMemory(t *testing.T) {
 	}
 }
 
-// TestWhoeverResizesAContainerThatWasJustStartedAgainIsToWait is before the agent has found it: a
+// TestResizeWaitsAfterAContainerRestart is before the agent has found it: a
 // controller would take a refusal for the last word.
-func TestWhoeverResizesAContainerThatWasJustStartedAgainIsToWait(t *testing.T) {
+func TestResizeWaitsAfterAContainerRestart(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db", "orders")
 	a := f.agent(t)

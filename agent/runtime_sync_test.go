@@ -21,9 +21,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// TestWhereAContainerWasMadeIsNobodysWishLater has one be pinned to another node before it is noted
+// TestCreationTimePlacementDoesNotOverrideALaterPin has one be pinned to another node before it is noted
 // that it began in its place.
-func TestWhereAContainerWasMadeIsNobodysWishLater(t *testing.T) {
+func TestCreationTimePlacementDoesNotOverrideALaterPin(t *testing.T) {
 	f := newFixture(t)
 	f.Files.Write = fakekernel.Write
 	in := f.AddInstance(t, "/db/orders", "orders")
@@ -54,7 +54,7 @@ func TestWhereAContainerWasMadeIsNobodysWishLater(t *testing.T) {
 	require.Contains(t, out, `cpuset.mems: "1" -> ""`)
 }
 
-func TestOnAMachineWithOneNodeTheRuntimeHoldsNobodyToItsCPUs(t *testing.T) {
+func TestSingleNodeSetsNoRuntimeCpuset(t *testing.T) {
 	f := newFixture(t)
 	node := filepath.Join(f.Root, "sys/devices/system/node")
 	require.NoError(t, os.RemoveAll(filepath.Join(node, "node1")))
@@ -180,8 +180,8 @@ func TestTheRuntimeIsToldAfterAFaultWhatChangedDuringIt(t *testing.T) {
 	}
 }
 
-// TestWhatTheRuntimeRefusesItIsToldAgain has it refuse what is changed during a fault and after it.
-func TestWhatTheRuntimeRefusesItIsToldAgain(t *testing.T) {
+// TestRejectedRuntimeUpdateIsRetried has it refuse what is changed during a fault and after it.
+func TestRejectedRuntimeUpdateIsRetried(t *testing.T) {
 	for _, faulted := range []bool{false, true} {
 		for _, restarted := range []bool{false, true} {
 			t.Run(fmt.Sprintf("fault %t, another agent %t", faulted, restarted), func(t *testing.T) {

@@ -234,7 +234,7 @@ func TestOnlyTheControllerIsServed(t *testing.T) {
 	})
 }
 
-func TestEachRefusalSaysWhoCame(t *testing.T) {
+func TestRejectionNamesTheClient(t *testing.T) {
 	for name, c := range map[string]struct {
 		who  func(e *edge) *authority
 		v    validity

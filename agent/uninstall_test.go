@@ -168,7 +168,7 @@ func TestUninstallLeavesRecordsAndNothingElseOfItsOwn(t *testing.T) {
 	require.NoDirExists(t, dir)
 }
 
-func TestUninstallKeepsWhatACommandStillOwes(t *testing.T) {
+func TestUninstallKeepsPendingCommandReverts(t *testing.T) {
 	f := newFixture(t)
 	a := f.agent(t)
 	a.Close()

@@ -94,7 +94,7 @@ func TestUsageOfARealCgroup(t *testing.T) {
 	require.Equal(t, "fsync", last.IO[0].Name)
 }
 
-func TestWhatADirectoryTakesIsFoundWithoutATrace(t *testing.T) {
+func TestDirectoryScanHasNoSideEffects(t *testing.T) {
 	data := fmt.Sprintf("/scratch/data-%d", os.Getpid())
 	mounted := filepath.Join(data, "mounted")
 	require.NoError(t, os.MkdirAll(mounted, 0o700))

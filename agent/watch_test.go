@@ -124,7 +124,7 @@ func TestAWatchIntervalOutOfBoundsIsRefused(t *testing.T) {
 	}
 }
 
-func TestAPanicInARequestIsAnAnswer(t *testing.T) {
+func TestPanicInARequestReturnsAnError(t *testing.T) {
 	log := &nodetest.Log{}
 	s := NewServer(nil, slog.New(slog.NewTextHandler(log, nil)))
 	err := s.recoverStream(nil, nil, &grpc.StreamServerInfo{FullMethod: "/Watch"}, func(any, grpc.ServerStream) error { panic("boom") })

@@ -71,7 +71,7 @@ func trapped(t *testing.T, pid int) bool {
 	return !bytes.Equal(was, is)
 }
 
-func TestTheClockOfPostgresIsWrong(t *testing.T) {
+func TestClockFaultOnPostgres(t *testing.T) {
 	feature := ProbeClock(t.Context())
 	require.True(t, feature.OK, feature.Detail)
 	db := kerneltest.Postgres(t, kerneltest.Dir(t), kerneltest.Port(t), kerneltest.Cgroup(t))
@@ -191,7 +191,7 @@ func TestTheClockOfPostgresIsWrong(t *testing.T) {
 	})
 }
 
-func TestTheClockOfRedisIsWrong(t *testing.T) {
+func TestClockFaultOnRedis(t *testing.T) {
 	db := kerneltest.Redis(t, kerneltest.Dir(t), kerneltest.Port(t), kerneltest.Cgroup(t))
 	ask := func(words ...string) []string {
 		return strings.Fields(kerneltest.Run(t, "redis-cli", append([]string{"-s", db.Socket}, words...)...))

@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestATierIsWhatItTakes plans every kind for an instance on cgroup version 1.
-func TestATierIsWhatItTakes(t *testing.T) {
+// TestTiersMatchCgroupV1Support plans every kind for an instance on cgroup version 1.
+func TestTiersMatchCgroupV1Support(t *testing.T) {
 	for _, k := range Kinds() {
 		if k.ByController || k.Name == "service-stop" { // which are not for this target
 			continue
@@ -33,7 +33,7 @@ func TestATierIsWhatItTakes(t *testing.T) {
 	}
 }
 
-func TestWhatIsOverAtOnceIsNotBegunAgain(t *testing.T) {
+func TestInstantFaultsAreNotResumed(t *testing.T) {
 	for name, lasts := range map[string]bool{"net-delay": true, "freeze": true, "disk-fill": true, "node-isolate": true, "process-kill": false, "pod-kill": false, "node-restart": false} {
 		k, err := Find(name)
 		require.NoError(t, err)

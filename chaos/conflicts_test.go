@@ -38,10 +38,10 @@ func narrowed(k Kind) []map[string]string {
 	return all
 }
 
-// TestTheMatrixSaysWhatGoesTogether begins every kind while every other one is in force, in all
+// TestConflictMatrix begins every kind while every other one is in force, in all
 // the ways in which they can be narrowed: what the matrix excludes is refused in each, what meets in
 // some, and all else in none.
-func TestTheMatrixSaysWhatGoesTogether(t *testing.T) {
+func TestConflictMatrix(t *testing.T) {
 	for _, k := range Kinds() {
 		if k.ByController {
 			continue
@@ -77,8 +77,8 @@ func TestTheMatrixSaysWhatGoesTogether(t *testing.T) {
 	}
 }
 
-// TestWhatWouldNotHoldIsRefused begins one fault while another one is in force, and the other way round.
-func TestWhatWouldNotHoldIsRefused(t *testing.T) {
+// TestConflictingFaultsAreRejected begins one fault while another one is in force, and the other way round.
+func TestConflictingFaultsAreRejected(t *testing.T) {
 	for _, tt := range []struct {
 		one, other string
 		refused    bool
@@ -139,8 +139,8 @@ func TestAQueueThatDuplicatesIsKnown(t *testing.T) {
 	}
 }
 
-// TestOnlyWhatHoldsPacketsNeedsNetem plans each fault of the network in all its ways.
-func TestOnlyWhatHoldsPacketsNeedsNetem(t *testing.T) {
+// TestOnlyQueueingFaultsNeedNetem plans each fault of the network in all its ways.
+func TestOnlyQueueingFaultsNeedNetem(t *testing.T) {
 	choices := map[string][]string{"direction": {"to", "from", "both"}, "code": {"servfail", "nxdomain", "refused", "timeout"}}
 	for _, k := range Kinds() {
 		if k.Family != Net && k.Name != "node-isolate" {
@@ -167,7 +167,7 @@ func TestOnlyWhatHoldsPacketsNeedsNetem(t *testing.T) {
 	}
 }
 
-func TestNothingBeginsBesideAFaultOfItsFamilyThatIsStuck(t *testing.T) {
+func TestStuckFaultBlocksItsFamily(t *testing.T) {
 	stuck := []state.Fault{{UID: "u0", Kind: "dns-wrong", Instance: "prod/db-0/postgres", Phase: state.FaultStuck}}
 	k, err := Find("net-reset")
 	require.NoError(t, err)

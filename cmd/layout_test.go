@@ -359,7 +359,7 @@ func TestShippedBinariesHoldNoTestCode(t *testing.T) {
 	}
 }
 
-func TestEveryPackageSaysWhatItIs(t *testing.T) {
+func TestEveryPackageHasADocComment(t *testing.T) {
 	for _, p := range packages(t) {
 		if len(p.GoFiles) == 0 {
 			continue
@@ -372,7 +372,7 @@ func TestEveryPackageSaysWhatItIs(t *testing.T) {
 	}
 }
 
-func TestFilesKeepTheHouseRules(t *testing.T) {
+func TestFileConventions(t *testing.T) {
 	newCall := regexp.MustCompile(`unix\.(Openat2|Pidfd)`)
 	note := regexp.MustCompile(`\b(TODO|FIXME|XXX)\b`)
 	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {

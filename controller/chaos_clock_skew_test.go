@@ -13,7 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-func TestNothingIsBrokenWhereTheClockIsWrong(t *testing.T) {
+func TestClockSkewPreventsFaults(t *testing.T) {
 	for name, tt := range map[string]struct {
 		ahead time.Duration
 		says  string

@@ -12,7 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-func TestWhatCouldNeverBeginIsRefusedBeforeItIsDue(t *testing.T) {
+func TestInvalidPlannedExperimentIsRejectedEarly(t *testing.T) {
 	unable := func(nodes ...string) func(*world) {
 		return func(w *world) {
 			for _, n := range nodes {

@@ -27,7 +27,7 @@ func (w *world) forge(change func(*v1alpha1.ChaosExperimentStatus)) {
 	w.agents.calls = nil
 }
 
-func TestAForgedStatusReachesNobodyElse(t *testing.T) {
+func TestForgedStatusCannotAddTargets(t *testing.T) {
 	for name, change := range map[string]func(*v1alpha1.ChaosExperimentStatus){
 		"an instance of another namespace": func(s *v1alpha1.ChaosExperimentStatus) { s.Targets[0].Instance = "shop/pg-1/server" },
 		"a pod without a uid": func(s *v1alpha1.ChaosExperimentStatus) {
@@ -62,7 +62,7 @@ func TestAForgedStatusReachesNobodyElse(t *testing.T) {
 	}
 }
 
-func TestAForgedStatusBeginsNothingThatAnExperimentMayNot(t *testing.T) {
+func TestForgedStatusCannotStartForbiddenFaults(t *testing.T) {
 	tomorrow := func(w *world) *metav1.MicroTime { return kube.MicroTime(w.clock.Add(24 * time.Hour)) }
 	for name, target := range map[string]func(*world, *v1alpha1.ChaosTargetStatus){
 		"to begin": func(_ *world, x *v1alpha1.ChaosTargetStatus) { x.State = v1alpha1.ChaosPending },
@@ -155,8 +155,8 @@ func (w *world) halt() {
 	}))
 }
 
-// TestWhoCannotBeCheckedForAMomentBeginsLater has a controller take over that cannot read all at once.
-func TestWhoCannotBeCheckedForAMomentBeginsLater(t *testing.T) {
+// TestTransientCheckFailureDelaysTheStart has a controller take over that cannot read all at once.
+func TestTransientCheckFailureDelaysTheStart(t *testing.T) {
 	w := newWorld(t)
 	w.experiment(func(e *v1alpha1.ChaosExperiment) { e.Spec.Fault = v1alpha1.Fault{Freeze: &v1alpha1.Freeze{}} })
 	pod := w.pod(1)
@@ -194,8 +194,8 @@ func (w *world) elsewhere(forge func(*v1alpha1.ChaosExperimentStatus), change ..
 	require.NoError(w, w.kube.Status().Update(w.Context(), e))
 }
 
-// TestAForgedStatusHoldsUpNobodyElse is about what the whole cluster has only one place for.
-func TestAForgedStatusHoldsUpNobodyElse(t *testing.T) {
+// TestForgedStatusDoesNotBlockOthers is about what the whole cluster has only one place for.
+func TestForgedStatusDoesNotBlockOthers(t *testing.T) {
 	one := int32(1)
 	active, hourly := v1alpha1.ChaosConfig{MaxActive: &one}, v1alpha1.ChaosConfig{MaxPerHour: &one}
 	delay, node := func(*v1alpha1.ChaosExperiment) {}, ofNode(restart())

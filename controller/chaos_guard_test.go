@@ -85,7 +85,7 @@ func TestAGuardThatHoldsLetsTheFaultLast(t *testing.T) {
 	require.Equal(t, "100/s", e.Status.Guards[0].Worst)
 }
 
-func TestWhatCannotBeSeenCannotBeGuarded(t *testing.T) {
+func TestGuardNeedsMeasurements(t *testing.T) {
 	w := watchful(t)
 	w.experiment(guarded(v1alpha1.Guard{GuardLimit: v1alpha1.GuardLimit{MaxErrors: "1%"}}), lasts(5*time.Minute))
 	w.chaos("lag")
@@ -105,7 +105,7 @@ func TestWhatCannotBeSeenCannotBeGuarded(t *testing.T) {
 	requireCondition(t, w.lag().Status.Conditions, v1alpha1.SteadyState, metav1.ConditionFalse, lifecycle.ReasonNotSteady, "no measurements were received for 1m5s")
 }
 
-func TestWhyAGuardEndedAFaultIsNotLost(t *testing.T) {
+func TestGuardReasonIsKept(t *testing.T) {
 	w := watchful(t)
 	w.experiment(guarded(v1alpha1.Guard{GuardLimit: v1alpha1.GuardLimit{MaxP99: "300%"}}), lasts(5*time.Minute))
 	w.chaos("lag")
@@ -135,7 +135,7 @@ func TestGuardsAreAskedForOncePerStep(t *testing.T) {
 	require.Equal(t, 6, w.agents.called("history"))
 }
 
-func TestExperimentsWhoseGuardsCannotBe(t *testing.T) {
+func TestInvalidGuardsAreRejected(t *testing.T) {
 	for name, c := range map[string]struct {
 		change       change
 		before       func(*world)

@@ -30,7 +30,7 @@ func (w *world) phase(name string) v1alpha1.ExperimentPhase {
 	return e.Status.Phase
 }
 
-func TestTheHighestPriorityGetsThePlace(t *testing.T) {
+func TestHighestPriorityStartsFirst(t *testing.T) {
 	w := newWorld(t)
 	one := int32(1)
 	w.configured(v1alpha1.ChaosConfig{MaxActive: &one})
@@ -52,7 +52,7 @@ func TestTheHighestPriorityGetsThePlace(t *testing.T) {
 	require.Equal(t, v1alpha1.ExperimentRefused, w.phase("low"), "it waits no longer than it was told to")
 }
 
-func TestNoMoreBeginInAnHourThanMay(t *testing.T) {
+func TestHourlyExperimentLimit(t *testing.T) {
 	w := newWorld(t)
 	two := int32(2)
 	w.configured(v1alpha1.ChaosConfig{MaxPerHour: &two})
@@ -108,7 +108,7 @@ func TestGradesAndLengthsThatAreAllowed(t *testing.T) {
 	}
 }
 
-func TestASuspendedExperimentBeginsWhenItIsLet(t *testing.T) {
+func TestSuspendedExperimentStartsWhenResumed(t *testing.T) {
 	w := newWorld(t)
 	w.experiment(func(e *v1alpha1.ChaosExperiment) { e.Spec.Suspend = true })
 	w.chaos("lag")

@@ -24,7 +24,7 @@ func (w *world) addresses() {
 	}
 }
 
-func TestReplicationIsWhatPassesBetweenTheMembersOfACluster(t *testing.T) {
+func TestReplicationPeersAreClusterMembers(t *testing.T) {
 	w := newWorld(t)
 	w.addresses()
 	w.experiment(ofReplication, named("pg-1"))
@@ -76,7 +76,7 @@ func TestTheStreamOfReplicationIsNarrowedWhereItArrives(t *testing.T) {
 	}
 }
 
-func TestWhomANetworkFaultIsNarrowedTo(t *testing.T) {
+func TestNetworkFaultPeerSelection(t *testing.T) {
 	for name, tt := range map[string]struct {
 		narrow func(*v1alpha1.NetworkTraffic)
 		fault  string

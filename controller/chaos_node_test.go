@@ -88,7 +88,7 @@ func TestANodeThatForgotIsNotRestartedAgain(t *testing.T) {
 	requireCondition(t, w.lag().Status.Conditions, v1alpha1.RecoveryVerified, metav1.ConditionUnknown, "AgentRestarted")
 }
 
-func TestAWholeNodeIsNotBrokenWhere(t *testing.T) {
+func TestNodeFaultRejections(t *testing.T) {
 	for name, tt := range map[string]struct {
 		edit         func(*testing.T, *world)
 		change       func(*v1alpha1.ChaosExperiment)
@@ -141,9 +141,9 @@ func TestAWholeNodeIsNotBrokenWhere(t *testing.T) {
 	}
 }
 
-// TestWhoIsOnABrokenNodeCounts is about what others may break meanwhile, in whatever
+// TestNodeFaultCountsAllItsInstances is about what others may break meanwhile, in whatever
 // namespace, also in the moment in which the cache does not have the experiment yet.
-func TestWhoIsOnABrokenNodeCounts(t *testing.T) {
+func TestNodeFaultCountsAllItsInstances(t *testing.T) {
 	w := nodeWorld(t)
 	w.experiment(ofNode(restart()), func(e *v1alpha1.ChaosExperiment) { e.Namespace = "shop" })
 	_, err := w.r.reconcile(t.Context(), key{kindChaos, "shop", "lag"})
@@ -201,7 +201,7 @@ func (w *world) inShop(name string) *v1alpha1.ChaosExperiment {
 
 func ofShop(e *v1alpha1.ChaosExperiment) { e.Namespace = "shop" }
 
-func TestNodesAreBrokenInTheOrderInWhichPeopleCame(t *testing.T) {
+func TestNodeFaultsStartInCreationOrder(t *testing.T) {
 	w := nodeWorld(t)
 	w.experiment(ofNode(restart()))
 	w.chaos("lag")
@@ -221,9 +221,9 @@ func TestNodesAreBrokenInTheOrderInWhichPeopleCame(t *testing.T) {
 	require.Equal(t, v1alpha1.ExperimentActive, w.inShop("first").Status.Phase)
 }
 
-// TestNobodyOfAnotherPolicyOvertakesAWholeNode is about a database cluster with an instance on a node
+// TestQueuedNodeFaultIsNotOvertaken is about a database cluster with an instance on a node
 // that is to be broken for another policy.
-func TestNobodyOfAnotherPolicyOvertakesAWholeNode(t *testing.T) {
+func TestQueuedNodeFaultIsNotOvertaken(t *testing.T) {
 	w := nodeWorld(t)
 	w.experiment(named("pg-1"))
 	w.chaos("lag")
@@ -251,9 +251,9 @@ func TestAResizeWaitsForTheNodesOfItsCluster(t *testing.T) {
 	requireCondition(t, w.resized("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonWaits, `experiment "shop/lag": it affects node "n1"`)
 }
 
-// TestAWholeNodeInLineHoldsUpNobodyElsewhere is about one that waits for an experiment which waits for
+// TestQueuedNodeFaultDoesNotBlockOtherNodes is about one that waits for an experiment which waits for
 // a pod of its own.
-func TestAWholeNodeInLineHoldsUpNobodyElsewhere(t *testing.T) {
+func TestQueuedNodeFaultDoesNotBlockOtherNodes(t *testing.T) {
 	w := nodeWorld(t)
 	notReady(2)(w)
 	w.experiment(waiting("unwell", 0), named("pg-2"))

@@ -13,7 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-func TestOfACommandNoMoreIsSaidThanThatItWasTakenBack(t *testing.T) {
+func TestCommandFaultReportsOnlyItsRevert(t *testing.T) {
 	w := newWorld(t)
 	for _, n := range w.agents.nodes {
 		n.reply.Capabilities = append(n.reply.Capabilities, &agentpb.Capability{Name: "custom-command", Ok: true})
@@ -28,7 +28,7 @@ func TestOfACommandNoMoreIsSaidThanThatItWasTakenBack(t *testing.T) {
 	requireCondition(t, w.lag().Status.Conditions, v1alpha1.RecoveryVerified, metav1.ConditionTrue, "Reverted", "cannot verify")
 }
 
-func TestWhatAFaultLeftBehindFailsTheExperiment(t *testing.T) {
+func TestFaultLeftoversFailTheExperiment(t *testing.T) {
 	for name, leave := range map[string]func(f *agentpb.Fault){
 		"residue":      func(f *agentpb.Fault) { f.Residue = []string{"cgroup.freeze: was 0, is 1"} },
 		"not verified": func(f *agentpb.Fault) { f.Verified = false },
@@ -82,7 +82,7 @@ func TestWhatAFaultLeftBehindFailsTheExperiment(t *testing.T) {
 	})
 }
 
-func TestAFaultThatMetNothingIsNoSuccess(t *testing.T) {
+func TestFaultWithoutHitsIsNotASuccess(t *testing.T) {
 	w := newWorld(t)
 	w.experiment()
 	w.chaos("lag")

@@ -16,7 +16,7 @@ func kills(e *v1alpha1.ChaosExperiment) {
 	e.Spec.Fault = v1alpha1.Fault{ProcessKill: &v1alpha1.ProcessKill{Signal: "KILL"}}
 }
 
-func TestAFaultThatIsOverAtOnceIsASuccess(t *testing.T) {
+func TestInstantFaultSucceeds(t *testing.T) {
 	w := newWorld(t)
 	w.experiment(kills)
 	w.chaos("lag")

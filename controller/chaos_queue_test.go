@@ -61,7 +61,7 @@ func TestAnotherDatabaseClusterIsNotWaitedFor(t *testing.T) {
 	require.Equal(t, v1alpha1.ExperimentActive, w.phase("other"))
 }
 
-func TestWhoWaitsLongestForADatabaseClusterGoesFirst(t *testing.T) {
+func TestOldestQueuedExperimentStartsFirst(t *testing.T) {
 	w := newWorld(t)
 	w.experiment(named("pg-1"))
 	w.chaos("lag")
@@ -86,9 +86,9 @@ func TestWhoWaitsLongestForADatabaseClusterGoesFirst(t *testing.T) {
 	w.requireWaits("second", `"db/first" is in progress`)
 }
 
-// TestNobodyWaitsForWhoIsTooLate is about the moment in which a controller comes back and has not
+// TestExpiredExperimentDoesNotBlockTheQueue is about the moment in which a controller comes back and has not
 // looked at every experiment yet.
-func TestNobodyWaitsForWhoIsTooLate(t *testing.T) {
+func TestExpiredExperimentDoesNotBlockTheQueue(t *testing.T) {
 	w := newWorld(t)
 	w.experiment(named("pg-1"))
 	w.chaos("lag")
@@ -114,9 +114,9 @@ func TestExperimentsOfOneWorkflowBreakADatabaseClusterTogether(t *testing.T) {
 	require.Len(t, w.agents.inForce(), 2)
 }
 
-// TestOfTwoOnRecordOneBegins has a controller that was replaced write its last word after the next one
+// TestOnlyOneOfTwoAdmittedExperimentsStarts has a controller that was replaced write its last word after the next one
 // has put another experiment on record.
-func TestOfTwoOnRecordOneBegins(t *testing.T) {
+func TestOnlyOneOfTwoAdmittedExperimentsStarts(t *testing.T) {
 	w := newWorld(t)
 	mayHitTwo(w)
 	for i, name := range []string{"early", "late"} {

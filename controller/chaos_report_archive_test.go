@@ -48,7 +48,7 @@ func (w *world) written(dir string) *report.Report {
 	return &r
 }
 
-func TestAReportIsWrittenToAPlaceForFiles(t *testing.T) {
+func TestReportIsArchived(t *testing.T) {
 	w, dir := archived(t)
 	require.Zero(t, w.chaos("lag"))
 	require.Equal(t, w.stored(), w.written(dir))
@@ -67,7 +67,7 @@ func TestALabelNamesTheFolderOfReports(t *testing.T) {
 
 }
 
-func TestAPlaceThatCannotBeWrittenHoldsUpNoConfigMap(t *testing.T) {
+func TestArchiveFailureDoesNotBlockTheConfigMap(t *testing.T) {
 	w, dir := archived(t)
 	for len(w.events.Events) > 0 {
 		<-w.events.Events
@@ -87,7 +87,7 @@ func TestAPlaceThatCannotBeWrittenHoldsUpNoConfigMap(t *testing.T) {
 	require.Equal(t, 3, w.agents.called("history"))
 }
 
-func TestAControllerThatDiedBeforeItWroteTheFilesIsFollowed(t *testing.T) {
+func TestArchivingResumesAfterACrash(t *testing.T) {
 	w, dir := archived(t)
 	require.NoError(t, os.Remove(dir))
 	w.chaos("lag")

@@ -155,7 +155,7 @@ func TestAReportTellsHowTheWholeClusterRecovered(t *testing.T) {
 	require.EqualValues(t, "1s", *v.DataLossWindow)
 }
 
-func TestAReportKnowsWhatOthersBrokeBefore(t *testing.T) {
+func TestReportIncludesEarlierExperiments(t *testing.T) {
 	w := ran(t, named("pg-1"))
 	w.after(time.Minute)
 	w.experiment(waiting("next", 0), named("pg-2"))
@@ -183,7 +183,7 @@ func TestAReportKnowsWhatOthersBrokeBefore(t *testing.T) {
 	require.Equal(t, "found since 2m0s before", found[len(found)-1].Title, "what was wrong before is of the other one")
 }
 
-func TestAReportSaysWhomItCouldNotAsk(t *testing.T) {
+func TestReportListsUnreachableAgents(t *testing.T) {
 	for says, lose := range map[string]func(*world){
 		"there is no data for pg-0: pod \"pg-0\": the agent on node \"n0\" cannot be reached": func(w *world) { w.agents.nodes["n0"].err = &fleet.Error{Node: "n0", Reason: fleet.Unreachable} },
 		"there is no data for others: the policy was deleted":                                 func(w *world) { require.NoError(w, w.kube.Delete(w.Context(), w.policyObject())) },
@@ -198,7 +198,7 @@ func TestAReportSaysWhomItCouldNotAsk(t *testing.T) {
 	}
 }
 
-func TestAControllerThatDiedBeforeItNamedTheReportIsFollowed(t *testing.T) {
+func TestReportingResumesAfterACrash(t *testing.T) {
 	w := ran(t)
 	w.after(report.Watched)
 	w.hooks.SubResourcePatch = func(context.Context, client.Client, string, client.Object, client.Patch, ...client.SubResourcePatchOption) error {
@@ -212,7 +212,7 @@ func TestAControllerThatDiedBeforeItNamedTheReportIsFollowed(t *testing.T) {
 	w.stored()
 }
 
-func TestWhatAgentsCannotTellIsMissing(t *testing.T) {
+func TestReportMarksMissingHistory(t *testing.T) {
 	t.Run("an older agent", func(t *testing.T) {
 		w := ran(t)
 		w.agents.remember = nil

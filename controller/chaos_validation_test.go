@@ -160,7 +160,7 @@ func TestExperimentsAreRefusedAsAWhole(t *testing.T) {
 	}
 }
 
-func TestWhatIsLikelyToComeIsWaitedFor(t *testing.T) {
+func TestTransientRejectionIsRetried(t *testing.T) {
 	w := newWorld(t)
 	p := w.policyObject()
 	require.NoError(t, w.kube.Delete(t.Context(), p))
@@ -217,7 +217,7 @@ func TestASecondExperimentCountsTheFirst(t *testing.T) {
 	})
 }
 
-func TestWhatIsLostDuringTheRehearsalCounts(t *testing.T) {
+func TestInstanceLostDuringTheDryRunCounts(t *testing.T) {
 	for name, c := range map[string]struct {
 		meanwhile func(w *world)
 		reason    string
@@ -286,7 +286,7 @@ func TestCountAndChoice(t *testing.T) {
 
 func jitter(d v1alpha1.Duration) *v1alpha1.Duration { return &d }
 
-func TestFaultsInTheAgentsWords(t *testing.T) {
+func TestFaultConversionForAgents(t *testing.T) {
 	half, all := resource.MustParse("0.5"), resource.MustParse("100")
 	traffic := v1alpha1.NetworkTraffic{Peers: []string{"10.1.0.0/16", "10.2.3.4"}, Ports: []int32{5432, 5433}}
 	quarter, room, odd := resource.MustParse("250m"), resource.MustParse("256Mi"), resource.MustParse("999999999999")

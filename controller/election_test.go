@@ -117,7 +117,7 @@ func TestALeaseThatWasDeletedGivesALaterEpoch(t *testing.T) {
 	})
 }
 
-func TestWhoTakesOverKnowsForHowLongNobodyLed(t *testing.T) {
+func TestNewLeaderKnowsTheVacancyDuration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		leases := datedLeases()
 		alone := func(c *candidate) time.Duration {

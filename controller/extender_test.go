@@ -89,7 +89,7 @@ func TestANewInstanceStopsAtTheBlueLine(t *testing.T) {
 	require.Contains(t, closed["n0"], "blue threshold for memory (70 %)", "without a limit its request counts")
 }
 
-func TestWhoIsNotNewGetsANodeAboveBlueWhereThereIsNoOther(t *testing.T) {
+func TestExistingInstanceMayExceedTheBlueThreshold(t *testing.T) {
 	for name, change := range map[string]func(*world, *corev1.Pod){
 		"one of its claims has a volume": func(w *world, pod *corev1.Pod) {
 			require.NoError(w, w.kube.Create(w.Context(), &corev1.PersistentVolumeClaim{
@@ -118,7 +118,7 @@ func TestWhoIsNotNewGetsANodeAboveBlueWhereThereIsNoOther(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotKnownClosesNoNode(t *testing.T) {
+func TestUnknownCapacityFiltersNoNode(t *testing.T) {
 	for name, change := range map[string]func(*world, *corev1.Pod){
 		"no policy declares the pod": func(_ *world, pod *corev1.Pod) { pod.Labels = nil },
 		"the agent is away":          func(w *world, _ *corev1.Pod) { w.agents.nodes["n1"].err = errors.New("gone") },
@@ -166,7 +166,7 @@ func TestAnInstanceCountsWhilePodsAreEvictedForIt(t *testing.T) {
 	w.requireOpen(pod, "n0", false, "the room is the first one's")
 }
 
-func TestAPoolKeepsOutWhomItDoesNotAdmit(t *testing.T) {
+func TestPoolFiltersUnadmittedPods(t *testing.T) {
 	for want, admits := range map[string]v1alpha1.PoolAdmission{
 		"node(s) of NodePool core do not admit this pod (postgresql)":          {Engines: []v1alpha1.Engine{"mysql"}},
 		"node(s) of NodePool core do not admit this pod (labels do not match)": {PodSelector: &metav1.LabelSelector{MatchLabels: map[string]string{"plane": "data"}}},
@@ -178,7 +178,7 @@ func TestAPoolKeepsOutWhomItDoesNotAdmit(t *testing.T) {
 	}
 }
 
-func TestNobodyIsEvictedFromANodeThatTheNewcomerMayNotHave(t *testing.T) {
+func TestNoPreemptionOnFilteredNodes(t *testing.T) {
 	w := newWorld(t)
 	victims := &extenderv1.MetaVictims{Pods: []*extenderv1.MetaPod{{UID: "batch"}}}
 	var a extenderv1.ExtenderPreemptionResult
@@ -188,7 +188,7 @@ func TestNobodyIsEvictedFromANodeThatTheNewcomerMayNotHave(t *testing.T) {
 	require.Equal(t, map[string]*extenderv1.MetaVictims{"n0": victims}, a.NodeNameToMetaVictims)
 }
 
-func TestWhatCannotBeAnsweredIsLeftToTheScheduler(t *testing.T) {
+func TestExtenderDefersToTheSchedulerOnErrors(t *testing.T) {
 	w := newWorld(t)
 	pod, ready := crowded(w), false
 	x := w.r.extender.Handler(func() bool { return ready })
@@ -230,7 +230,7 @@ func selfSigned(t *testing.T, dir string) *tls.Config {
 	return &tls.Config{ServerName: extender.ServiceName, RootCAs: c.ClientCAs, Certificates: c.Certificates}
 }
 
-func TestTheSchedulerAloneFindsTheExtenderOfWhoLeads(t *testing.T) {
+func TestOnlyTheSchedulerReachesTheLeadersExtender(t *testing.T) {
 	w, dir := newWorld(t), t.TempDir()
 	w.fresh(func(d *dependencies) { d.extenderPort = 9755 })
 	_, err := ListenExtender("127.0.0.1:0", "")

@@ -83,7 +83,7 @@ func TestTheKillSwitchEndsEveryFault(t *testing.T) {
 	require.Empty(t, w.agents.inForce())
 }
 
-func TestWhatIsCreatedWhileTheSwitchIsOnIsRefused(t *testing.T) {
+func TestKillSwitchRejectsNewExperiments(t *testing.T) {
 	for _, abortedFirst := range []bool{false, true} {
 		w := newWorld(t)
 		w.configured(v1alpha1.ChaosConfig{Halt: true})
@@ -106,7 +106,7 @@ func TestTheKillSwitchAndAgentsThatCannotBeAsked(t *testing.T) {
 	requireCondition(t, w.configObject().Status.Conditions, v1alpha1.Halted, metav1.ConditionUnknown, "AgentsSilent", "1 nodes are unreachable, and faults there expire automatically: n2")
 }
 
-func TestWhatCannotBeWrittenKeepsNoFaultInForce(t *testing.T) {
+func TestKillSwitchWorksDespiteWriteErrors(t *testing.T) {
 	w := newWorld(t)
 	w.configured(v1alpha1.ChaosConfig{})
 	w.experiment(lasts(5 * time.Minute))
@@ -153,7 +153,7 @@ func TestTheKillSwitchTellsAgentsFirst(t *testing.T) {
 	require.True(t, w.lag().Spec.Abort)
 }
 
-func TestTheKillSwitchEndsWhatIsHeardOfWhileItEndsOthers(t *testing.T) {
+func TestKillSwitchEndsFaultsReportedDuringTheHalt(t *testing.T) {
 	w := newWorld(t)
 	w.configured(v1alpha1.ChaosConfig{Halt: true})
 	byHand := func(node, uid string) {
@@ -252,7 +252,7 @@ func TestTheKillSwitchEndsTheFaultsOfANodeTogether(t *testing.T) {
 	require.Empty(t, w.agents.inForce())
 }
 
-func TestWhatHoldsForTheWholeCluster(t *testing.T) {
+func TestClusterWideLimits(t *testing.T) {
 	one := int32(1)
 	for name, c := range map[string]struct {
 		config       v1alpha1.ChaosConfig

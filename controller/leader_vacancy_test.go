@@ -26,9 +26,9 @@ func returns(w *world, after time.Duration) {
 	require.NoError(w, w.r.term.FindResumed(w.Context(), w.kube))
 }
 
-// TestWhatWasForgottenDoesNotBegin is about what was asked for while no controller was there, and
+// TestStaleRequestsDoNotStartAfterAnOutage is about what was asked for while no controller was there, and
 // the moment in which one comes back.
-func TestWhatWasForgottenDoesNotBegin(t *testing.T) {
+func TestStaleRequestsDoNotStartAfterAnOutage(t *testing.T) {
 	t.Run("an experiment", func(t *testing.T) {
 		for after, phase := range map[time.Duration]v1alpha1.ExperimentPhase{faults.LateStart: v1alpha1.ExperimentActive, weekend: v1alpha1.ExperimentRefused} {
 			w := newWorld(t)
@@ -107,7 +107,7 @@ func (w *world) letBegin() {
 	w.update(e)
 }
 
-func TestWhatIsLetBeginBeforeAControllersEyesBegins(t *testing.T) {
+func TestExperimentResumedUnderALeaderStarts(t *testing.T) {
 	w := suspendedWorld(t)
 	returns(w, weekend)
 	w.chaos("lag")

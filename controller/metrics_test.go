@@ -55,7 +55,7 @@ func TestTheMetricCountsInstancesThatAreReportedDead(t *testing.T) {
 	require.Equal(t, []float64{0}, w.gauge(dead))
 }
 
-func TestTheMetricTellsOfAnInstanceWhoseDeathNobodyCanConfirm(t *testing.T) {
+func TestMetricReportsUnconfirmedFailures(t *testing.T) {
 	const name = "mooring_controller_unconfirmed_deaths"
 	w := fallen(t)
 	w.looks()

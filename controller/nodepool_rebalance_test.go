@@ -98,7 +98,7 @@ func TestAPoolThatOnlyProposesMovesNobody(t *testing.T) {
 	require.Zero(t, w.agents.called("move"))
 }
 
-func TestWhatKeepsAnInstanceFromMoving(t *testing.T) {
+func TestMoveBlockers(t *testing.T) {
 	for says, change := range map[string]func(*world){
 		"its next quiet hour begins on Monday": func(w *world) {
 			for _, n := range w.agents.nodes {
@@ -197,7 +197,7 @@ func TestAnAgentThatRefusesAMoveKeepsNobodyElseWaiting(t *testing.T) {
 	require.Contains(t, <-w.events.Events, "Warning Failed")
 }
 
-func TestNobodyMovesUntilAnAgentHadTimeToSayWhoDoes(t *testing.T) {
+func TestMovesWaitForAgentStatus(t *testing.T) {
 	w := uneven(t, v1alpha1.RebalanceQuietHours)
 	w.pool("core")
 	// The agent's word that it moves somebody is still on its way.
@@ -207,7 +207,7 @@ func TestNobodyMovesUntilAnAgentHadTimeToSayWhoDoes(t *testing.T) {
 	require.Equal(t, 1, w.agents.called("move"))
 }
 
-func TestAMoveThatDoesNotEndKeepsOthersWaitingWhileItsAgentIsHeard(t *testing.T) {
+func TestRunningMoveBlocksOthersWhileItsAgentIsConnected(t *testing.T) {
 	w := uneven(t, v1alpha1.RebalanceQuietHours)
 	w.pool("core")
 	w.after(5 * time.Hour)

@@ -9,7 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-func TestAPoolSaysWhoCouldLeaveAFullNode(t *testing.T) {
+func TestPoolSuggestsMoveCandidates(t *testing.T) {
 	w := newWorld(t)
 	pooled(w)
 	w.measured("core", 9500, 2500)

@@ -134,7 +134,7 @@ func TestAPoolThatSelectsNothingSaysSo(t *testing.T) {
 	}
 }
 
-func TestAPoolNamesWhoDoesNotBelongThere(t *testing.T) {
+func TestPoolListsMisplacedInstances(t *testing.T) {
 	w := newWorld(t)
 	for i, n := range []string{"n0", "n1"} {
 		w.agents.nodes[n].reply.Instances[0].Engine = []string{"postgresql", "redis"}[i]
@@ -189,8 +189,8 @@ func TestAResizeAboveTheRedLineIsRefusedWithWhereThereIsRoom(t *testing.T) {
 	require.Equal(t, "2Gi/2Gi", w.memory(1))
 }
 
-// TestNobodyOutgrowsItsNodeByItsKubelet has agents that say so by their status, and older ones.
-func TestNobodyOutgrowsItsNodeByItsKubelet(t *testing.T) {
+// TestKubeletResizeRespectsNodeCapacity has agents that say so by their status, and older ones.
+func TestKubeletResizeRespectsNodeCapacity(t *testing.T) {
 	for _, says := range []error{
 		status.Error(codes.OutOfRange, "it has not got that much"),
 		status.Error(codes.FailedPrecondition, `resize "db/pg-1/server": 614400 MiB of memory is more than this machine has (65536 MiB)`),
@@ -225,7 +225,7 @@ func TestNobodyOutgrowsItsNodeByItsKubelet(t *testing.T) {
 	}
 }
 
-func TestNobodyOutgrowsItsNUMANodeByItsKubelet(t *testing.T) {
+func TestKubeletResizeRespectsNUMACapacity(t *testing.T) {
 	for name, row := range map[string]struct{ lines, aboveRed bool }{
 		"on a node with lines": {lines: true}, "on one without": {}, "above the red line": {lines: true, aboveRed: true},
 	} {
@@ -250,7 +250,7 @@ func TestNobodyOutgrowsItsNUMANodeByItsKubelet(t *testing.T) {
 	}
 }
 
-func TestRoomThatIsTakenMeanwhileHasAllTakenBack(t *testing.T) {
+func TestLostCapacityRollsBackTheResize(t *testing.T) {
 	w := newWorld(t)
 	k := newKubelets(w)
 	w.measured("core", 2500, 2500, 2500)

@@ -148,7 +148,7 @@ func TestTheCacheKnowsWhetherAPodWasReady(t *testing.T) {
 	}
 }
 
-func TestTheWordOfItsOwnAgentIsNoMoreThanASuspicion(t *testing.T) {
+func TestLocalProbeFailureIsOnlyASuspicion(t *testing.T) {
 	w := fallen(t)
 	w.setReady(corev1.ConditionTrue)
 	w.found().Ports = []uint32{5433}
@@ -158,7 +158,7 @@ func TestTheWordOfItsOwnAgentIsNoMoreThanASuspicion(t *testing.T) {
 	require.Contains(t, row.Message, "is alive: its server does not respond to the agent on its node")
 }
 
-func TestWhoStopsAnsweringAgainIsNotForgotten(t *testing.T) {
+func TestRepeatedProbeFailureIsTracked(t *testing.T) {
 	w := fallen(t)
 	w.setReady(corev1.ConditionTrue)
 	answers := w.found().Active.Up

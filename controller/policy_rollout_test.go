@@ -148,9 +148,9 @@ func TestAnInstanceThatWaitsIsDeclaredAllTheSame(t *testing.T) {
 	require.Equal(t, map[string]string{"n0": "single-node", "n1": "none", "n2": "none"}, told)
 }
 
-// TestWhoWaitsForItsPlaceHasNoCoresOfItsOwnYet is about agents that leave out a declaration which
+// TestPendingPlacementHasNoExclusiveCores is about agents that leave out a declaration which
 // contradicts itself, and all that the policy says with it.
-func TestWhoWaitsForItsPlaceHasNoCoresOfItsOwnYet(t *testing.T) {
+func TestPendingPlacementHasNoExclusiveCores(t *testing.T) {
 	w := newWorld(t)
 	w.after(time.Hour)
 	w.placing()
@@ -192,7 +192,7 @@ func TestAnotherNodeTriesWhereTheFirstHasNoRoom(t *testing.T) {
 	require.Equal(t, map[string]string{"n0": "single-node", "n1": "single-node", "n2": "none"}, told)
 }
 
-func TestWhoHasNothingToMoveDoesNotWait(t *testing.T) {
+func TestPlacedInstanceSkipsTheRolloutQueue(t *testing.T) {
 	for name, change := range map[string]func(*world){
 		"new pods":          func(w *world) { w.clock = w.clock.Add(-time.Hour + time.Minute) },
 		"one NUMA node":     func(w *world) { w.machines(func(s *agentpb.StatusReply) { s.Nodes = s.Nodes[:1] }) },

@@ -158,7 +158,7 @@ func TestAPolicySaysWhatIsMissing(t *testing.T) {
 	}
 }
 
-func TestAnEventNamesWhoOverwritesAPlace(t *testing.T) {
+func TestEventNamesTheCpusetWriter(t *testing.T) {
 	w := newWorld(t)
 	policyWith(func(p *v1alpha1.DatabasePolicy) { p.Spec.NUMA = v1alpha1.NUMAPack })(w)
 	for _, n := range w.agents.nodes {
@@ -179,7 +179,7 @@ func TestAnEventNamesWhoOverwritesAPlace(t *testing.T) {
 	require.Empty(t, says("n2", "node 1 is full"), "once")
 }
 
-func TestAnAuditThatNobodyWantsIsNotMissed(t *testing.T) {
+func TestDisabledAuditIsNotReportedMissing(t *testing.T) {
 	w := newWorld(t)
 	for _, n := range w.agents.nodes {
 		n.reply.Capabilities = append(n.reply.Capabilities, &agentpb.Capability{Name: "audit", Detail: "start the agent with --records"})
@@ -189,7 +189,7 @@ func TestAnAuditThatNobodyWantsIsNotMissed(t *testing.T) {
 	requireCondition(t, w.policyObject().Status.Conditions, v1alpha1.PolicyApplied, metav1.ConditionTrue, "Applied")
 }
 
-func TestCoresThatSomebodyAskedForByHandAreNoAffairOfThePolicy(t *testing.T) {
+func TestPolicyIgnoresManualExclusiveCores(t *testing.T) {
 	w := newWorld(t)
 	policyWith(func(p *v1alpha1.DatabasePolicy) { p.Spec.NUMA = v1alpha1.NUMAPack })(w)
 	for _, n := range w.agents.nodes {
@@ -200,7 +200,7 @@ func TestCoresThatSomebodyAskedForByHandAreNoAffairOfThePolicy(t *testing.T) {
 	requireCondition(t, w.policyObject().Status.Conditions, v1alpha1.PolicyApplied, metav1.ConditionTrue, "Applied")
 }
 
-func TestThePolicysStatusFollowsAStormSlowly(t *testing.T) {
+func TestPolicyStatusWritesAreRateLimited(t *testing.T) {
 	w := newWorld(t)
 	w.tell()
 	writes := 0
@@ -351,7 +351,7 @@ func TestAPolicyIsAppliedOnceItsAgentsGoByIt(t *testing.T) {
 	})
 }
 
-func TestWhatCameOfTellingAnAgentIsLoggedOnce(t *testing.T) {
+func TestPolicyPushResultIsLoggedOnce(t *testing.T) {
 	w := newWorld(t)
 	var out strings.Builder
 	w.fresh(func(d *dependencies) { d.log = slog.New(slog.NewTextHandler(&out, nil)) })
@@ -517,7 +517,7 @@ func TestAgentsAreToldTheWholePolicy(t *testing.T) {
 	})
 }
 
-func TestAFaultThatNoExperimentStandsForIsWithdrawn(t *testing.T) {
+func TestOrphanedFaultIsStopped(t *testing.T) {
 	fault := func(w *world, uid string) *agentpb.Fault {
 		f := &agentpb.Fault{Uid: uid, Phase: "active", Instance: "db/pg-1/server", Started: timestamppb.New(w.clock)}
 		w.agents.nodes["n1"].reply.Faults = append(w.agents.nodes["n1"].reply.Faults, f)

@@ -12,7 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-func TestWhoAskedIsOnRecord(t *testing.T) {
+func TestRequesterIsRecorded(t *testing.T) {
 	w := newWorld(t)
 	e := w.unwritten()
 	require.True(t, w.ask(e, nil, func(q *admissionv1.AdmissionRequest) { q.DryRun, q.UserInfo.Username = new(true), "bob" }).Allowed)
@@ -22,7 +22,7 @@ func TestWhoAskedIsOnRecord(t *testing.T) {
 	require.Equal(t, "alice", w.lag().Status.RequestedBy)
 }
 
-func TestWhoApprovedAStepIsOnRecord(t *testing.T) {
+func TestStepApproverIsRecorded(t *testing.T) {
 	w := newWorld(t)
 	o := &v1alpha1.ChaosWorkflow{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "payday", UID: "wwwwwwww", Generation: 1, CreationTimestamp: metav1.NewTime(w.clock)},
@@ -43,7 +43,7 @@ func TestWhoApprovedAStepIsOnRecord(t *testing.T) {
 	require.Equal(t, "alice", o.Status.Steps[0].ApprovedBy)
 }
 
-func TestWhoMadeAWorkflowAndWhoApprovedItStandsInTheReports(t *testing.T) {
+func TestReportsNameWorkflowRequesterAndApprover(t *testing.T) {
 	for name, c := range map[string]struct {
 		webhook        bool
 		by, approvedBy string
@@ -81,7 +81,7 @@ func TestWhoMadeAWorkflowAndWhoApprovedItStandsInTheReports(t *testing.T) {
 	}
 }
 
-func TestWhoChangedAScheduleLastAnswersForItsExperiments(t *testing.T) {
+func TestLastScheduleEditorIsTheRequester(t *testing.T) {
 	w := newWorld(t)
 	w.drills()
 	by := func(who string) func(*admissionv1.AdmissionRequest) {
@@ -110,7 +110,7 @@ func TestWhoChangedAScheduleLastAnswersForItsExperiments(t *testing.T) {
 	require.Equal(t, "ChaosSchedule nightly of bob", w.born()[own[0].Name].Status.RequestedBy)
 }
 
-func TestWhoApprovedAStepInAdvanceIsKnownToTheNextController(t *testing.T) {
+func TestEarlyStepApproverSurvivesFailover(t *testing.T) {
 	w := newWorld(t)
 	rest := v1alpha1.Duration("1m")
 	w.workflow([]v1alpha1.WorkflowStep{{Name: "rest", Pause: &rest}, {Name: "look", Approval: &v1alpha1.Approval{Question: "Well?"}}})

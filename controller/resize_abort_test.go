@@ -74,7 +74,7 @@ func TestAResizeThatIsAbortedIsTakenBack(t *testing.T) {
 	}
 }
 
-func TestWhatIsTakenBackGoesByWhoHadItsTurnLast(t *testing.T) {
+func TestRollbackRunsInReverseOrder(t *testing.T) {
 	w := newWorld(t)
 	k := newKubelets(w)
 	k.refuse = func(pod string, dry bool) error {
@@ -150,7 +150,7 @@ func TestAResizeThatIsSuspendedCanBeAborted(t *testing.T) {
 	require.Equal(t, "1Gi/1Gi", w.memory(1))
 }
 
-func TestWhoAbortsAResizeTooLateIsTold(t *testing.T) {
+func TestLateAbortIsReported(t *testing.T) {
 	w := newWorld(t)
 	newKubelets(w)
 	w.newResize()
@@ -160,7 +160,7 @@ func TestWhoAbortsAResizeTooLateIsTold(t *testing.T) {
 	require.Equal(t, "2Gi/2Gi", w.memory(1))
 }
 
-func TestWhoAskedForAResizeIsOnRecord(t *testing.T) {
+func TestResizeRequesterIsRecorded(t *testing.T) {
 	for _, policy := range []string{"pg", "nobody's"} {
 		w := newWorld(t)
 		newKubelets(w)

@@ -116,7 +116,7 @@ func TestASoakGoesOnAfterAnUpgrade(t *testing.T) {
 	}
 }
 
-func TestWhoApprovedTurnsInAdvanceIsKnownToTheNextController(t *testing.T) {
+func TestEarlyResizeApproverSurvivesFailover(t *testing.T) {
 	w := newWorld(t)
 	newKubelets(w)
 	w.newResize(func(z *v1alpha1.InstanceResize) { z.Spec.Approval = v1alpha1.ApprovalEach })

@@ -126,7 +126,7 @@ func TestAResizeThatAnInstanceCannotFitIsRefusedFirst(t *testing.T) {
 	require.Equal(t, "1Gi/1Gi", w.memory(1))
 }
 
-func TestWhatPassesHoldsUpNoResize(t *testing.T) {
+func TestTransientRejectionDoesNotBlockAResize(t *testing.T) {
 	for _, method := range []string{methodKubelet, methodAgent} {
 		for _, cache := range []v1alpha1.CacheHandling{v1alpha1.CacheLeave, v1alpha1.CacheFollow} {
 			w := newWorld(t)
@@ -180,7 +180,7 @@ func TestALimitThatCannotBeFitInTimeIsNeverAskedFor(t *testing.T) {
 	require.EqualValues(t, 512<<20, w.agents.nodes["n1"].cache)
 }
 
-func TestAnAgentThatSaysMuchKeepsNoResizeFromItsEnd(t *testing.T) {
+func TestLongAgentMessagesDoNotBlockAResize(t *testing.T) {
 	for to, size := range map[string]string{"2Gi": "2Gi/2Gi", "512Mi": "512Mi/512Mi"} {
 		w := newWorld(t)
 		withCaches(w, newKubelets(w))
@@ -197,7 +197,7 @@ func TestAnAgentThatSaysMuchKeepsNoResizeFromItsEnd(t *testing.T) {
 	}
 }
 
-func TestAnAgentsWordForARoleIsNotStoredWhole(t *testing.T) {
+func TestReportedRoleIsTruncated(t *testing.T) {
 	w := asked(t, withoutLabels)
 	newKubelets(w)
 	w.says(1, strings.Repeat("x", 1<<20))

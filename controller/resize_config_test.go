@@ -40,7 +40,7 @@ func TestAllResizesAreSuspendedAtOnce(t *testing.T) {
 	require.Equal(t, v1alpha1.ResizeDone, w.resizeAll().Status.Phase)
 }
 
-func TestWhatIsAbortedGoesBackWhileAllIsSuspended(t *testing.T) {
+func TestAbortRollsBackDuringGlobalSuspension(t *testing.T) {
 	w := newWorld(t)
 	newKubelets(w)
 	w.newResize()
@@ -63,7 +63,7 @@ func (s suspended) Get(ctx context.Context, name client.ObjectKey, o client.Obje
 	return s.Reader.Get(ctx, name, o, opts...)
 }
 
-func TestWhoTakesATurnAsksTheAPIServerWhetherAllIsSuspended(t *testing.T) {
+func TestEachTurnReadsGlobalSuspensionUncached(t *testing.T) {
 	w := newWorld(t)
 	k := newKubelets(w)
 	w.r.kube.Live = suspended{w.kube}
@@ -73,7 +73,7 @@ func TestWhoTakesATurnAsksTheAPIServerWhetherAllIsSuspended(t *testing.T) {
 	require.Empty(t, k.order)
 }
 
-func TestOnlySoManyResizesAreUnderWay(t *testing.T) {
+func TestConcurrentResizesAreLimited(t *testing.T) {
 	w := newWorld(t)
 	k := newKubelets(w)
 	w.resizesAre(v1alpha1.ResizeConfig{MaxActive: new(int32(1))})

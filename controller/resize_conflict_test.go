@@ -28,7 +28,7 @@ func (w *world) somebodySets(i int, memory string) {
 	w.update(pod)
 }
 
-func TestWhatSomebodyElseHasSetIsNotTouched(t *testing.T) {
+func TestExternalSizeChangeIsKept(t *testing.T) {
 	spec := func(memory string) func(*world) { return func(w *world) { w.somebodySets(1, memory) } }
 	kernel := func(w *world) { w.agents.nodes["n1"].reply.Instances[0].Resources.MemoryLimitBytes = 3 << 30 }
 	waits := func(pod string) func(*kubelets) {

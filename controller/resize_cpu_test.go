@@ -79,7 +79,7 @@ func TestCPUIsTakenAwayInSteps(t *testing.T) {
 	require.Equal(t, "11ms", x.Guards[1].Limit, "twice what it was, and a little")
 }
 
-func TestMoreCPUIsThereAtOnce(t *testing.T) {
+func TestCPUIncreaseIsImmediate(t *testing.T) {
 	w, k := needing(t, 0)
 	w.newResize(cpu("4"))
 	z := w.resizeAll()
@@ -88,7 +88,7 @@ func TestMoreCPUIsThereAtOnce(t *testing.T) {
 	require.Zero(t, w.agents.called("history"))
 }
 
-func TestAnInstanceThatIsHeldBackHasItsCPUBack(t *testing.T) {
+func TestThrottlingRollsBackACPUDecrease(t *testing.T) {
 	w, k := needing(t, 600)
 	w.newResize(cpu("250m"), func(z *v1alpha1.InstanceResize) { z.Spec.Target.Pods = []string{"pg-1", "pg-2"} })
 	z := w.resizeAll()
@@ -98,7 +98,7 @@ func TestAnInstanceThatIsHeldBackHasItsCPUBack(t *testing.T) {
 	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonNotSteady, `"pg-1" violated a guard at cpu 520m: throttled 40% for 10s (limit: 10%)`, "all changes were rolled back")
 }
 
-func TestWhoIsHeldBackAlreadyGetsNoLess(t *testing.T) {
+func TestThrottledInstanceIsNotShrunk(t *testing.T) {
 	w, k := needing(t, 2000)
 	w.newResize(cpu("500m"))
 	z := w.resizeAll()
@@ -112,7 +112,7 @@ func TestWhoIsHeldBackAlreadyGetsNoLess(t *testing.T) {
 	require.Len(t, k.cpus, 4)
 }
 
-func TestWhatNobodyMeasuresGetsNoLessCPU(t *testing.T) {
+func TestCPUDecreaseNeedsMeasurements(t *testing.T) {
 	w, k := needing(t, 0)
 	w.newResize(cpu("500m"))
 	w.resizeTurn("grow")
@@ -159,7 +159,7 @@ func TestTheAgentTakesCPUAwayInStepsAsWell(t *testing.T) {
 	}
 }
 
-func TestACPULimitIsThereThatTheRuntimeHasRoundedUp(t *testing.T) {
+func TestRoundedCPULimitIsAccepted(t *testing.T) {
 	w, k := needing(t, 0)
 	k.rounds = true
 	w.newResize(cpu("505m"))
@@ -187,9 +187,9 @@ func TestACPULimitIsThereThatTheRuntimeHasRoundedUp(t *testing.T) {
 	require.Equal(t, v1alpha1.ResizeDone, z.Status.Phase, "what makes no difference ends as well: %+v", z.Status)
 }
 
-// TestAnAgentWhoseAnswerIsLostIsNobodyElse has an agent not be heard any more after it has done
+// TestLostAgentResponseIsNotAnExternalChange has an agent not be heard any more after it has done
 // what it was asked for.
-func TestAnAgentWhoseAnswerIsLostIsNobodyElse(t *testing.T) {
+func TestLostAgentResponseIsNotAnExternalChange(t *testing.T) {
 	for n := 1; n <= 4; n++ {
 		for _, away := range []time.Duration{time.Second, 80 * time.Second} {
 			w, k := needing(t, 0)

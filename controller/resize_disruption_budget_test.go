@@ -73,7 +73,7 @@ func TestTheFirstTurnOfAResizeWaitsForTheOthers(t *testing.T) {
 	require.Equal(t, v1alpha1.ResizeDone, w.resizeAll().Status.Phase)
 }
 
-func TestAResizeWaitsForNobodyWhomNoNodeHasRoomFor(t *testing.T) {
+func TestResizeDoesNotWaitForUnschedulablePods(t *testing.T) {
 	w := newWorld(t)
 	newKubelets(w)
 	p := w.pod(0)
@@ -83,7 +83,7 @@ func TestAResizeWaitsForNobodyWhomNoNodeHasRoomFor(t *testing.T) {
 	require.Equal(t, v1alpha1.ResizeDone, w.resizeAll().Status.Phase, "it may be what makes room")
 }
 
-func TestWhoIsAwayAlreadyMayBeResized(t *testing.T) {
+func TestUnavailableInstanceMayBeResized(t *testing.T) {
 	w := asked(t)
 	newKubelets(w)
 	notReady(0)(w)
@@ -92,7 +92,7 @@ func TestWhoIsAwayAlreadyMayBeResized(t *testing.T) {
 	require.Equal(t, v1alpha1.ResizeDone, w.resizeAll().Status.Phase, "it may need the memory to come back")
 }
 
-func TestWhatIsTakenBackWaitsForNobody(t *testing.T) {
+func TestRollbackIgnoresTheDisruptionBudget(t *testing.T) {
 	w := asked(t)
 	w.halfDone(newKubelets(w))
 	w.resizeTurn("first")
@@ -125,7 +125,7 @@ func TestAResizeWaitsForARoleThatWasKnown(t *testing.T) {
 	require.Equal(t, []string{"pg-1"}, slices.Compact(k.order))
 }
 
-func TestAResizeWaitsForNoRoleThatNobodyTellsAnyMore(t *testing.T) {
+func TestResizeDoesNotWaitForAnUnreportedRole(t *testing.T) {
 	w := asked(t, withoutLabels)
 	k := newKubelets(w)
 	k.refuse = func(pod string, dry bool) error {

@@ -36,7 +36,7 @@ func TestPercentFallsOnlyWhileAResizeIsTakenBack(t *testing.T) {
 	}
 }
 
-func TestTheFiguresOfWhoseTurnItIsMoveWithFewWrites(t *testing.T) {
+func TestProgressUpdatesNeedFewWrites(t *testing.T) {
 	w, _ := needing(t, 0)
 	in := w.agents.nodes["n1"].reply.Instances[0]
 	in.Resources.MemoryInUseBytes = 300<<20 + 5
@@ -86,7 +86,7 @@ func TestEachChangeOfATargetIsAnEvent(t *testing.T) {
 	require.Equal(t, []string{"Normal Resizing 0 %", "Normal Soaking 2 %", "Warning RollingBack 14 %", "Warning RolledBack 0 %"}, all)
 }
 
-func TestTheMetricHasThePercentageOfWhatIsUnderWay(t *testing.T) {
+func TestMetricShowsResizeProgress(t *testing.T) {
 	w, _ := needing(t, 0)
 	w.newResize(cpu("500m"))
 	for range 30 {

@@ -53,7 +53,7 @@ func (w *world) finish(name string) {
 	require.Fail(w, "the resize is not done")
 }
 
-func TestWhoeverResizedAPodIsToldWhenItIsMadeAnew(t *testing.T) {
+func TestRecreatedPodIsReportedOnItsResize(t *testing.T) {
 	const lost = "mooring_controller_lost_sizes"
 	w := newWorld(t)
 	k := newKubelets(w)
@@ -98,7 +98,7 @@ func TestWhoeverResizedAPodIsToldWhenItIsMadeAnew(t *testing.T) {
 	require.Empty(t, w.gauge(lost))
 }
 
-func TestTheLastResizeSaysWhatAPodWasToHave(t *testing.T) {
+func TestLastResizeDefinesTheExpectedSize(t *testing.T) {
 	w := newWorld(t)
 	newKubelets(w)
 	w.newResize(func(z *v1alpha1.InstanceResize) { z.Spec.Resources.CPU = new(resource.MustParse("2")) })

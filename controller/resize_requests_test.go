@@ -32,7 +32,7 @@ func givenAway(t *testing.T, qos corev1.PodQOSClass) (*world, *kubelets) {
 	return w, k
 }
 
-func TestAPodGetsItsLimitBackWhoeverHasItsRoom(t *testing.T) {
+func TestLimitRollsBackOnAFullNode(t *testing.T) {
 	w, k := givenAway(t, corev1.PodQOSBurstable)
 	w.newResize(shrinking)
 	z := w.resizeAll()
@@ -73,7 +73,7 @@ func TestRequestsThatTheServerTurnsDownStay(t *testing.T) {
 	require.Contains(t, z.Status.Targets[0].Message, "exceeded quota")
 }
 
-func TestWhereLimitsMayNotComeFirstBothComeTogether(t *testing.T) {
+func TestLimitsAndRequestsChangeTogetherIfRequired(t *testing.T) {
 	w, k := givenAway(t, corev1.PodQOSBurstable)
 	k.full = nil
 	asked := 0

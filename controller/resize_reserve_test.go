@@ -20,9 +20,9 @@ func shrinking(z *v1alpha1.InstanceResize) {
 	z.Spec.Resources.Memory = &q
 }
 
-// TestRoomIsKeptUntilNothingCanBeTakenBack watches what agents are asked for while three
+// TestReservationLastsWhileRollbackIsPossible watches what agents are asked for while three
 // instances become smaller, one after the other.
-func TestRoomIsKeptUntilNothingCanBeTakenBack(t *testing.T) {
+func TestReservationLastsWhileRollbackIsPossible(t *testing.T) {
 	w := watchful(t)
 	k := newKubelets(w)
 	for _, n := range w.agents.nodes {

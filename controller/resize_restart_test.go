@@ -28,9 +28,9 @@ func (w *world) killed(i int) {
 	w.update(pod)
 }
 
-// TestWhoIsKilledWithLessGetsItBack has a server that is killed again and again until it has its
+// TestKillAfterAShrinkRollsBack has a server that is killed again and again until it has its
 // former memory.
-func TestWhoIsKilledWithLessGetsItBack(t *testing.T) {
+func TestKillAfterAShrinkRollsBack(t *testing.T) {
 	w := watchful(t)
 	k := newKubelets(w)
 	withCaches(w, k)
@@ -54,7 +54,7 @@ func TestWhoIsKilledWithLessGetsItBack(t *testing.T) {
 	}
 }
 
-func TestWhatSomebodyHasGivenAServerThatWasKilledStays(t *testing.T) {
+func TestExternalSizeOfAKilledServerIsKept(t *testing.T) {
 	w := watchful(t)
 	newKubelets(w)
 	w.newResize(soaks("1m"), shrinking)
@@ -96,7 +96,7 @@ func TestAnAgentForgetsTheSizeWithWhichAServerWasKilled(t *testing.T) {
 	}
 }
 
-func TestAnAbortTakesBackWhoWasRestartedSince(t *testing.T) {
+func TestAbortRollsBackRestartedInstances(t *testing.T) {
 	w := newWorld(t)
 	newKubelets(w)
 	w.newResize(func(z *v1alpha1.InstanceResize) { z.Spec.Approval = v1alpha1.ApprovalPrimary })
@@ -144,8 +144,8 @@ func TestAnAgentThatHasNotFoundAServerYetGivesItsSizeBackLater(t *testing.T) {
 	}
 }
 
-// TestWhoIsKilledAfterItsTurnGetsItsMemoryBack has a server that does not come back with less.
-func TestWhoIsKilledAfterItsTurnGetsItsMemoryBack(t *testing.T) {
+// TestKillAfterItsTurnRestoresMemory has a server that does not come back with less.
+func TestKillAfterItsTurnRestoresMemory(t *testing.T) {
 	for name, c := range map[string]struct {
 		until func(*v1alpha1.InstanceResize) bool
 		ready corev1.ConditionStatus
@@ -181,9 +181,9 @@ func TestWhoIsKilledAfterItsTurnGetsItsMemoryBack(t *testing.T) {
 	}
 }
 
-// TestAKillThatAnAgentSeesFirstIsNobodysChange has a container with the limits of its pod, of which
+// TestKillIsNotAnExternalChange has a container with the limits of its pod, of which
 // the kubelet says only later that it is another one.
-func TestAKillThatAnAgentSeesFirstIsNobodysChange(t *testing.T) {
+func TestKillIsNotAnExternalChange(t *testing.T) {
 	w := watchful(t)
 	k := newKubelets(w)
 	k.refuse = func(string, bool) error { return errors.New("the server could not find the requested resource") }

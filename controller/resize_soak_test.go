@@ -33,7 +33,7 @@ func TestEachInstanceIsWatchedBeforeTheNextIsResized(t *testing.T) {
 	}
 }
 
-func TestWhatAnInstanceDoesNotBearIsTakenBack(t *testing.T) {
+func TestFailedSoakRollsBack(t *testing.T) {
 	w := watchful(t)
 	k := newKubelets(w)
 	w.newResize(soaks("1m", v1alpha1.GuardLimit{MaxP99: "300%"}))

@@ -166,7 +166,7 @@ func (w *world) memory(i int) string {
 	return c.Limits.Memory().String() + "/" + c.Requests.Memory().String()
 }
 
-func TestATakeBackCountsFromWhenItCouldBeAskedFor(t *testing.T) {
+func TestRollbackTimeoutStartsWithItsRequest(t *testing.T) {
 	w := newWorld(t)
 	newKubelets(w)
 	w.newResize(func(z *v1alpha1.InstanceResize) { z.Spec.Target.Pods = []string{"pg-1"} })
@@ -423,7 +423,7 @@ func TestTheAgentResizesWhereNoKubeletDoes(t *testing.T) {
 	require.Equal(t, "1Gi/1Gi", w.memory(0), "the pod itself is left as it is")
 }
 
-func TestSizesAreGivenBackWhateverTheNodesLinesSay(t *testing.T) {
+func TestRollbackIgnoresNodeThresholds(t *testing.T) {
 	w := newWorld(t)
 	k := newKubelets(w)
 	k.refuse = func(string, bool) error { return errors.New("the server could not find the requested resource") }
@@ -463,9 +463,9 @@ func (w *world) resizeTurn(name string) {
 	require.NoError(w, err)
 }
 
-// TestAResizeHasItsClusterUntilItIsOver is what keeps one from giving back a size that
+// TestResizeLocksItsCluster is what keeps one from giving back a size that
 // another has asked for meanwhile.
-func TestAResizeHasItsClusterUntilItIsOver(t *testing.T) {
+func TestResizeLocksItsCluster(t *testing.T) {
 	w := newWorld(t)
 	k := newKubelets(w)
 	w.halfDone(k)
@@ -484,7 +484,7 @@ func TestAResizeHasItsClusterUntilItIsOver(t *testing.T) {
 	require.Equal(t, "2Gi/2Gi", w.memory(1))
 }
 
-func TestWhoHasWaitedLooksAnew(t *testing.T) {
+func TestQueuedResizeIsPlannedAgain(t *testing.T) {
 	w := newWorld(t)
 	for _, n := range w.agents.nodes {
 		n.cache = 512 << 20
@@ -519,7 +519,7 @@ func TestAResizeThatIsDeletedIsNotWaitedFor(t *testing.T) {
 	require.Equal(t, v1alpha1.ResizeDone, w.resizeAll().Status.Phase)
 }
 
-func TestNobodyBreaksAClusterThatIsResized(t *testing.T) {
+func TestResizeBlocksExperimentsInItsCluster(t *testing.T) {
 	w := newWorld(t)
 	k := newKubelets(w)
 	w.halfDone(k)

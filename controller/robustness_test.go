@@ -14,7 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-func TestAWorkflowEndsWhoseRecordIsNotItsOwn(t *testing.T) {
+func TestWorkflowWithAMismatchedStatusEnds(t *testing.T) {
 	pause := v1alpha1.Duration("1m")
 	for name, change := range map[string]func(*v1alpha1.ChaosWorkflowStatus){
 		"no time":              func(s *v1alpha1.ChaosWorkflowStatus) { s.Steps[1].StartedAt = nil },
@@ -42,7 +42,7 @@ func TestAWorkflowEndsWhoseRecordIsNotItsOwn(t *testing.T) {
 	}
 }
 
-func TestAResizeEndsWhoseRecordLacksWhatItHad(t *testing.T) {
+func TestResizeWithoutOriginalSizesEnds(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*v1alpha1.ResizeTargetStatus)
 		// aborted is how it ends where somebody aborts it.
@@ -98,7 +98,7 @@ func TestAnExperimentThatIsDeletedByForceLeavesNoFault(t *testing.T) {
 	require.Zero(t, retained(w.r.experiments, "injector", "renewed"), "nor anything in memory")
 }
 
-func TestAHundredThousandEventsAreAFewTurns(t *testing.T) {
+func TestEventsAreCoalesced(t *testing.T) {
 	w := newWorld(t)
 	queues := newWorkQueues()
 	defer queues.shutDown()
@@ -113,7 +113,7 @@ func TestAHundredThousandEventsAreAFewTurns(t *testing.T) {
 	require.Equal(t, 3, queues.Len(), "the experiment, its workflow and the settings")
 }
 
-func TestABugKeepsNobodyElseFromATurn(t *testing.T) {
+func TestPanicDoesNotBlockOtherReconciles(t *testing.T) {
 	w := newWorld(t)
 	w.experiment()
 	turn := func() error {

@@ -42,7 +42,7 @@ func (w *world) says(i int, role string) {
 
 func withoutLabels(p *v1alpha1.DatabasePolicy) { p.Spec.Role = nil }
 
-func TestAServersWordIsItsRoleWhereNoLabelTellsIt(t *testing.T) {
+func TestReportedRoleIsUsedWithoutALabel(t *testing.T) {
 	t.Run("an experiment", func(t *testing.T) {
 		w := asked(t, withoutLabels)
 		w.says(1, "primary")
@@ -80,7 +80,7 @@ func TestAServersWordIsItsRoleWhereNoLabelTellsIt(t *testing.T) {
 	})
 }
 
-func TestNobodyIsTouchedWhereLabelAndServerDisagree(t *testing.T) {
+func TestRoleConflictBlocksChanges(t *testing.T) {
 	const says = `pod "pg-2" of database cluster "orders" is labeled as a replica, but its server reports that it is a primary`
 	t.Run("by an experiment", func(t *testing.T) {
 		w := asked(t)

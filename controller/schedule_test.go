@@ -207,7 +207,7 @@ func blackout(after time.Duration) func(*v1alpha1.ChaosScheduleSpec) {
 	}
 }
 
-func TestAScheduleMissesWhatIsTooLate(t *testing.T) {
+func TestScheduleSkipsLateRuns(t *testing.T) {
 	w := newWorld(t)
 	w.drills()
 	w.after(26*time.Hour + 6*time.Minute)
@@ -296,7 +296,7 @@ func (refusing) Create(context.Context, client.Object, ...client.CreateOption) e
 	return errors.New("no more experiments")
 }
 
-func TestOldExperimentsOfAScheduleGo(t *testing.T) {
+func TestScheduleDeletesOldExperiments(t *testing.T) {
 	w := newWorld(t)
 	two := int32(2)
 	w.drills(func(s *v1alpha1.ChaosScheduleSpec) { s.History = &two })

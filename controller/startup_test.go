@@ -76,7 +76,7 @@ func get(t *testing.T, url string) (int, string) {
 	return r.StatusCode, string(b)
 }
 
-func TestWhatIsMissingIsWaitedForAndNamed(t *testing.T) {
+func TestStartupNamesAndAwaitsMissingDependencies(t *testing.T) {
 	var kinds atomic.Pointer[[]metav1.APIResource]
 	kinds.Store(&[]metav1.APIResource{{Name: "databasepolicies", Kind: "DatabasePolicy"}})
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

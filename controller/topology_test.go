@@ -124,7 +124,7 @@ func (w *world) theirs(node string) *unstructured.Unstructured {
 	return w.published(node)
 }
 
-func TestWhatIsFreeOnNUMAZonesIsPublished(t *testing.T) {
+func TestFreeNUMACapacityIsPublished(t *testing.T) {
 	w := zoned(t)
 	// One instance may use both NUMA nodes and has no memory limit.
 	w.agents.nodes["n0"].reply.Instances = append(w.agents.nodes["n0"].reply.Instances,
@@ -150,7 +150,7 @@ func TestWhatIsFreeOnNUMAZonesIsPublished(t *testing.T) {
 	require.EqualValues(t, 3, w.counted("published"))
 }
 
-func TestMoreThanThereIsLeavesNothing(t *testing.T) {
+func TestOvercommittedZoneHasNothingFree(t *testing.T) {
 	w := zoned(t)
 	w.agents.nodes["n0"].reply.Instances[0].Resources = &agentpb.Resources{CpuMillicores: 64000, MemoryLimitBytes: 1 << 40, MemoryNodes: "1"}
 	w.publish(0)
@@ -191,7 +191,7 @@ func TestHugePagesOfNUMAZonesArePublished(t *testing.T) {
 	require.Equal(t, "1Gi", free["node-1 hugepages-64Ki"])
 }
 
-func TestTopologiesAreWrittenWhenTheyAreNews(t *testing.T) {
+func TestTopologiesAreWrittenOnChange(t *testing.T) {
 	w := zoned(t)
 	r := w.agents.nodes["n0"].reply.Instances[0].Resources
 	w.publish(0)
@@ -218,7 +218,7 @@ func TestTopologiesAreWrittenWhenTheyAreNews(t *testing.T) {
 	}
 }
 
-func TestMemoryInUseIsNoNewsWhileItHardlyMoves(t *testing.T) {
+func TestSmallMemoryChangesAreNotPublished(t *testing.T) {
 	w := zoned(t)
 	n := w.agents.nodes["n0"].reply.Nodes[0]
 	n.Cores, n.RoomBytes = 4, 3<<30

@@ -81,7 +81,7 @@ func (w *world) unwritten(change ...func(*v1alpha1.ChaosExperiment)) *v1alpha1.C
 	return e
 }
 
-func TestWhatWouldBeRefusedIsNotTaken(t *testing.T) {
+func TestWebhookRejectsInvalidResources(t *testing.T) {
 	spec := func(change func(*v1alpha1.ChaosExperimentSpec)) func(*world) client.Object {
 		return func(w *world) client.Object {
 			return w.unwritten(func(e *v1alpha1.ChaosExperiment) { change(&e.Spec) })
@@ -158,7 +158,7 @@ func TestWhatWouldBeRefusedIsNotTaken(t *testing.T) {
 	}
 }
 
-func TestAPolicyThatIsBeingMendedIsTaken(t *testing.T) {
+func TestWebhookAllowsPolicyRepairs(t *testing.T) {
 	w := newWorld(t)
 	p, old := fixture.Policy(), fixture.Policy()
 	p.Name, old.Name, old.Spec.Engine = "mine", "mine", "mysql"
@@ -167,7 +167,7 @@ func TestAPolicyThatIsBeingMendedIsTaken(t *testing.T) {
 	require.Contains(t, r.Warnings[0], `"pg"`)
 }
 
-func TestNobodyHasPodsDeletedWhoMayNot(t *testing.T) {
+func TestPodKillRequiresDeletePermission(t *testing.T) {
 	w := newWorld(t)
 	kill := v1alpha1.Fault{PodKill: &v1alpha1.PodKill{Unowned: true}}
 	e := w.unwritten(func(e *v1alpha1.ChaosExperiment) { e.Spec.Fault = kill })
@@ -193,7 +193,7 @@ func TestNobodyHasPodsDeletedWhoMayNot(t *testing.T) {
 	}
 }
 
-func TestNobodyNamesPodsAsPeersThatHeMayNotSee(t *testing.T) {
+func TestPeerSelectionRequiresListPermission(t *testing.T) {
 	w := newWorld(t)
 	w.addresses()
 	web := fixture.Pod(0)
@@ -215,7 +215,7 @@ func TestNobodyNamesPodsAsPeersThatHeMayNotSee(t *testing.T) {
 	require.Contains(t, w.ask(from("db"), nil).Warnings[0], "no peer", "who breaks databases there sees its pods, too")
 }
 
-func TestNobodyBreaksTheDatabasesOfOthersWithTheirNode(t *testing.T) {
+func TestNodeFaultRequiresPermissionForAllDatabases(t *testing.T) {
 	w := nodeWorld(t)
 	e := w.unwritten(ofNode(restart()))
 	template := &v1alpha1.ChaosTemplate{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "t"}, Spec: v1alpha1.ChaosTemplateSpec{
@@ -242,7 +242,7 @@ func TestNobodyBreaksTheDatabasesOfOthersWithTheirNode(t *testing.T) {
 	require.True(t, w.ask(e, nil).Allowed, "nobody else is on these nodes")
 }
 
-func TestWhatIsWrongAlreadyCanBeSuspendedAndDeleted(t *testing.T) {
+func TestInvalidResourceCanBeSuspendedAndDeleted(t *testing.T) {
 	w := newWorld(t)
 	s := &v1alpha1.ChaosSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "s"}, Spec: v1alpha1.ChaosScheduleSpec{Schedule: "0 0 31 2 *"}}
 	with := func(change func(*v1alpha1.ChaosSchedule)) bool {
@@ -277,9 +277,9 @@ func TestAnUndecodableObjectIsAllowedWithAWarning(t *testing.T) {
 	require.NotEmpty(t, r.Warnings)
 }
 
-// TestTheAPIServerFindsTheWebhookOfWhoLeads asks it as the API server does: by the address, the
+// TestAPIServerReachesTheLeadersWebhook asks it as the API server does: by the address, the
 // name and the authority that are written for it.
-func TestTheAPIServerFindsTheWebhookOfWhoLeads(t *testing.T) {
+func TestAPIServerReachesTheLeadersWebhook(t *testing.T) {
 	w := newWorld(t)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)

@@ -63,7 +63,7 @@ func hit(names ...string) v1alpha1.WorkflowStep {
 
 const lagIsAtWork = `step "hit" waits: experiment "db/lag" is in progress in database cluster "orders"`
 
-func TestAStepWaitsForWhoIsAtWork(t *testing.T) {
+func TestStepWaitsForARunningExperiment(t *testing.T) {
 	minute := v1alpha1.Duration("1m")
 	for name, step := range map[string]v1alpha1.WorkflowStep{
 		"one experiment": hit("frozen"),
@@ -141,8 +141,8 @@ func TestAStepDoesNotWaitForEver(t *testing.T) {
 	}
 }
 
-// TestAStepWaitsOnceByOlderDefinitions is about a cluster that does not keep since when a step waits.
-func TestAStepWaitsOnceByOlderDefinitions(t *testing.T) {
+// TestStepWaitsOnceWithOlderCRDs is about a cluster that does not keep since when a step waits.
+func TestStepWaitsOnceWithOlderCRDs(t *testing.T) {
 	w := busy(t, hit("frozen"))
 	o, _ := w.march()
 	o.Status.WaitsSince = nil
@@ -199,9 +199,9 @@ func TestAStepThatWaitsCanBeStopped(t *testing.T) {
 	})
 }
 
-// TestAStepFailsWhereSomebodyWasFaster has an experiment begin between the last look of a workflow and the
+// TestStepFailsAfterLosingARace has an experiment begin between the last look of a workflow and the
 // first turn of its own.
-func TestAStepFailsWhereSomebodyWasFaster(t *testing.T) {
+func TestStepFailsAfterLosingARace(t *testing.T) {
 	w := twoClusters(t, hit("frozen"))
 	w.march()
 	w.experiment(named("pg-1"), lasts(10*time.Minute))
@@ -257,8 +257,8 @@ func TestOfTwoStepsOneBegins(t *testing.T) {
 	}
 }
 
-// TestAClaimIsNotForEver is about a workflow that is gone before it has created anything.
-func TestAClaimIsNotForEver(t *testing.T) {
+// TestClaimExpires is about a workflow that is gone before it has created anything.
+func TestClaimExpires(t *testing.T) {
 	w := twoClusters(t, hit("frozen"))
 	_, err := w.r.reconcile(t.Context(), key{kindWorkflow, "db", "payday"})
 	require.NoError(t, err)
@@ -306,7 +306,7 @@ func TestAStepDoesNotWaitForItself(t *testing.T) {
 	}
 }
 
-func TestAStepWaitsForPlacesForAllOfIt(t *testing.T) {
+func TestStepWaitsForSlotsForAllItsExperiments(t *testing.T) {
 	two := int32(2)
 	w := busy(t, hit("slow", "slower"))
 	o := w.payday()
@@ -320,8 +320,8 @@ func TestAStepWaitsForPlacesForAllOfIt(t *testing.T) {
 	require.Len(t, w.born(), 3)
 }
 
-// TestAWorkflowKnowsWhomItWillHit is for policies of several database clusters, of which one is hit by lot.
-func TestAWorkflowKnowsWhomItWillHit(t *testing.T) {
+// TestWorkflowResolvesItsTargets is for policies of several database clusters, of which one is hit by lot.
+func TestWorkflowResolvesItsTargets(t *testing.T) {
 	waited := 0
 	for _, step := range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
 		w := busy(t, v1alpha1.WorkflowStep{Name: step, Run: []string{"slow"}})

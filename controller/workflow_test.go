@@ -172,7 +172,7 @@ func TestAWorkflowStopsWhereAStepFails(t *testing.T) {
 	})
 }
 
-func TestAWorkflowIsLookedThroughBeforeItBegins(t *testing.T) {
+func TestWorkflowIsValidatedBeforeItStarts(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*v1alpha1.ChaosWorkflowSpec)
 		says   string
@@ -510,9 +510,9 @@ func TestAWorkflowWaitsUntilDatabasesAreWell(t *testing.T) {
 	requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed", "not healthy within 15m0s")
 }
 
-// TestAWorkflowDoesNothingForWhichNobodyWasAskedForTheRight has no webhook, and an API server that does not
+// TestWorkflowNeedsDeclaredRights has no webhook, and an API server that does not
 // look into templates.
-func TestAWorkflowDoesNothingForWhichNobodyWasAskedForTheRight(t *testing.T) {
+func TestWorkflowNeedsDeclaredRights(t *testing.T) {
 	peers := &v1alpha1.NetworkPartition{}
 	peers.PeerNamespace, peers.PeerService = "shop", "web"
 	for says, f := range map[string]v1alpha1.Fault{"rights.deletePods": {PodKill: &v1alpha1.PodKill{Unowned: true}}, "rights.listPodsIn": {NetworkPartition: peers}} {

@@ -89,14 +89,14 @@ func TestOnlyTheControllerMakesAnExperimentBelongToAWorkflow(t *testing.T) {
 	}
 }
 
-func TestOnlyWhoMayCreateExperimentsLetsOneBegin(t *testing.T) {
+func TestResumeRequiresCreatePermission(t *testing.T) {
 	const suspended, released = "metadata: {namespace: shop}, spec: {suspend: true}", "metadata: {namespace: shop}, spec: {}"
 	require.True(t, allows(t, "mooring-experiments", "create chaosexperiments/", suspended, released))
 	require.False(t, allows(t, "mooring-experiments", "", suspended, released))
 	require.True(t, allows(t, "mooring-experiments", "", suspended, suspended))
 }
 
-func TestOnlyWhoMayDeletePodsHasThemDeleted(t *testing.T) {
+func TestPodKillRequiresDeletePermission(t *testing.T) {
 	const kill, freeze = "metadata: {namespace: shop}, spec: {fault: {podKill: {}}}", "metadata: {namespace: shop}, spec: {fault: {freeze: {}}}"
 	require.False(t, allows(t, "mooring-faults", "create chaosexperiments/", "", kill))
 	require.True(t, allows(t, "mooring-faults", "create chaosexperiments/", "", freeze))
@@ -104,7 +104,7 @@ func TestOnlyWhoMayDeletePodsHasThemDeleted(t *testing.T) {
 	require.True(t, allows(t, "mooring-faults", "patch chaosexperiments/status", "", kill), "the controller creates what was asked for")
 }
 
-func TestOnlyWhoMayListPodsIsToldWhereTheyAre(t *testing.T) {
+func TestPeerSelectionRequiresListPermission(t *testing.T) {
 	const breaks, lists = "create chaosexperiments/", "create chaosexperiments/, list pods/ in web"
 	for _, c := range []struct{ policy, spec string }{{"mooring-faults", "%s"}, {"mooring-drills", "{experiment: %s}"}} {
 		from := func(namespace string) string {
@@ -141,7 +141,7 @@ func TestADrillTakesTheRightsOfItsExperiments(t *testing.T) {
 	}
 }
 
-func TestAWorkflowTakesTheRightsThatItSpeaksOf(t *testing.T) {
+func TestWorkflowRequiresItsDeclaredRights(t *testing.T) {
 	const breaks = "create chaosexperiments/"
 	for _, spec := range []string{"{rights: %s}", "{workflow: {rights: %s}}"} {
 		may := func(has, rights string) bool {

@@ -24,9 +24,9 @@ By testdata/promised-crds.yaml that was good before. Somebody who has such an ob
 and an older controller that is gone back to could not write its status: Helm leaves the definitions as they are.
 Let the field be what it was, and refuse where it is used what cannot be done; what is to mean something else becomes a new field.
 Where no release has had it yet, or where the break is meant and CHANGELOG.md tells users what to do:
-go test ./deploy -run TestWhatUsersHaveStaysGood -update`
+go test ./deploy -run TestCRDsAreCompatibleWithReleases -update`
 
-func TestWhatUsersHaveStaysGood(t *testing.T) {
+func TestCRDsAreCompatibleWithReleases(t *testing.T) {
 	const file = "testdata/promised-crds.yaml"
 	if *update {
 		var all [][]byte
@@ -204,7 +204,7 @@ func lower[T cmp.Ordered](c *complaints, path, name string, old, now *T) {
 	}
 }
 
-func TestWhatUsersCouldNotApplyAnyMoreIsSeen(t *testing.T) {
+func TestCRDBreaksAreDetected(t *testing.T) {
 	const before = `{type: object, required: [name], properties: {
 		name: {type: string, maxLength: 63, enum: [a, b]}, size: {x-kubernetes-int-or-string: true}, share: {type: integer, minimum: 1, maximum: 100},
 		pods: {type: array, maxItems: 8, items: {type: string}}, set: {type: object, additionalProperties: {type: string}}}}`

@@ -36,7 +36,7 @@ func merged(into, patch map[string]any) map[string]any {
 }
 
 // What people copy from the documents has to be taken as it stands there.
-func TestWhatDocumentsHavePeopleApplyIsTaken(t *testing.T) {
+func TestDocumentedManifestsAreValid(t *testing.T) {
 	all := definitions(t)
 	pages := append(files(t, "../docs", "*.md"), "../README.md")
 	objects, overlays, patches := 0, 0, 0

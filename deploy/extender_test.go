@@ -7,7 +7,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 )
 
-func TestTheExtenderIsTheSameByBothWays(t *testing.T) {
+func TestExtenderMatchesInHelmAndKustomize(t *testing.T) {
 	all := overlay(t, "../components/extender")
 	byChart, err := chart(t, "mooring-system", map[string]any{"controller": map[string]any{"extender": true}})
 	require.NoError(t, err)

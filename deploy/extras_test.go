@@ -34,7 +34,7 @@ func TestTheChartMountsCommandsAsItsValuesShow(t *testing.T) {
 	require.NotNil(t, volume.HostPath, "programs are needed after the container is gone")
 }
 
-func TestAFlagIsAddedByBothWays(t *testing.T) {
+func TestExtraFlagsInHelmAndKustomize(t *testing.T) {
 	const agent = "DaemonSet mooring-agent"
 	_, text, ok := strings.Cut(read(t, "../docs/installation.md"), "```yaml\n# in kustomization.yaml\n")
 	patches, _, end := strings.Cut(text, "```")

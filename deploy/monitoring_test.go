@@ -29,7 +29,7 @@ func own(t *testing.T, kustomization string) []object {
 	return renderOnce(kustomization, func() []object { return runKustomize(t, filepath.Join(root, "mine")) })
 }
 
-func TestMonitoringIsTheSameByBothWays(t *testing.T) {
+func TestMonitoringMatchesInHelmAndKustomize(t *testing.T) {
 	all, err := chart(t, "mooring-system", map[string]any{
 		"serviceMonitor": map[string]any{"enabled": true}, "prometheusRule": map[string]any{"enabled": true}, "dashboards": map[string]any{"enabled": true},
 	})

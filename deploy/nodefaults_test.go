@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-func TestNodesMayBeBrokenWhereSomebodySaysSo(t *testing.T) {
+func TestNodeFaultsAreOptIn(t *testing.T) {
 	const agent = "DaemonSet mooring-agent"
 	all := overlay(t, "../components/node-faults")
 	byChart, err := chart(t, "mooring-system", map[string]any{"agent": map[string]any{"nodeFaults": []any{"node-isolate", "node-restart"}}})

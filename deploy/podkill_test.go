@@ -7,7 +7,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 )
 
-func TestPodsMayBeDeletedWhereItIsAskedForOnly(t *testing.T) {
+func TestPodKillIsOptIn(t *testing.T) {
 	want := byName(split(t, []byte(read(t, "podkill/role.yaml"))))
 	require.Len(t, want, 2)
 	without, err := chart(t, "mooring-system", nil)

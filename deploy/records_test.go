@@ -7,7 +7,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 )
 
-func TestRecordsAreKeptWhereSomebodySaysSo(t *testing.T) {
+func TestRecordFilesAreOptIn(t *testing.T) {
 	const agent = "DaemonSet mooring-agent"
 	args := func(all []object) []string {
 		return find[*appsv1.DaemonSet](t, all, agent).Spec.Template.Spec.Containers[0].Args

@@ -8,7 +8,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 )
 
-func TestFilesOfReportsAreTheSameByBothWays(t *testing.T) {
+func TestReportArchiveMatchesInHelmAndKustomize(t *testing.T) {
 	const deployment = "Deployment mooring-controller"
 	require.True(t, flags(t, "../cmd/mooring-controller")["reports"])
 	base := byName(kustomize(t, "base"))

@@ -123,7 +123,7 @@ func TestEveryKindHasAShortNameOfItsOwn(t *testing.T) {
 	}
 }
 
-func TestBadObjectsAreNotTaken(t *testing.T) {
+func TestSchemaRejectsInvalidObjects(t *testing.T) {
 	definitions := definitions(t)
 	var all map[string][]struct {
 		Is, Says, Name string
@@ -145,8 +145,8 @@ func TestBadObjectsAreNotTaken(t *testing.T) {
 	}
 }
 
-// What the bounds of TestBadObjectsAreNotTaken must not shut out.
-func TestOrdinaryObjectsAreTaken(t *testing.T) {
+// What the bounds of TestSchemaRejectsInvalidObjects must not shut out.
+func TestSchemaAcceptsValidObjects(t *testing.T) {
 	all := definitions(t)
 	for kind, specs := range map[string][]string{
 		"DatabasePolicy": {
@@ -215,7 +215,7 @@ func TestProbesAreForTheEnginesThatAgentsProbe(t *testing.T) {
 	}
 }
 
-func TestWhatWasAskedForStays(t *testing.T) {
+func TestImmutableSpecFields(t *testing.T) {
 	all := definitions(t)
 	example := read(t, "examples/slow-replica.yaml")
 	was, errs := all["ChaosExperiment"].judge(t, example, nil)

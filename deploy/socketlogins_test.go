@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-func TestAgentsConnectAsOthersWhereSomebodySaysSo(t *testing.T) {
+func TestSocketLoginsAreOptIn(t *testing.T) {
 	const agent = "DaemonSet mooring-agent"
 	all := overlay(t, "../components/socket-logins")
 	byChart, err := chart(t, "mooring-system", map[string]any{"agent": map[string]any{"socketLogins": true}})

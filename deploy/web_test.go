@@ -57,8 +57,8 @@ func TestPrometheusNeedsOneFlagAndOnePort(t *testing.T) {
 	require.EqualValues(t, 9090, ports[len(ports)-1].Port.IntVal)
 }
 
-// TestTheWebhookKeepsNobodyFromAnything compares both ways to install it, too.
-func TestTheWebhookKeepsNobodyFromAnything(t *testing.T) {
+// TestWebhookFailsOpen compares both ways to install it, too.
+func TestWebhookFailsOpen(t *testing.T) {
 	all := overlay(t, "../components/webhook")
 	byChart, err := chart(t, "mooring-system", map[string]any{"controller": map[string]any{"webhook": true}})
 	require.NoError(t, err)

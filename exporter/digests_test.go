@@ -10,8 +10,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// TestWhatADigestBeginsWithIsAnIncrease: a report of the night comes onto the list when it ends.
-func TestWhatADigestBeginsWithIsAnIncrease(t *testing.T) {
+// TestNewDigestCountsAsAnIncrease: a report of the night comes onto the list when it ends.
+func TestNewDigestCountsAsAnIncrease(t *testing.T) {
 	snap := snapshot()
 	report := &snap.Instances[0].Statements.Digests[0]
 	// shown is what a scrape has of a digest: abandoned, batched, bytes read, time, count, errors, that it has a

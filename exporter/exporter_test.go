@@ -413,7 +413,7 @@ func (s *stuck) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func TestAClientThatDoesNotReadKeepsNobodyInThePast(t *testing.T) {
+func TestStalledClientDoesNotMakeScrapesStale(t *testing.T) {
 	src := hold(snapshot())
 	h := New(src, bounds()).Handler()
 	client := &stuck{ResponseRecorder: httptest.NewRecorder(), answered: make(chan struct{}), letGo: make(chan struct{})}

@@ -93,7 +93,7 @@ func TestWithoutKubernetesTheAPIServerIsNotSpokenOf(t *testing.T) {
 	}
 }
 
-func TestPlacementErrorIsThereOnlyWhereSomebodyWantsAPlace(t *testing.T) {
+func TestPlacementErrorNeedsAPlacementPolicy(t *testing.T) {
 	snap := snapshot()
 	snap.Instances[0].Declared.NUMA = state.NUMANone
 	all := gather(t, New(hold(snap), bounds(), WithClock(clock)))

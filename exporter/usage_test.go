@@ -66,7 +66,7 @@ func node() *state.Machine {
 	return m
 }
 
-func TestWhatTheKernelDoesNotTellIsAbsent(t *testing.T) {
+func TestUnavailableKernelCountersAreAbsent(t *testing.T) {
 	in := postgres()
 	in.Usage = &state.Usage{
 		Group:  &state.GroupUsage{MemoryEvents: map[string]int64{"max": 1}},

@@ -11,7 +11,7 @@ func large(id int, free int64) Node {
 	return Node{ID: id, CPUs: NewCPUSet(id), MemTotalBytes: 64 * gib, MemFreeBytes: free}
 }
 
-func TestAPromiseThatIsNotUsedDoesNotHideWhatOthersUse(t *testing.T) {
+func TestUnusedReservationDoesNotHideOtherUsage(t *testing.T) {
 	topology := &Topology{Nodes: []Node{large(0, 46*gib)}}
 	placed := []Workload{{ID: "promised 40", MemoryBytes: 40 * gib, Nodes: NewCPUSet(0), InUse: map[int]int64{0: 2 * gib}}}
 	_, err := Place(topology, placed, Request{Workload: Workload{ID: "new", MemoryBytes: 24 * gib}})
@@ -27,7 +27,7 @@ func TestMemoryOnItsWayElsewhereIsInUseUntilItHasLeft(t *testing.T) {
 	require.ErrorContains(t, err, "node 0 lacks 1Gi of memory")
 }
 
-func TestWhatAnInstanceHasInUseDoesNotCountAgainstItself(t *testing.T) {
+func TestOwnUsageDoesNotCountAgainstAnInstance(t *testing.T) {
 	topology := &Topology{Nodes: []Node{large(0, 38*gib), large(1, 36*gib)}}
 	r := Request{Workload: Workload{ID: "spread", MemoryBytes: 60 * gib, InUse: map[int]int64{0: 24 * gib, 1: 24 * gib}}}
 	_, err := Place(topology, nil, r)

@@ -58,7 +58,7 @@ func TestEachMoveOfAPlanIsAnImprovementAndNobodyMovesTwice(t *testing.T) {
 	})
 }
 
-func TestPlanningComesToRest(t *testing.T) {
+func TestPlanningConverges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		topology, placed := drawTopology(t), drawPlaced(t)
 		b := Cautious()

@@ -165,7 +165,7 @@ func TestPlaceStaysWithinItsNodesAndTheirRoom(t *testing.T) {
 	})
 }
 
-func TestOwnCoresAreNobodyElses(t *testing.T) {
+func TestExclusiveCoresAreDisjoint(t *testing.T) {
 	forEachPolicy(t, func(t *rapid.T, policy string) {
 		topology := drawTopology(t)
 		arrive(t, topology, policy, func(placed []Workload) {
@@ -190,7 +190,7 @@ func TestOwnCoresAreNobodyElses(t *testing.T) {
 	})
 }
 
-func TestNobodyGetsACoreThatIsSomebodyElses(t *testing.T) {
+func TestExclusiveCoresAreNotReassigned(t *testing.T) {
 	forEachPolicy(t, func(t *rapid.T, policy string) {
 		topology := drawTopology(t)
 		// Such as what the system keeps for itself, what takes interrupts, and what a kubelet gave to a pod.
@@ -247,7 +247,7 @@ func TestPlaceNeverMovesAnInstanceBecauseAnotherCame(t *testing.T) {
 	})
 }
 
-func TestWhoLeavesAndComesBackGetsTheSamePlace(t *testing.T) {
+func TestReturningInstanceGetsTheSamePlacement(t *testing.T) {
 	forEachPolicy(t, func(t *rapid.T, policy string) {
 		topology, placed := drawTopology(t), drawPlaced(t)
 		l := NewLedger(topology, placed...)
@@ -358,7 +358,7 @@ func TestOneNodeIsTakenWheneverOneHasRoom(t *testing.T) {
 	})
 }
 
-func TestTheNearestToItsDevicesIsTakenAndNobodyRefusedForThem(t *testing.T) {
+func TestDeviceLocalityIsOnlyAPreference(t *testing.T) {
 	for _, policy := range []string{SingleNode, "pack"} {
 		t.Run(policy, rapid.MakeCheck(func(t *rapid.T) {
 			topology, placed := drawTopology(t), drawPlaced(t)
@@ -382,7 +382,7 @@ func TestTheNearestToItsDevicesIsTakenAndNobodyRefusedForThem(t *testing.T) {
 	}
 }
 
-func TestNodesThatStayBelowTheirBlueLinesGoFirstAndNobodyIsRefusedForThem(t *testing.T) {
+func TestBlueThresholdIsOnlyAPreference(t *testing.T) {
 	forEachPolicy(t, func(t *rapid.T, policy string) {
 		topology, placed := drawTopology(t), drawPlaced(t)
 		r := Request{Workload: drawNewcomer(t, "new"), Policy: policy}
@@ -508,7 +508,7 @@ func TestAbsurdSizesDoNotWrapAround(t *testing.T) {
 	})
 }
 
-func TestAnEqualFitIsSettledByTheNumber(t *testing.T) {
+func TestTiesAreBrokenByNodeNumber(t *testing.T) {
 	node := func(id, cpu int) Node {
 		return Node{ID: id, CPUs: NewCPUSet(cpu), MemTotalBytes: gib, MemFreeBytes: gib}
 	}

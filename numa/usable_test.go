@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestStrandedIsWhatNoUsualSizeCanHave(t *testing.T) {
+func TestStrandedCapacityFitsNoUsualSize(t *testing.T) {
 	for _, c := range []struct {
 		name                        string
 		cpu, memory                 int64

@@ -15,7 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/osthread"
 )
 
-func TestWhoListensOnBothIsReachedWithoutIPv6(t *testing.T) {
+func TestDualStackListenerIsReachedWithoutIPv6(t *testing.T) {
 	for off, want := range map[string]string{"0": "::1", "1": "127.0.0.1"} {
 		var conn net.Conn
 		var err error

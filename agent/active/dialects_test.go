@@ -245,7 +245,7 @@ func gaussAsks(conn net.Conn, hello string) (bool, error) {
 
 func anybody(net.Conn, string) (bool, error) { return true, nil }
 
-func TestOpenGaussLetsInWhoKnowsThePassword(t *testing.T) {
+func TestOpenGaussAcceptsTheRightPassword(t *testing.T) {
 	s, r := ask(t, state.OpenGauss, speakPostgres(saying{
 		"pg_last_xlog_replay_location()": {rows: [][]string{{"r", "ro", "bytes", "lag"}, {"t", "t", "-8", "3.5"}}},
 		"max(ts)":                        {rows: [][]string{{"age"}, {"7"}}},
@@ -278,7 +278,7 @@ func TestKindsOfAuthenticationOfOpenGauss(t *testing.T) {
 	}
 }
 
-func TestWhatComesFromPostgreSQLIsAskedByItsOwnNames(t *testing.T) {
+func TestPostgresDerivativesUseTheirOwnFunctionNames(t *testing.T) {
 	for e, name := range map[state.Engine]string{state.KingbaseES: "sys_last_wal_replay_lsn()", state.TDSQLPG: "pg_last_wal_replay_lsn()"} {
 		_, r := ask(t, e, speakPostgres(saying{name: {rows: [][]string{{"r", "ro", "bytes", "lag"}, {"f", "f", "", ""}}}}, anybody))
 		require.Equal(t, state.RolePrimary, r.role, e)
@@ -289,7 +289,7 @@ func TestWhatComesFromPostgreSQLIsAskedByItsOwnNames(t *testing.T) {
 	require.True(t, isClientSocket(kes, ".s.KINGBASE.54321"))
 }
 
-func TestDataNodesOfMySQLsKindHaveItsRoles(t *testing.T) {
+func TestMySQLDerivativesHaveMySQLRoles(t *testing.T) {
 	for _, e := range []state.Engine{state.TDSQL, state.GoldenDB} {
 		_, r := ask(t, e, speakMySQL("8.0.30-txsql", saying{
 			"SELECT VERSION()":   {rows: [][]string{{"VERSION()"}, {"8.0.30-txsql"}}},
@@ -381,7 +381,7 @@ func TestServersOfTiDBHaveNoRole(t *testing.T) {
 	require.Equal(t, reading{}, r)
 }
 
-func TestAServerOfOceanBaseIsWhatItsLogStreamsAre(t *testing.T) {
+func TestOceanBaseRoleFollowsItsLogStreams(t *testing.T) {
 	says := saying{
 		"SELECT VERSION()":             {rows: [][]string{{"VERSION()"}, {"5.7.25-OceanBase-v4.2.1.0"}}},
 		"SET SESSION":                  {},

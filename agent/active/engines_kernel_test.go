@@ -31,7 +31,7 @@ func startMySQL(t *testing.T, release, name string, args ...string) *dbserver.Se
 	return s
 }
 
-func TestMySQLItself(t *testing.T) {
+func TestProbeOnMySQL(t *testing.T) {
 	for _, release := range []string{"8.0", "8.4", "9"} {
 		t.Run(release, func(t *testing.T) {
 			s := startMySQL(t, release, "mysql")
@@ -67,7 +67,7 @@ func groupOfMySQL(t *testing.T, release string) (primary, secondary *dbserver.Se
 	return members[0], members[1]
 }
 
-func TestAGroupOfMySQL(t *testing.T) {
+func TestMySQLGroupReplication(t *testing.T) {
 	for _, release := range []string{"8.0", "9"} {
 		t.Run(release, func(t *testing.T) {
 			primary, secondary := groupOfMySQL(t, release)

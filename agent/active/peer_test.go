@@ -11,7 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-func TestWhoConnectsIsWhomTheServerKnowsByThatName(t *testing.T) {
+func TestPeerLoginUsesTheServersUserID(t *testing.T) {
 	const passwd = "root:x:0:0:root:/root:/bin/bash\nmysql:x:999:999::/nonexistent:/bin/false\nbroken:x:many:0::/:\nmooring:x:998:998::/:/usr/sbin/nologin\n"
 	for name, id := range map[string]int{"mooring": 998, "mysql": 999, "root": 0, "nobody-here": 0, "broken": 0, "": 0} {
 		require.Equal(t, id, userID(passwd, name), name)
@@ -42,7 +42,7 @@ func socketSpec() state.ProbeSpec {
 	return s
 }
 
-func TestALoginWithoutAPasswordIsTriedAsRarely(t *testing.T) {
+func TestPasswordlessLoginsAreRateLimited(t *testing.T) {
 	f := newFake()
 	f.secret, f.password = nil, "wanted all the same"
 	probing(t, f, socketSpec(), func(t *testing.T, p *Prober) {
@@ -65,7 +65,7 @@ func TestALoginWithoutAPasswordIsTriedAsRarely(t *testing.T) {
 	})
 }
 
-func TestWithoutAUnixSocketAServerIsUpWhereItListensAtAll(t *testing.T) {
+func TestLivenessWithoutAUnixSocket(t *testing.T) {
 	self := Target{Engine: state.PostgreSQL, PID: os.Getpid(), Spec: socketSpec()}
 	reason := func() string {
 		_, err := Dialer("/proc")(t.Context(), self)
@@ -80,7 +80,7 @@ func TestWithoutAUnixSocketAServerIsUpWhereItListensAtAll(t *testing.T) {
 	require.Equal(t, ReasonSecret, reason())
 }
 
-func TestWhoMayNotConnectAsAnotherSaysNothingOfTheServer(t *testing.T) {
+func TestMissingSetuidPermissionLeavesLivenessUnknown(t *testing.T) {
 	f := newFake()
 	f.refused = &Failure{Reason: ReasonSecret, Detail: "cannot log in over the unix socket: the agent needs the capability SETUID"}
 	probing(t, f, socketSpec(), func(t *testing.T, p *Prober) {

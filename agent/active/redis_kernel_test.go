@@ -65,7 +65,7 @@ func TestRedisPrimaryAndReplica(t *testing.T) {
 	require.True(t, *b.Up)
 }
 
-func TestARedisWhoseDefaultUserMayNothingIsLoggedInTo(t *testing.T) {
+func TestRedisLoginWithARestrictedDefaultUser(t *testing.T) {
 	pid, port := redisServer(t, "--user", "default", "on", "nopass", "-@all", "--user", "mooring", "on", ">word", "+@all")
 	n, err := strconv.Atoi(port)
 	require.NoError(t, err)

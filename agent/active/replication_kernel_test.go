@@ -204,7 +204,7 @@ CREATE FUNCTION pg_last_xlog_replay_location() RETURNS text LANGUAGE sql AS 'SEL
 CREATE FUNCTION pg_xlog_location_diff(text, text) RETURNS numeric LANGUAGE sql AS 'SELECT pg_wal_lsn_diff($1::pg_lsn, $2::pg_lsn)';
 CREATE FUNCTION pg_stat_get_wal_receiver() RETURNS TABLE (receiver_pid int) LANGUAGE sql AS 'SELECT pid FROM pg_stat_wal_receiver'`
 
-func TestRelativesOfPostgreSQLTellTheSame(t *testing.T) {
+func TestReplicationOfPostgresDerivatives(t *testing.T) {
 	primary, replica := postgresPair(t)
 	query(t, primary, otherNames)
 	all := []state.Engine{state.KingbaseES, state.OpenGauss, state.TDSQLPG}

@@ -14,7 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-func TestOnlyALoginThatLetTheProbeInIsLent(t *testing.T) {
+func TestOnlyAcceptedLoginsAreShared(t *testing.T) {
 	f := newFake()
 	probing(t, f, spec(), func(t *testing.T, p *Prober) {
 		require.False(t, p.Asks(2))
@@ -56,7 +56,7 @@ func TestOnlyALoginThatLetTheProbeInIsLent(t *testing.T) {
 	})
 }
 
-func TestLoansThatAreRefusedTogetherAreTwoOfThreeAttempts(t *testing.T) {
+func TestSharedLoginFailuresCountTowardTheLimit(t *testing.T) {
 	for _, locked := range []bool{false, true} {
 		f := newFake()
 		probing(t, f, spec(), func(t *testing.T, p *Prober) {
@@ -79,7 +79,7 @@ func TestLoansThatAreRefusedTogetherAreTwoOfThreeAttempts(t *testing.T) {
 	}
 }
 
-func TestWhatTheProbeWasRefusedIsNotLent(t *testing.T) {
+func TestRejectedLoginIsNotShared(t *testing.T) {
 	f := newFake()
 	probing(t, f, spec(), func(t *testing.T, p *Prober) {
 		after(6 * time.Second)
@@ -114,7 +114,7 @@ func TestALoginEndsWithItsContext(t *testing.T) {
 	}
 }
 
-func TestALoanArrivesAsItWasSent(t *testing.T) {
+func TestSharedLoginRoundTrip(t *testing.T) {
 	loan := &Loan{ProcRoot: "/proc", Target: Target{ID: "a", PID: 7, Spec: spec()}, Login: Login{Username: "mooring", Password: []byte("pass\nword\x00"), CA: []byte("pem")}}
 	var pipe bytes.Buffer
 	require.NoError(t, loan.Send(&pipe))

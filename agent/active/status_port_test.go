@@ -51,7 +51,7 @@ func TestTheStatusPortIsOneOfTheServersOwn(t *testing.T) {
 	}
 }
 
-func TestAStatusPortLeadsNowhereElseAndIsNotReadForEver(t *testing.T) {
+func TestStatusPortIgnoresRedirectsAndBoundsReads(t *testing.T) {
 	noise := strings.Repeat("other 1\n", 1<<17)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {

@@ -99,7 +99,7 @@ func TestHostileServersAreFailedProbes(t *testing.T) {
 	}
 }
 
-func TestGreetingsTakeNothingElse(t *testing.T) {
+func TestGreetingsRejectInvalidReplies(t *testing.T) {
 	for name, text := range hostile() {
 		require.Error(t, greetPostgres(says(t, text, false), Target{}), name)
 		require.Error(t, greetRedis(says(t, text, false), Target{}), name)
@@ -292,7 +292,7 @@ func TestTheFileOfLogins(t *testing.T) {
 	require.Error(t, err, "a link leads elsewhere")
 }
 
-func TestAServersOwnSocketOnly(t *testing.T) {
+func TestDialsOnlyTheServersSocket(t *testing.T) {
 	// Longer than the 108 bytes of sun_path, reached through a link that is
 	dir := t.TempDir()
 	t.Chdir(dir)
@@ -329,9 +329,9 @@ func TestAServersOwnSocketOnly(t *testing.T) {
 	require.ErrorContains(t, isPeer(conn, other), "not part of the instance")
 }
 
-// TestOnlyTheProcessOwnPort: two servers on one port, at two addresses of one
+// TestDialsOnlyTheServersPort: two servers on one port, at two addresses of one
 // network namespace.
-func TestOnlyTheProcessOwnPort(t *testing.T) {
+func TestDialsOnlyTheServersPort(t *testing.T) {
 	const head = "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n"
 	row := func(local string, inode int) string {
 		return fmt.Sprintf("   0: %s:0CEA 00000000:0000 0A 00000000:00000000 00:00000000 00000000   999        0 %d 1 0 100 0 0 10 0\n", local, inode)
@@ -377,7 +377,7 @@ func TestOnlyTheProcessOwnPort(t *testing.T) {
 	}
 }
 
-func TestTCPWhereItListens(t *testing.T) {
+func TestDialsTheListeningAddress(t *testing.T) {
 	l, err := net.Listen("tcp4", "0.0.0.0:0")
 	require.NoError(t, err)
 	defer l.Close()

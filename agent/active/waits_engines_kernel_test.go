@@ -16,7 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
 )
 
-// testBlockersInMySQL shares the servers of TestMySQLItself, because they start slowly.
+// testBlockersInMySQL shares the servers of TestProbeOnMySQL, because they start slowly.
 func testBlockersInMySQL(t *testing.T, s *dbserver.Server) {
 	query(t, s, "DROP USER mooring@localhost")
 	l := testBlockersInInnoDB(t, state.MySQL, s, [2]string{"data_lock_waits", grant("data_lock_waits")})

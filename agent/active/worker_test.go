@@ -308,7 +308,7 @@ func TestARestartedAgentGivesNoFurtherAttempts(t *testing.T) {
 	})
 }
 
-func TestASlowRefusalIsOne(t *testing.T) {
+func TestSlowLoginRejectionCounts(t *testing.T) {
 	// A server that delays what it refuses, and one that does so for longer than
 	// it is waited for.
 	for _, slow := range []time.Duration{time.Minute, 10 * time.Minute} {
@@ -364,7 +364,7 @@ func TestServersThatCountRefusalsTogetherAreAskedOnce(t *testing.T) {
 	}
 }
 
-func TestAllRefusalsAreOnes(t *testing.T) {
+func TestAuthenticationErrorsAreClassified(t *testing.T) {
 	reason := func(err error) string { return asFailure(err).Reason }
 	for _, number := range []uint16{1045, 1698, 1862, 3118, 3955, 4150, 4151} {
 		require.Equal(t, ReasonAuth, reason(mysqlFailure(&mysql.MySQLError{Number: number}, false)), number)
@@ -395,7 +395,7 @@ func TestASessionThatLosesItsRightsLogsInAnew(t *testing.T) {
 	})
 }
 
-func TestWhatWasKeptIsBoundedAndReadWithCare(t *testing.T) {
+func TestStoredLoginFailuresAreBoundedAndValidated(t *testing.T) {
 	r := newRefusals()
 	require.Error(t, r.restore([]byte("{")))
 	require.Error(t, r.restore([]byte(`{"refused": {"a": {"secret": "s", "count": 2}}}`)), "without its key it says nothing")
@@ -463,7 +463,7 @@ func TestASecretThatIsNotThere(t *testing.T) {
 	})
 }
 
-func TestASecretWithoutACertificateMakesNoServerDead(t *testing.T) {
+func TestMissingCertificateDoesNotMarkTheServerDown(t *testing.T) {
 	f := newFake()
 	_, err := tlsConfig([]byte("none"))
 	f.denies, f.password = asFailure(err), "that a login fails"
@@ -474,7 +474,7 @@ func TestASecretWithoutACertificateMakesNoServerDead(t *testing.T) {
 	})
 }
 
-func TestOurOwnWrongTLSMakesNoServerSilent(t *testing.T) {
+func TestInvalidTLSSettingsDoNotMarkTheServerDown(t *testing.T) {
 	wrong := &Failure{Reason: ReasonTLS, Detail: "the server's certificate is not signed by the CA in the secret"}
 	f := newFake()
 	f.denies, f.password = wrong, "that a login fails"
@@ -605,7 +605,7 @@ func TestAServerThatCanAnswerAgainIsAskedSoon(t *testing.T) {
 	})
 }
 
-func TestToAskSoonIsToAskNoMore(t *testing.T) {
+func TestEarlyProbesRespectTheLimits(t *testing.T) {
 	t.Run("than one question at a time", func(t *testing.T) {
 		f := newFake()
 		f.answers = nil

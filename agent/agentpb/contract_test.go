@@ -23,9 +23,9 @@ const whatToDo = `
 Agents and controllers of one minor version before and after this one count on these lines of testdata/contract.txt, and they are gone.
 Put them back. A field that is no longer used stays, with a comment that says so; one that is to mean something else becomes a new one with a new number.
 Where no release has had them yet, or none that is still supported counts on them: reserve the numbers and names in agent.proto, say in doc.go what
-Version is for if it has to rise, and run: go test ./agent/agentpb -run TestPeersOfOtherReleasesAreUnderstood -update`
+Version is for if it has to rise, and run: go test ./agent/agentpb -run TestProtocolIsCompatibleWithReleases -update`
 
-func TestPeersOfOtherReleasesAreUnderstood(t *testing.T) {
+func TestProtocolIsCompatibleWithReleases(t *testing.T) {
 	const file = "testdata/contract.txt"
 	now := contract(File_agent_proto)
 	if *update {
@@ -40,7 +40,7 @@ func TestPeersOfOtherReleasesAreUnderstood(t *testing.T) {
 	}
 }
 
-func TestWhatBreaksTheProtocolIsSeen(t *testing.T) {
+func TestProtocolBreaksAreDetected(t *testing.T) {
 	for name, tt := range map[string]struct {
 		change func(*descriptorpb.FileDescriptorProto)
 		gone   string

@@ -42,7 +42,7 @@ func stat(t *testing.T, g *Group) Stat {
 	return s
 }
 
-func TestLimitsFollowAndReturn(t *testing.T) {
+func TestLimitsApplyAndRevert(t *testing.T) {
 	g := group2(t)
 	pid := startIn(t, 64, child2)
 	before := stat(t, g)

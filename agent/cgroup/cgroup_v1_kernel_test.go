@@ -59,7 +59,7 @@ func startIn1(t *testing.T, sizeMiB int, dirs map[string]string) int {
 	return startIn(t, sizeMiB, all...)
 }
 
-func TestV1LimitsFollowAndReturn(t *testing.T) {
+func TestV1LimitsApplyAndRevert(t *testing.T) {
 	g, dirs := group1(t)
 	startIn1(t, 64, dirs)
 	before, err := g.Stat()
@@ -205,9 +205,9 @@ func TestV1PinMovesThePagesAlong(t *testing.T) {
 	require.Eventually(t, func() bool { return nodeShare(stat1(t, g), 1) > 0.9 }, eventually, often)
 }
 
-// TestV1CPUsThatComeOnlineAreGivenToNobody switches a processor off, which only a virtual machine
+// TestV1NewOnlineCPUsAreNotInherited switches a processor off, which only a virtual machine
 // is for.
-func TestV1CPUsThatComeOnlineAreGivenToNobody(t *testing.T) {
+func TestV1NewOnlineCPUsAreNotInherited(t *testing.T) {
 	require.Equal(t, "1", os.Getenv("VMTEST"))
 	const online = "/sys/devices/system/cpu/cpu1/online"
 	g, dirs := group1(t)
@@ -246,7 +246,7 @@ func TestV1FreezeAndThaw(t *testing.T) {
 	require.True(t, usageGrows(t, g))
 }
 
-func TestV1StrangersInAControllersCgroupAreLeftAlone(t *testing.T) {
+func TestV1ForeignProcessesAreLeftAlone(t *testing.T) {
 	g, dirs := group1(t)
 	startIn1(t, 8, dirs)
 	startIn(t, 8, dirs["freezer"])

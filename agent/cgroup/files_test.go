@@ -143,7 +143,7 @@ func TestFilesRefuseValuesAFileCannotHold(t *testing.T) {
 	}
 }
 
-func TestFilesReadBackByMeaning(t *testing.T) {
+func TestFilesCompareNormalizedValues(t *testing.T) {
 	for _, c := range []struct {
 		file, asked, shown string
 		same               bool
@@ -171,7 +171,7 @@ func TestFilesReadBackByMeaning(t *testing.T) {
 	}
 }
 
-func TestFilesSayWhatTheKernelMeans(t *testing.T) {
+func TestFilesExplainKernelErrors(t *testing.T) {
 	root := tree2().make(t, t.TempDir())
 	for name, c := range map[string]struct {
 		file, value string
@@ -211,7 +211,7 @@ func TestFilesSayWhatTheKernelMeans(t *testing.T) {
 	})
 }
 
-func TestRevertOfWhatIsGoneIsDone(t *testing.T) {
+func TestRevertOfARemovedCgroupSucceeds(t *testing.T) {
 	root := tree2().make(t, t.TempDir())
 	h := Files{Write: fakekernel.Write}
 	c := changeOf(t, root, "cpu.max", "50000 100000")
@@ -270,10 +270,10 @@ func TestAnEmptyCpusetOfARunningInstanceComesBackAsTheParents(t *testing.T) {
 	require.Equal(t, "0-7\n", now["pod/db/cpuset.cpus.effective"])
 }
 
-// TestWhatIsAppliedAndRevertedLeavesNoTrace applies plans drawn at random,
+// TestRevertRestoresEveryFile applies plans drawn at random,
 // stops after any number of changes, reverts those that were applied, and
 // compares every byte.
-func TestWhatIsAppliedAndRevertedLeavesNoTrace(t *testing.T) {
+func TestRevertRestoresEveryFile(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		version := rapid.IntRange(1, 2).Draw(t, "version")
 		tr := tree2()
@@ -348,7 +348,7 @@ func drawLimits(t *rapid.T, tr tree, version int) {
 	tr["memory/pod/db/memory.memsw.limit_in_bytes"] = number(parent, 100*testMiB)
 }
 
-func TestProbesSayWhyTheyCannot(t *testing.T) {
+func TestCapabilityProbesGiveReasons(t *testing.T) {
 	tr := tree2()
 	tr["cgroup.subtree_control"] = "memory\n"
 	root := tr.make(t, t.TempDir())

@@ -42,7 +42,7 @@ func TestLimitsSayTheSameAsStat(t *testing.T) {
 	}
 }
 
-func TestLimitsOfWhatIsNotThere(t *testing.T) {
+func TestLimitsOfAMissingCgroup(t *testing.T) {
 	tr := tree2()
 	delete(tr, "pod/db/cpuset.cpus.effective")
 	root := tr.make(t, t.TempDir())

@@ -285,7 +285,7 @@ func TestPlanFreeze(t *testing.T) {
 	require.Equal(t, id, plan.CgroupID, "of the freezer's directory")
 }
 
-func TestVersion1ChangesOnlyWhatIsTheInstancesAlone(t *testing.T) {
+func TestVersion1ChangesOnlyUnsharedCgroups(t *testing.T) {
 	root := tree1().make(t, t.TempDir())
 	f, err := New(root)
 	require.NoError(t, err)

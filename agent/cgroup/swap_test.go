@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestWhatIsSwappedOutIsNeeded(t *testing.T) {
+func TestSwappedMemoryCountsAsUsed(t *testing.T) {
 	v2, v1 := tree2(), tree1()
 	v2["pod/db/memory.swap.current"] = "104857600\n"
 	v1["memory/pod/db/memory.stat"] += "total_swap 104857600\n"

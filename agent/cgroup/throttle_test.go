@@ -189,7 +189,7 @@ func TestAPlanWhoseFileWasWrittenSinceIsNotCarriedOut(t *testing.T) {
 	require.ErrorContains(t, Files{}.Prepare(&f), `was "max 100000" at planning time`)
 }
 
-func TestWhatTheKernelCountsOfALimit(t *testing.T) {
+func TestThrottleCounters(t *testing.T) {
 	dir := t.TempDir()
 	for file, content := range map[string]string{
 		"cpu.stat": "usage_usec 5\nnr_periods 3\nnr_throttled 2\n", "memory.events": "low 0\nhigh 7\nmax 0\n", "pids.events": "max 4\n",

@@ -69,7 +69,7 @@ func TestSharesAreToldToTheRuntimeWhereTheyGoWithTheLimit(t *testing.T) {
 	require.Zero(t, own.Shares)
 }
 
-func TestTheRuntimeIsToldOfLimitsThatAreNotThere(t *testing.T) {
+func TestRuntimeUpdateIncludesUnsetLimits(t *testing.T) {
 	tr := tree2()
 	for swap, memory := range map[string]int64{"0\n": math.MaxInt64, "max\n": 0} {
 		tr["pod/db/memory.swap.max"] = swap

@@ -14,7 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/bpf/kerneltest"
 )
 
-func TestWhoWritesACpusetIsNamed(t *testing.T) {
+func TestCpusetWriterIsIdentified(t *testing.T) {
 	w, err := NewWriters("/proc")
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, w.Close()) })

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestExecutorsBesideOneAnother(t *testing.T) {
+func TestConcurrentExecutors(t *testing.T) {
 	pair := func(w *world) (settings, faults *Executor) {
 		handlers := map[Class]Handler{File: w, Freeze: w}
 		settings = NewExecutor(handlers, book{w})

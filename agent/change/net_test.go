@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestRulesMeetWhereAPacketWouldLackOneOfThem has pairs of rules on one interface.
-func TestRulesMeetWhereAPacketWouldLackOneOfThem(t *testing.T) {
+// TestNetworkRuleOverlap has pairs of rules on one interface.
+func TestNetworkRuleOverlap(t *testing.T) {
 	to := func(peers ...string) NetRule {
 		r := NetRule{Delay: time.Millisecond}
 		for _, p := range peers {
@@ -86,8 +86,8 @@ func TestRulesMeetWhereAPacketWouldLackOneOfThem(t *testing.T) {
 	}
 }
 
-// TestAnOldRecordIsForTheFirstPlace has a record of a release that knew one rule on an interface.
-func TestAnOldRecordIsForTheFirstPlace(t *testing.T) {
+// TestOldNetworkRecordUsesTheFirstSlot has a record of a release that knew one rule on an interface.
+func TestOldNetworkRecordUsesTheFirstSlot(t *testing.T) {
 	op, err := Decode([]byte(`{"id":"x","bootId":"b","changes":[{"class":"net","net":{"link":7,"name":"v","delay":5}}]}`))
 	require.NoError(t, err)
 	require.Zero(t, op.Changes[0].Net.Place)
@@ -96,7 +96,7 @@ func TestAnOldRecordIsForTheFirstPlace(t *testing.T) {
 	require.Equal(t, "rule 1 of interface 7", op.Changes[0].target())
 }
 
-func TestWhatIsSentAloneIsNotReceived(t *testing.T) {
+func TestEgressOnlyRulesIgnoreIngress(t *testing.T) {
 	require.False(t, (&NetRule{Sent: Reset, SentPPM: 1_000_000}).Received())
 	for _, r := range []NetRule{{Delay: time.Second}, {LossPPM: 1, Sent: Drop, SentPPM: 1}, {SpoiltPPM: 1}, {DNSCode: 3}, {DNSAddress: netip.IPv4Unspecified()}} {
 		require.True(t, r.Received(), "%+v", r)

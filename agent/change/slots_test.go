@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestNoFileOperationIsWantedByTwoRules has pairs of rules of one cgroup.
-func TestNoFileOperationIsWantedByTwoRules(t *testing.T) {
+// TestFileRulesDoNotOverlap has pairs of rules of one cgroup.
+func TestFileRulesDoNotOverlap(t *testing.T) {
 	for name, tt := range map[string]struct {
 		a, b IORule
 		meet bool
@@ -28,7 +28,7 @@ func TestNoFileOperationIsWantedByTwoRules(t *testing.T) {
 	}
 }
 
-func TestAPlaceIsFoundBesideOthers(t *testing.T) {
+func TestFreeSlotIsFound(t *testing.T) {
 	files := func(path string) Change { return Change{Class: IO, IO: &IORule{CgroupID: 1, Path: path}} }
 	var held []Change
 	for n := range Places {

@@ -21,7 +21,7 @@ const valid = `[{
 	"parameters": [{"name": "volume", "pattern": "backup-[0-9]|-f|all", "help": "which one"}]
 }, {"name": "plain", "start": ["/bin/true"], "revert": ["/bin/true"]}]`
 
-func TestOnlyWhatIsListedIsRun(t *testing.T) {
+func TestOnlyAllowedCommandsRun(t *testing.T) {
 	l, err := parse([]byte(valid))
 	require.NoError(t, err)
 	require.Equal(t, []string{"stale-mount", "plain"}, l.Names())
@@ -94,7 +94,7 @@ func TestTheListThatIsDocumentedIsTaken(t *testing.T) {
 	require.NoError(t, err)
 }
 
-func TestWhatOthersCanWriteIsNotRun(t *testing.T) {
+func TestCommandWritableByOthersIsRejected(t *testing.T) {
 	list := filepath.Join(t.TempDir(), "folder", "commands.json")
 	require.NoError(t, os.Mkdir(filepath.Dir(list), 0o755))
 	require.NoError(t, os.WriteFile(list, []byte(valid), 0o644))
@@ -117,7 +117,7 @@ func TestWhatOthersCanWriteIsNotRun(t *testing.T) {
 	require.ErrorContains(t, Handler{}.Prepare(&change.Change{Command: &change.CommandRun{Start: []string{list}, Revert: []string{list}}}), "cannot run")
 }
 
-func TestAReadOnlyMountExcusesModesAndNoOwner(t *testing.T) {
+func TestReadOnlyMountSkipsModeCheckButNotOwnerCheck(t *testing.T) {
 	other := os.Geteuid() + 1000
 	require.NoError(t, checkPermissions("/x", 0, 0o777, true), "as ConfigMaps are")
 	require.ErrorContains(t, checkPermissions("/x", 0, 0o777, false), "/x has mode")
@@ -169,7 +169,7 @@ func TestAProgramIsToldItsTargetAndNothingElse(t *testing.T) {
 	require.Equal(t, "MOORING_INSTANCE=shop/db-0\nMOORING_POD_UID=u-1\n", strings.TrimPrefix(said(), before))
 }
 
-func TestAProgramIsNotSparedAsItsAgentIs(t *testing.T) {
+func TestCommandDoesNotInheritAgentProtection(t *testing.T) {
 	const score = "/proc/self/oom_score_adj"
 	before, err := os.ReadFile(score)
 	require.NoError(t, err)
@@ -189,7 +189,7 @@ func TestAProgramIsNotSparedAsItsAgentIs(t *testing.T) {
 	require.Equal(t, "1000\n", string(own))
 }
 
-func TestWhatWasDoneIsTakenBackOnce(t *testing.T) {
+func TestRevertRunsOnce(t *testing.T) {
 	c, said := faulty(t, "echo start >>$1", "sleep 0.1; echo revert >>$1")
 	require.NoError(t, Handler{}.Revert(c))
 	require.Empty(t, said(), "nothing was done, so nothing is owed")
@@ -207,7 +207,7 @@ func TestWhatWasDoneIsTakenBackOnce(t *testing.T) {
 	require.False(t, Owed(c.Command))
 }
 
-func TestTheWayBackWaitsForTheWayThere(t *testing.T) {
+func TestRevertWaitsForApply(t *testing.T) {
 	c, said := faulty(t, "echo begin >>$1; sleep 0.5; echo end >>$1", "echo revert >>$1")
 	var there sync.WaitGroup
 	there.Go(func() { _ = Handler{}.Apply(c) })
@@ -217,7 +217,7 @@ func TestTheWayBackWaitsForTheWayThere(t *testing.T) {
 	require.Equal(t, "begin\nend\nrevert\n", said())
 }
 
-func TestTheWayBackWaitsForWhatIsLeftOfTheWayThere(t *testing.T) {
+func TestRevertWaitsForLeftoverApplyProcesses(t *testing.T) {
 	const child = "(sleep 0.5; echo child >>$1) </dev/null >/dev/null 2>&1 &"
 	c, said := faulty(t, child+" exit 1", "echo revert >>$1")
 	require.ErrorContains(t, Handler{}.Apply(c), "exit status 1")

@@ -120,7 +120,7 @@ func (n *nri) asks(t testing.TB, place string) {
 	require.Eventually(t, func() bool { return n.create(t, orders, nil) == place }, time.Minute, time.Millisecond)
 }
 
-func TestAContainerBeginsInItsPlace(t *testing.T) {
+func TestContainerStartsPinned(t *testing.T) {
 	root, socket := host(t, nriSocket)
 	n := newNRI(t, socket+"1")
 	end := relay(t, socket, socket+"1")

@@ -29,7 +29,7 @@ func open(t *testing.T, c net.Conn) bool {
 	return errors.Is(err, os.ErrDeadlineExceeded)
 }
 
-func TestWhoFloodsAPortCrowdsOutItself(t *testing.T) {
+func TestFloodEvictsItsOwnConnections(t *testing.T) {
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp4", "127.0.0.1:0")
 	require.NoError(t, err)
 	c := New(l, 4)

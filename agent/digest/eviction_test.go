@@ -43,9 +43,9 @@ func TestAPreparedStatementOutlivesItsDigest(t *testing.T) {
 	b.requireSum(t, "a")
 }
 
-// TestABusyStatementIsNotOtherForComingLate: an agent that starts meets all shapes of a server
+// TestLateBusyStatementGetsADigest: an agent that starts meets all shapes of a server
 // at once, and the heaviest may be the last.
-func TestABusyStatementIsNotOtherForComingLate(t *testing.T) {
+func TestLateBusyStatementGetsADigest(t *testing.T) {
 	b := newBench(t, server("a"))
 	b.many("a", "x", maxNumbers)
 	number := func(text string) uint32 { return b.kernel.texts[mapping{"a", hashOf(text)}] }

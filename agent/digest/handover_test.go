@@ -22,7 +22,7 @@ func kept(t *testing.T, s Server, texts ...string) []Kept {
 	return all
 }
 
-func TestTheNextTableGoesOnWithWhatWasKept(t *testing.T) {
+func TestHandoverRestoresTheTable(t *testing.T) {
 	all := kept(t, server("a"), "select 1", "dropgrant 1")
 	b := newBench(t, server("a"))
 	b.table.Resume("a", all)
@@ -43,7 +43,7 @@ func TestTheNextTableGoesOnWithWhatWasKept(t *testing.T) {
 	require.Equal(t, uint64(4), of(b.tick()["a"])[key("select")].Duration.Count, "one that is prepared now is of the same digest")
 }
 
-func TestWhatNobodyExecutedBetweenTwoRestartsIsKept(t *testing.T) {
+func TestUnusedDigestsSurviveTwoRestarts(t *testing.T) {
 	all := kept(t, server("a"), "select 1")
 	b := newBench(t, server("a"))
 	b.table.Resume("a", all)
@@ -54,7 +54,7 @@ func TestWhatNobodyExecutedBetweenTwoRestartsIsKept(t *testing.T) {
 	require.False(t, ok, "a text that the kernel forgot")
 }
 
-func TestWhatIsKeptFollowsThePolicy(t *testing.T) {
+func TestHandoverFollowsThePolicy(t *testing.T) {
 	silent, off := server("a"), server("a")
 	silent.NoText, off.Off = true, true
 	require.Empty(t, kept(t, silent, "select 1")[0].Text)

@@ -31,7 +31,7 @@ func TestATextIsAskedOnceAndCountedByTheKernel(t *testing.T) {
 	require.Equal(t, 6*time.Millisecond, d.Duration.Sum)
 }
 
-func TestWhatTheKernelNumbersItself(t *testing.T) {
+func TestKernelAssignedDigestNumbers(t *testing.T) {
 	b := newBench(t, server("a"))
 	b.kernel.counter("a", NumberOther)
 	for number, want := range map[uint32]string{NumberNone: "none", NumberTLS: "tls", NumberUnsampled: "unsampled", NumberOther: "other"} {
@@ -46,7 +46,7 @@ func TestWhatTheKernelNumbersItself(t *testing.T) {
 	b.requireSum(t, "a")
 }
 
-func TestThePlacesForTimeErrorsAndLongStatements(t *testing.T) {
+func TestTopListRanksByTimeErrorsAndDuration(t *testing.T) {
 	s := server("a")
 	s.Top = 30
 	b := newBench(t, s)
@@ -118,7 +118,7 @@ func TestAPreparedStatementOutlastsTheTextsOfANeighbour(t *testing.T) {
 	require.Equal(t, "nightly ?", b.end("a", 7, 0, time.Second, false).Text)
 }
 
-func TestASumThatRunsOverIsNoNewBegin(t *testing.T) {
+func TestSumOverflowIsNotAReset(t *testing.T) {
 	before, now := counts{rows: 5, sum: math.MaxInt64}, counts{rows: 6, sum: math.MinInt64 + 9}
 	require.Equal(t, &counts{rows: 1, sum: 10}, now.since(&before))
 }
@@ -317,7 +317,7 @@ func TestTheInstancesRoom(t *testing.T) {
 	})
 }
 
-func TestTheNodesRoomIsShared(t *testing.T) {
+func TestNodeDigestBudgetIsShared(t *testing.T) {
 	var servers []Server
 	for i := range 12 {
 		servers = append(servers, server("db-"+itoa(i)))
@@ -386,7 +386,7 @@ func TestTheKernelRefuses(t *testing.T) {
 	})
 }
 
-func TestCountersOfTheKernelThatBeginAnew(t *testing.T) {
+func TestKernelCounterReset(t *testing.T) {
 	b := newBench(t, server("a"))
 	for range 5 {
 		b.run("a", "x 1", time.Second, false)

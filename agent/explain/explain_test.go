@@ -214,7 +214,7 @@ func TestMoreLoadIsNoTrouble(t *testing.T) {
 	require.Empty(t, p.Findings)
 }
 
-func TestMoreWorkIsNoLockHoweverLongItLasts(t *testing.T) {
+func TestSustainedLoadIsNotALock(t *testing.T) {
 	p := page(history(70, func(p *trend.Summary) {
 		spoilt("one digest slow")(p)
 		p.InFlight = 4
@@ -237,7 +237,7 @@ func TestRefusedLoginsAreNotTakenForTheErrorsOfStatements(t *testing.T) {
 	require.NotContains(t, title(trend.Code{Code: "28P01", Count: 500}, trend.Code{Code: "40001", Count: 100}), "most of them")
 }
 
-func TestWhatIsNotToldIsSaidToBe(t *testing.T) {
+func TestMissingMeasurementsAreReported(t *testing.T) {
 	p := page(history(120, func(p *trend.Summary) {
 		p.Limits.LocalShare, p.Limits.LocalWithCache = 0.4, true
 		p.Replication = trend.Replication{Role: state.RoleReplica, Bytes: 1 << 20}
@@ -301,7 +301,7 @@ func TestUsualErrorsAreANotice(t *testing.T) {
 	require.Equal(t, Notice, p.Findings[0].Severity)
 }
 
-func TestAGeneralSlownessIsTheCausesAndASingleOneItsOwn(t *testing.T) {
+func TestSlowDigestSeverityDependsOnTheCause(t *testing.T) {
 	throttle := func(p *trend.Summary) { p.Waits[trend.Throttled].Total = 2 * time.Second }
 	p := page(history(12, func(p *trend.Summary) { throttle(p); slower(p, 5) }))
 	require.Equal(t, []string{KindThrottled, KindSlowDigest}, kinds(p))
@@ -344,7 +344,7 @@ func TestStatementsThatWereCountedAreNotLost(t *testing.T) {
 	require.NotContains(t, p.Findings[0].Next, "compress", "no text is missing")
 }
 
-func TestTheNextStepIsOneThatIsTaken(t *testing.T) {
+func TestSuggestedCommandsAreValid(t *testing.T) {
 	short := func(p *trend.Summary) {
 		p.Limits.MemoryInUse, p.OOMKills = 8<<30-1<<20, 1
 		p.Waits[trend.Throttled].Total = 12 * time.Second
@@ -374,7 +374,7 @@ func TestTheNextStepIsOneThatIsTaken(t *testing.T) {
 	}
 }
 
-func TestWhereEnginesTellOfTheirLocks(t *testing.T) {
+func TestLockViewsPerEngine(t *testing.T) {
 	same := map[state.Engine]state.Engine{state.Percona: state.MySQL, state.Valkey: state.Redis}
 	general := lockQuery("")
 	for _, f := range state.Engines() {
@@ -390,7 +390,7 @@ func TestWhereEnginesTellOfTheirLocks(t *testing.T) {
 	}
 }
 
-func TestAGapEndsWhatIsKnownToHaveHeld(t *testing.T) {
+func TestGapEndsAFindingsDuration(t *testing.T) {
 	h := history(80, func(p *trend.Summary) { p.Limits.LocalShare = 0.4 })
 	for i := range h.Points[:60] {
 		h.Points[i].Start = h.Points[i].Start.Add(-time.Hour)
@@ -401,7 +401,7 @@ func TestAGapEndsWhatIsKnownToHaveHeld(t *testing.T) {
 	require.True(t, p.Findings[0].SinceAtLeast)
 }
 
-func TestNothingMeasuredIsSaid(t *testing.T) {
+func TestEmptyHistoryIsReported(t *testing.T) {
 	p := page(trend.History{ID: "x"})
 	require.Equal(t, "no data to analyze", p.Verdict())
 	require.Contains(t, p.NotMeasured[0], "no data")
@@ -456,7 +456,7 @@ func anyHistory() *rapid.Generator[trend.History] {
 	})
 }
 
-func TestAnyHistoryGivesAPageAndTheSameOneTwice(t *testing.T) {
+func TestExplainIsDeterministic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := anyHistory().Draw(t, "history")
 		o := Options{Now: now, Since: time.Duration(rapid.Int64Range(-1, int64(time.Hour)).Draw(t, "since"))}

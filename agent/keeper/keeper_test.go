@@ -73,7 +73,7 @@ func TestAKeeperThatCannotLeaveTheAgentsCgroupIsRefused(t *testing.T) {
 	require.True(t, missing(filepath.Join(dir, "f1")))
 }
 
-func TestSweepRestoresWhatNobodyKnowsOf(t *testing.T) {
+func TestSweepRevertsOrphanedFaults(t *testing.T) {
 	dir := t.TempDir()
 	lost, known := frozen(t), frozen(t)
 	for uid, d := range map[string]Duty{"lost": lost, "known": known} {
@@ -155,7 +155,7 @@ func TestAKeeperWhoseDiskHangsActsAtTheDeadlineItKnows(t *testing.T) {
 	require.NoError(t, w.Close(), "now the keeper finds that it was disarmed")
 }
 
-func TestALookAtAMarkerIsNotWrittenToItsDisk(t *testing.T) {
+func TestReadingAMarkerWritesNothing(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, writeMarker(dir, "f1", frozen(t)))
 	marker, old := filepath.Join(dir, "f1"), time.Now().Add(-48*time.Hour).Truncate(time.Second)
@@ -293,7 +293,7 @@ func TestAKeeperLeavesEveryHierarchyOfVersion1(t *testing.T) {
 	}
 }
 
-func TestAKeeperHasAProcessGoOn(t *testing.T) {
+func TestKeeperResumesAStoppedProcess(t *testing.T) {
 	cmd := exec.Command("sleep", "600")
 	require.NoError(t, cmd.Start())
 	t.Cleanup(func() {

@@ -73,7 +73,7 @@ func TestStallsEndAtTheDeadlineWhenNobodyRevertsThem(t *testing.T) {
 	require.NoError(t, Disarm(dir, "f1"))
 }
 
-func TestAKeeperThatIsDismissedLeavesNobodyStopped(t *testing.T) {
+func TestDismissedKeeperResumesAllProcesses(t *testing.T) {
 	d := stalled(t)
 	d.Changes[0].Stall.For, d.Changes[0].Stall.Every = time.Minute, time.Hour
 	d.Changes[0].Stall.Tally, d.Changes[0].Stall.File.Old = filepath.Join(t.TempDir(), "tally"), "THAWED"

@@ -256,7 +256,7 @@ func TestALoadEndsByItself(t *testing.T) {
 	})
 }
 
-func TestOtherProcessesAreReadNoFurtherThanTheyCouldBeLoads(t *testing.T) {
+func TestLoadScanBoundsItsReads(t *testing.T) {
 	proc := t.TempDir()
 	line := "mooring-agent\x00" + Command + "\x00rule\x00"
 	for pid, length := range map[string]int64{"7": int64(len(line)), "8": int64(len(line)) + 1, "9": 1 << 40} {
@@ -296,7 +296,7 @@ func TestALoadBeginsOnlyOnceItHasLeftTheAgentsCgroups(t *testing.T) {
 	require.NoError(t, h.Revert(c))
 }
 
-func TestALoadRunsWhereTheAgentMay(t *testing.T) {
+func TestLoadUsesTheAgentsCPUs(t *testing.T) {
 	var own, one, now unix.CPUSet
 	require.NoError(t, unix.SchedGetaffinity(0, &own))
 	for cpu := range 1024 {

@@ -80,7 +80,7 @@ func (s *scripted) Ask(words ...string) ([][]string, error) {
 	return nil, nil
 }
 
-func TestTheNamesOfATableAreNothingElse(t *testing.T) {
+func TestTableNamesCannotInjectSQL(t *testing.T) {
 	r := change.LoadRule{Resource: change.Lock, Schema: `pub"lic`, Table: "or`ders; DROP"}
 	require.Contains(t, lockingOf(state.PostgreSQL, r).lock[1][0], "LOCK TABLE \"pub\"\"lic\".\"or`ders; DROP\" IN EXCLUSIVE MODE")
 	require.Contains(t, lockingOf(state.MariaDB, r).lock[0][0], "LOCK TABLES `pub\"lic`.`or``ders; DROP` READ")
@@ -137,7 +137,7 @@ func TestALockThatWouldReachFurtherThanTheTableIsNotTaken(t *testing.T) {
 	}
 }
 
-func TestWhatIsInTheWayOfALockIsSaidWithTheNextStep(t *testing.T) {
+func TestLockErrorsNameTheNextStep(t *testing.T) {
 	l := &locker{rule: change.LoadRule{Schema: "public", Table: "orders"}}
 	for reason, says := range map[string]string{
 		active.ReasonDenied: "grant UPDATE on it", active.ReasonSchema: "specify its database in spec.probe",
@@ -218,7 +218,7 @@ func asks(t *testing.T, l net.Listener) (*Handler, *account, change.Change) {
 	return h, a, c
 }
 
-func TestAServerThatDoesNotAnswerHoldsUpOnlyWhoWaitsForIt(t *testing.T) {
+func TestHungServerBlocksOnlyItsCaller(t *testing.T) {
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	require.NoError(t, err)
 	h, _, c := asks(t, l)

@@ -76,7 +76,7 @@ func TestAMachineThatIsSwitchedOffHasAnAlarmFirst(t *testing.T) {
 	})
 }
 
-func TestAMachineRestartsUnlessSomebodyThinksBetterOfIt(t *testing.T) {
+func TestRestartCanBeCancelled(t *testing.T) {
 	w, c := newWorld(t), stop(false)
 	require.NoError(t, w.Prepare(&c))
 	require.NoError(t, w.Apply(c))
@@ -103,7 +103,7 @@ func TestARestartSyncsUnlessNoSyncIsSet(t *testing.T) {
 	}
 }
 
-func TestNobodyIsSwitchedOffWithoutAnAlarm(t *testing.T) {
+func TestPowerOffNeedsAWakeAlarm(t *testing.T) {
 	w, c := newWorld(t), stop(true)
 	require.NoError(t, w.Prepare(&c))
 	writes, goOn := make(chan bool), make(chan bool)

@@ -194,7 +194,7 @@ func TestStorageThatHangsDoesNotHoldUpTheAgent(t *testing.T) {
 	kerneltest.Run(t, "dmsetup", "remove", "--noudevsync", "--retry", "lower")
 }
 
-func TestWhatCannotBeDelayedForOneAloneIsRefused(t *testing.T) {
+func TestSharedDeviceCannotBeDelayed(t *testing.T) {
 	v := kerneltest.NewVolume(t, "data")
 	h := New("/sys")
 	disk := change.Change{Class: change.Table, Table: &change.TableSwap{Major: 7, Minor: 0, Write: delay}}

@@ -32,7 +32,7 @@ func TestADelayingTableHasTheSamePieces(t *testing.T) {
 	require.ErrorContains(t, err, "has no table")
 }
 
-func TestATableThatWaitsIsOursOrSomebodyElses(t *testing.T) {
+func TestInactiveTableOwnership(t *testing.T) {
 	swap := change.TableSwap{Name: "data", Write: 20 * time.Millisecond, Old: []string{"0 65536 linear 8:16 2048"}}
 	delaying, err := delayed(swap)
 	require.NoError(t, err)
@@ -53,7 +53,7 @@ func TestATableThatWaitsIsOursOrSomebodyElses(t *testing.T) {
 	}
 }
 
-func TestAWaitInTheKernelHasAnEnd(t *testing.T) {
+func TestKernelWaitHasATimeout(t *testing.T) {
 	spoilt := make(chan struct{}, 1)
 	wait := func() syscall.Errno {
 		_, _, errno := unix.Syscall(unix.SYS_PPOLL, 0, 0, 0)
@@ -64,7 +64,7 @@ func TestAWaitInTheKernelHasAnEnd(t *testing.T) {
 	require.Zero(t, interruptAfter(time.Minute, nil, func() syscall.Errno { return 0 }))
 }
 
-func TestTheCallsHaveTheKernelsForm(t *testing.T) {
+func TestIoctlLayoutMatchesTheKernel(t *testing.T) {
 	require.Equal(t, uintptr(312), unsafe.Sizeof(header{}))
 	require.Equal(t, headerSize, binary.Size(header{}), "nothing is between its members")
 	require.Equal(t, 40, binary.Size(targetSpec{}))

@@ -76,7 +76,7 @@ func (d *dealtOut) ReadAt(entries []byte, at int64) (int, error) {
 	return len(entries), nil
 }
 
-func TestOfMuchMemoryASampleIsLookedAt(t *testing.T) {
+func TestLargeMemoryIsSampled(t *testing.T) {
 	const pieces, every = 60_000, 6
 	c, p := counter{spans: []span{{1, 100, 0}, {100, 200, 1}}, on: map[int]int{}, every: every}, &dealtOut{}
 	require.NoError(t, c.sample(t.Context(), p, []sampleRange{{end: pieces * chunkSize, chunks: pieces}}))

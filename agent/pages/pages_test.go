@@ -37,7 +37,7 @@ func TestOnlySharedMemoryIsFound(t *testing.T) {
 	}, segmentsOf(areas, "/m"))
 }
 
-func TestWhatIsNotMemoryOfTheProcessIsLeftAlone(t *testing.T) {
+func TestForeignMappingsAreSkipped(t *testing.T) {
 	const more = `7f000a000000-7f000a001000 rw-s 00000000 00:05 88 /dev/infiniband/uverbs0
 7f000b000000-7f000b001000 ---p 00000000 00:00 0
 7f000c000000-7f000c200000 rw-s 00000000 00:0f 99 /anon_hugepage (deleted)
@@ -87,7 +87,7 @@ func TestPagesThatAreOnOneOfSeveralNodesStay(t *testing.T) {
 	require.Equal(t, []uintptr{10, 13}, stray)
 }
 
-func TestBatchesTakeAsLongAsTheyMay(t *testing.T) {
+func TestBatchDurationIsBounded(t *testing.T) {
 	m := &Mover{}
 	after := func(pages int, took, unladen time.Duration) int {
 		m.adapt(pages, took, func() time.Duration { return unladen })
@@ -241,7 +241,7 @@ func TestHolesAreSkipped(t *testing.T) {
 	}
 }
 
-func TestNobodyIsFollowedFurtherThanMemoryGoes(t *testing.T) {
+func TestPageScanIsBoundedByMemorySize(t *testing.T) {
 	m := &Mover{seen: maxScanBytes - window}
 	_, err := m.area(t.Context(), 1<<30, bytes.NewReader(nil), area{start: 0, end: 2 * window, access: "rw-p"})
 	require.ErrorIs(t, err, errAborted)

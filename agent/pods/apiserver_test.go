@@ -62,7 +62,7 @@ func client(t *testing.T, h http.Handler) rest.Interface {
 	return newTestClient(t, h).REST
 }
 
-func TestWhoWritesLimitsIsAskedUntilItIsKnown(t *testing.T) {
+func TestLimitOwnerLookupIsRetried(t *testing.T) {
 	f := new(fakeAPIServer).serves(`{"name":"pods"},{"name":"pods/resize"}`)
 	s := NewAPIServer(client(t, f), "n1")
 	require.ErrorIs(t, s.Reachability().Err, errNotPolled)
@@ -108,7 +108,7 @@ func TestAnAPIServerIsThereAlsoWhenItDoesNotTellTheKubeletsVersion(t *testing.T)
 	require.NoError(t, s.Reachability().KubeletErr)
 }
 
-func TestWhereTheAPIServerIsStandsUntilItSaysOtherwise(t *testing.T) {
+func TestAPIServerAddressesAreCached(t *testing.T) {
 	f := new(fakeAPIServer).serves(`{"name":"pods"}`)
 	s := NewAPIServer(client(t, f), "n1")
 	again := func(machines string) Reachability {
@@ -169,7 +169,7 @@ func TestAnOldAPIServerIsFoundAsWell(t *testing.T) {
 	}, r.Where)
 }
 
-func TestAnAnswerNobodyCanReadIsNone(t *testing.T) {
+func TestUnreadableAPIResponseIsIgnored(t *testing.T) {
 	for _, text := range []string{"", "[]", "{}", "<html>"} {
 		t.Run(text, func(t *testing.T) {
 			f := new(fakeAPIServer)

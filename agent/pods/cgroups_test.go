@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestNamesAreWhatPeopleCallIt(t *testing.T) {
+func TestCgroupDisplayNames(t *testing.T) {
 	id := hexID
 	tests := map[string]string{
 		"/":                                "/",

@@ -57,7 +57,7 @@ func find(tb testing.TB, k *Kubernetes) Result {
 	return r
 }
 
-func TestADeclarationGoesBeforeWhatIsWrittenOnThePod(t *testing.T) {
+func TestDeclarationOverridesPodMetadata(t *testing.T) {
 	mysqld := postgres(200, 1, groupOf(1), 3306)
 	mysqld.exe = "/usr/sbin/mysqld"
 	n := newFakeNode(t, "v2").add(postgres(100, 1, groupOf(0), 5432), mysqld)
@@ -332,7 +332,7 @@ func TestARestartOfOneOfSeveralContainersIsFollowedByItsMounts(t *testing.T) {
 	require.Equal(t, 300, only(t, find(t, k)).MainPID)
 }
 
-func TestWhereAPodWasSeenIsKeptAsLongAsItIsDeclared(t *testing.T) {
+func TestPodLocationIsKeptWhileDeclared(t *testing.T) {
 	n := newFakeNode(t, "v2").add(postgres(100, 1, groupOf(0), 5432))
 	k, _ := start(t, n.options(), podWith(named("postgresql"), nil, "db"))
 	find(t, k)

@@ -10,7 +10,7 @@ import (
 
 // Those that share an executable are what they are declared to be, and without
 // a declaration what the executable means.
-func TestADeclarationTellsRelativesApart(t *testing.T) {
+func TestDeclarationDistinguishesDerivedEngines(t *testing.T) {
 	tests := []struct {
 		executable string
 		undeclared state.Engine

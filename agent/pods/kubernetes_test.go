@@ -131,7 +131,7 @@ func TestAPodIsFoundInEveryFormAndHierarchy(t *testing.T) {
 	}
 }
 
-func TestWhatADeclarationMeans(t *testing.T) {
+func TestDeclarationFields(t *testing.T) {
 	engine := func(name string) map[string]string { return map[string]string{engineAnnotation: name} }
 	tests := map[string]struct {
 		labels, annotations map[string]string

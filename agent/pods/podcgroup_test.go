@@ -59,7 +59,7 @@ func TestEveryPlaceOfAContainerIsTried(t *testing.T) {
 	}
 }
 
-func TestACgroupIsNoPodsByItsNameAlone(t *testing.T) {
+func TestCgroupNameAloneDoesNotIdentifyAPod(t *testing.T) {
 	for _, path := range []string{
 		"/user.slice/user-1000.slice/user@1000.service/kubepods-" + "pod" + podUIDSlice + ".slice:cri-containerd:" + hexID, // made by a user
 		groupOf(0) + "/kubepods-pod" + podUIDSlice + ".slice:cri-containerd:" + hexID,                                      // made inside a pod
@@ -83,7 +83,7 @@ func TestAHashOnAnOrdinaryPodMeansNothing(t *testing.T) {
 	require.False(t, ok)
 }
 
-func TestNamesFromOutsideCannotLeadElsewhere(t *testing.T) {
+func TestNamesCannotTraversePaths(t *testing.T) {
 	for _, id := range []string{"", "abc", "containerd://", "containerd://..", "containerd://a/b", "containerd://../../x"} {
 		_, err := containerCgroups(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: podUID}}, id, nil)
 		require.Error(t, err, id)

@@ -54,7 +54,7 @@ func TestAServiceIsDescribedInFull(t *testing.T) {
 	}, in)
 }
 
-func TestAGuestOfTheAgentsIsNotSeen(t *testing.T) {
+func TestAgentHelperProcessIsIgnored(t *testing.T) {
 	n := newFakeNode(t, "v2").add(postgres(100, 1, unit, 5432), child(300, 1, unit, "/usr/local/bin/mooring-agent"))
 	require.Contains(t, only(t, instances(t, n)).Cgroup.Shared, "process 300")
 	o := n.options()
@@ -143,7 +143,7 @@ func TestTheDataOfMongoDBIsWhereItHoldsItsLock(t *testing.T) {
 	require.NotZero(t, in.DataDevice)
 }
 
-func TestWhatIsNoServerIsNotListed(t *testing.T) {
+func TestNonServersAreNotListed(t *testing.T) {
 	sentinel := postgres(100, 1, unit, 26379)
 	sentinel.exe = "/usr/bin/redis-server"
 	sentinel.args = []string{"/usr/bin/redis-sentinel *:26379 [sentinel]"}
@@ -196,7 +196,7 @@ func TestWrappersInTheSameCgroupAreTheInstances(t *testing.T) {
 	require.Empty(t, in.Cgroup.Shared)
 }
 
-func TestSharedSaysWhoseTheCgroupAlsoIs(t *testing.T) {
+func TestSharedCgroupNamesOtherProcesses(t *testing.T) {
 	session := "/user.slice/user-0.slice/session-3.scope"
 	container := "/docker/" + hexID
 	tests := map[string]struct {
@@ -248,7 +248,7 @@ func TestSeveralServersInOneCgroupAreToldApart(t *testing.T) {
 	}
 }
 
-func TestAServerThatAServerStartedIsItsOwn(t *testing.T) {
+func TestChildServerIsASeparateInstance(t *testing.T) {
 	second := postgres(110, 101, unit, 6379)
 	second.exe = "/usr/bin/redis-server"
 	r := instances(t, newFakeNode(t, "v2").add(
@@ -288,7 +288,7 @@ func TestAControllerWithoutACgroupOfItsOwnIsLeftOut(t *testing.T) {
 	require.Empty(t, cg.Shared)
 }
 
-func TestWhatCannotBeResolvedIsReportedAndNotListed(t *testing.T) {
+func TestUnresolvedServerIsReported(t *testing.T) {
 	outside := newFakeNode(t, "v2").add(postgres(100, 1, "/x", 5432))
 	opts := outside.options()
 	outside.write("proc/100/cgroup", "0::/../kubepods/x\n")
@@ -305,7 +305,7 @@ func TestWhatCannotBeResolvedIsReportedAndNotListed(t *testing.T) {
 	require.Contains(t, r.Unresolved[0], "hierarchy:controllers:path")
 }
 
-func TestWhatVanishesDuringAScanIsLeftOut(t *testing.T) {
+func TestScanSkipsExitedProcesses(t *testing.T) {
 	for _, gone := range []string{"proc/100/stat", "proc/100/ns/net", "proc/100/fd", "proc/100/cgroup", "proc/100/cwd", "cgroup" + unit} {
 		t.Run("without "+gone, func(t *testing.T) {
 			n := newFakeNode(t, "v2").add(postgres(100, 1, unit, 5432), postgres(200, 1, "/other", 5433))

@@ -25,7 +25,7 @@ func excess(p *Pool) (sum float64, places int) {
 	return sum, places
 }
 
-func TestMovesOneAfterAnotherEndAndNobodyGoesBack(t *testing.T) {
+func TestMovesConverge(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var machine []state.Node
 		for i := range rapid.IntRange(2, 4).Draw(t, "nodes") {
@@ -72,7 +72,7 @@ func TestMovesOneAfterAnotherEndAndNobodyGoesBack(t *testing.T) {
 	})
 }
 
-func TestWhoIsToGoFirstGoesFirst(t *testing.T) {
+func TestMovesFollowPriority(t *testing.T) {
 	primary, replica := on(0, "primary", 1000, 5), on(0, "replica", 1000, 8)
 	primary.Order = 1
 	p, err := New(rules("dedicated"), nodes(), []Member{primary, replica, on(1, "c", 100, 1)})
@@ -82,7 +82,7 @@ func TestWhoIsToGoFirstGoesFirst(t *testing.T) {
 	require.Equal(t, "replica", moves[0].Instance, "although the primary is smaller")
 }
 
-func TestWhatBringsNothingStays(t *testing.T) {
+func TestUselessMovesAreNotProposed(t *testing.T) {
 	for name, other := range map[string]Member{
 		"it has none of what is short": on(0, "idle", 0, 4),
 		"its processors are elsewhere": {ID: "crossed", CPUMillicores: 1000, MemoryBytes: gib, CPUs: "4-7", MemoryNodes: "0"},
@@ -106,7 +106,7 @@ func TestMembersOfADatabaseClusterAreNotBroughtTogether(t *testing.T) {
 	require.Equal(t, "b", moves[0].Instance, "although a is smaller")
 }
 
-func TestWhoCannotGrowIsToldWhereThereIsRoom(t *testing.T) {
+func TestBlockedGrowthSuggestsANode(t *testing.T) {
 	all := []Member{on(0, "a", 1000, 4), on(0, "b", 1000, 10), on(1, "c", 1000, 4)}
 	for name, c := range map[string]struct {
 		grown Member
@@ -160,7 +160,7 @@ func TestANewcomerKnowsWhichNodesItWouldBringAboveBlue(t *testing.T) {
 	}
 }
 
-func TestWhereAMemberIsItCountsOnce(t *testing.T) {
+func TestMemberIsCountedOnce(t *testing.T) {
 	p, err := New(rules("dedicated"), nodes(), []Member{on(0, "a", 1000, 8), on(1, "b", 1000, 8)})
 	require.NoError(t, err)
 	above, err := p.AboveBlue(on(0, "a", 1000, 8))
@@ -168,8 +168,8 @@ func TestWhereAMemberIsItCountsOnce(t *testing.T) {
 	require.Equal(t, map[int]int64{1: 3}, above)
 }
 
-// TestWhoHasJustComeIsNotMovedOffAgain has package numa place newcomers by these lines.
-func TestWhoHasJustComeIsNotMovedOffAgain(t *testing.T) {
+// TestRecentlyMovedInstanceStays has package numa place newcomers by these lines.
+func TestRecentlyMovedInstanceStays(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var machine []state.Node
 		topology := &numa.Topology{}

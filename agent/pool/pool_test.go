@@ -37,7 +37,7 @@ func places(t *testing.T, p *state.Pool) map[string]string {
 	return out
 }
 
-func TestAHalfFullMachineMayHaveANodeThatIsNot(t *testing.T) {
+func TestNUMANodeCanBeFullOnAHalfFullMachine(t *testing.T) {
 	p, err := New(rules("dedicated"), nodes(), []Member{
 		on(0, "a", 2000, 8), on(0, "b", 1700, 5),
 		{ID: "everywhere", CPUMillicores: 800, MemoryBytes: 4 * gib, CPUs: "0-7", MemoryNodes: "0-1"},
@@ -50,7 +50,7 @@ func TestAHalfFullMachineMayHaveANodeThatIsNot(t *testing.T) {
 	}, places(t, p.State()))
 }
 
-func TestProcessorsArePromisedAsOftenAsTheClassSaysAndMemoryOnce(t *testing.T) {
+func TestOnlyCPUIsOvercommitted(t *testing.T) {
 	for class, want := range map[string]string{"dedicated": "100% red", "standard": "66% blue", "dense": "33% free"} {
 		p, err := New(rules(class), nodes()[:1], []Member{{ID: "a", CPUMillicores: 4000, MemoryBytes: 12 * gib}})
 		require.NoError(t, err)
@@ -58,7 +58,7 @@ func TestProcessorsArePromisedAsOftenAsTheClassSaysAndMemoryOnce(t *testing.T) {
 	}
 }
 
-func TestRulesThatCannotBeAreRefused(t *testing.T) {
+func TestInvalidRulesAreRejected(t *testing.T) {
 	require.NoError(t, Default().Check())
 	for name, c := range map[string]struct {
 		rules Rules
@@ -77,7 +77,7 @@ func TestRulesThatCannotBeAreRefused(t *testing.T) {
 	require.Error(t, err, "no class, no table")
 }
 
-func TestTheRoomIsThatOfTheFullestPlace(t *testing.T) {
+func TestHeadroomIsThatOfTheFullestScope(t *testing.T) {
 	a := on(0, "a", 1000, 4)
 	p, err := New(rules("dedicated"), nodes(), []Member{a, on(0, "b", 1000, 8), on(1, "c", 3000, 2)})
 	require.NoError(t, err)
@@ -111,7 +111,7 @@ func drawMembers(t *rapid.T) []Member {
 	return members
 }
 
-func TestWhatFitsEndsAtRedAndOneMoreDoesNot(t *testing.T) {
+func TestHeadroomEndsAtTheRedThreshold(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		members := append(drawMembers(t), on(1, "me", 10, 1))
 		p, err := New(rules("standard"), nodes(), members)

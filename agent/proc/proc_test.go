@@ -35,7 +35,7 @@ func stands(t *testing.T, c change.Change, want bool) {
 	}, 20*time.Second, time.Millisecond)
 }
 
-func TestAProcessStandsStillAndGoesOn(t *testing.T) {
+func TestStopAndContinue(t *testing.T) {
 	h := Handler{"/proc"}
 	c, kill := sleeper(t)
 	require.NoError(t, h.Prepare(&c))
@@ -56,7 +56,7 @@ func TestAProcessStandsStillAndGoesOn(t *testing.T) {
 	require.ErrorIs(t, h.Apply(c), ErrEnded)
 }
 
-func TestAnotherProcessOfTheSameNumberIsLeftAlone(t *testing.T) {
+func TestReusedPIDIsLeftAlone(t *testing.T) {
 	h := Handler{"/proc"}
 	c, _ := sleeper(t)
 	former := change.Change{Class: change.Process, Process: &change.ProcessStop{PID: c.Process.PID, Started: c.Process.Started - 1}}

@@ -79,7 +79,7 @@ func TestSizesAreProposedWithTheArithmetic(t *testing.T) {
 	require.Empty(t, b.Advise([]Subject{{ID: "a"}}, "a", true), "without limits there is nothing to change")
 }
 
-func TestWhatComesInBurstsIsSizedByThem(t *testing.T) {
+func TestBurstyLoadIsSizedByItsPeaks(t *testing.T) {
 	e := weekOf(Hours, flat(500), 10*gib, 12*gib)
 	e.add(monday.Add(9*time.Hour), &[ResourceCount]float64{CPU: 3900, Memory: 10 * gib, WorkingSet: 12 * gib, IO: -1, Statements: -1})
 	e.cpu = e.curve()
@@ -153,7 +153,7 @@ func TestAReplicaIsNotToldToShrinkNorSoonAfterItsPromotion(t *testing.T) {
 	require.Len(t, b.Advise([]Subject{s}, "", false), 2)
 }
 
-func TestARaiseIsToMoreThanThereIs(t *testing.T) {
+func TestAdvisedIncreaseExceedsTheLimit(t *testing.T) {
 	e := weekOf(Hours, flat(100), 10*gib, 10*gib)
 	b := &Book{entries: map[string]*entry{"a": e}}
 	limit := e.peak(Memory).max / 0.86
@@ -161,7 +161,7 @@ func TestARaiseIsToMoreThanThereIs(t *testing.T) {
 	require.Len(t, b.Advise([]Subject{{ID: "a", MemoryBytes: int64(0.9 * limit)}}, "", false), 1)
 }
 
-func TestAnHourOfWhichLittleIsKnownIsNotTheBusiestOfAll(t *testing.T) {
+func TestSparseHourIsNotThePeak(t *testing.T) {
 	e := weekOf(Hours-1, flat(500), gib, gib)
 	for range minMinutes - 1 {
 		e.add(monday.Add(-time.Hour), &[ResourceCount]float64{CPU: 9000, Memory: -1, WorkingSet: -1, IO: -1, Statements: -1})
@@ -184,8 +184,8 @@ func TestTheBusiestMinuteStillFitsAfterwards(t *testing.T) {
 	require.Empty(t, b.Advise([]Subject{{ID: "a", CPUMillicores: 3000}}, "", false), "that is hardly less")
 }
 
-// TestThePartnerIsTheBest compares with the whole table of pairs.
-func TestThePartnerIsTheBest(t *testing.T) {
+// TestBestPartnerIsChosen compares with the whole table of pairs.
+func TestBestPartnerIsChosen(t *testing.T) {
 	b, subjects := crowded(30)
 	var curves []instanceCurve
 	for _, s := range subjects {

@@ -161,7 +161,7 @@ func TestAnyHistoryGivesAProfile(t *testing.T) {
 	})
 }
 
-func TestABookHasRoomForSoManyAndForgetsWhoIsGone(t *testing.T) {
+func TestBookIsBoundedAndDropsRemovedInstances(t *testing.T) {
 	b := NewBook()
 	crowd := func(at time.Time, from, to int) {
 		snap := &state.Snapshot{Time: at}

@@ -60,7 +60,7 @@ func TestAnHourIsNotQuietWhileTheInstanceIsBusy(t *testing.T) {
 	begins(22)
 }
 
-func TestWhatAReplicaNeededIsNoQuietHourOfThePrimaryThatItBecame(t *testing.T) {
+func TestQuietHoursDoNotSurvivePromotion(t *testing.T) {
 	e := weekOf(Hours, between(8, 20, 400, 100), 0, 0)
 	b := &Book{entries: map[string]*entry{"a": e}}
 	e.seen = monday

@@ -58,7 +58,7 @@ func TestQuantilesOfValuesWithinADoublingAreExactButForRounding(t *testing.T) {
 	})
 }
 
-func TestWeeksFadeAndNothingStaysForever(t *testing.T) {
+func TestOldWeeksDecay(t *testing.T) {
 	var s sketch
 	for range 60 {
 		s.add(binOf(1000))

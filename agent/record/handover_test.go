@@ -48,7 +48,7 @@ func resumed(t *testing.T, now map[netip.AddrPort]uint64) (r *Recorder, told *Su
 	}
 }
 
-func TestTheNextRecorderKnowsWhoseConnectionsAre(t *testing.T) {
+func TestHandoverKeepsConnectionUsers(t *testing.T) {
 	client := netip.MustParseAddrPort("10.0.0.1:4711")
 	kept := keeping(t)
 	require.Equal(t, []Kept{{Socket: 70, Client: client, User: "app", Database: "shop"}}, kept, "nothing tells apart those of a local socket, nor two at one address, and one is closed")
@@ -62,7 +62,7 @@ func TestTheNextRecorderKnowsWhoseConnectionsAre(t *testing.T) {
 	require.Zero(t, r.Stats().Sessions)
 }
 
-func TestWhoComesFromTheAddressOfAnEarlierConnectionIsNotTakenForIt(t *testing.T) {
+func TestReusedAddressDoesNotInheritAUser(t *testing.T) {
 	_, _, user := resumed(t, map[netip.AddrPort]uint64{netip.MustParseAddrPort("10.0.0.1:4711"): 71})
 	require.Empty(t, user(slow(7)), "it came while there was no recorder")
 	for kind, want := range map[string]string{KindLogin: "eve", KindRefused: ""} {
@@ -78,7 +78,7 @@ func TestWhoComesFromTheAddressOfAnEarlierConnectionIsNotTakenForIt(t *testing.T
 	require.Zero(t, r.Stats().Sessions, "its instance is gone")
 }
 
-func TestWhoseOldConnectionsAreIsForgottenWhenSessionsWereLost(t *testing.T) {
+func TestLostSessionEventsClearOldUsers(t *testing.T) {
 	r, _, user := resumed(t, sockets())
 	require.Equal(t, "app", user(slow(4)))
 	r.SessionsLost()

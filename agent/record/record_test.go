@@ -132,7 +132,7 @@ func TestKindsAndClasses(t *testing.T) {
 	}
 }
 
-func TestNobodyHidesAChangeByHavingItFailOrTakeLong(t *testing.T) {
+func TestFailedAndSlowChangesAreAudited(t *testing.T) {
 	var out bytes.Buffer
 	r := open(t, &out)
 	s, cancel := r.Subscribe("", []string{KindPrivilege})
@@ -168,7 +168,7 @@ func TestTheRateIsLimitedAndCounted(t *testing.T) {
 	require.Equal(t, []uint64{10, burst - maxQueuedReadWrite, maxQueuedReadWrite}, []uint64{stats.Limited, stats.SinkFull, stats.Made[KindSlow]}, "each counts once")
 }
 
-func TestWhatIsPlentyPushesOutNeitherWhatIsRareNorOtherInstances(t *testing.T) {
+func TestFrequentRecordsDoNotEvictOthers(t *testing.T) {
 	var out bytes.Buffer
 	r := open(t, &out)
 	r.Watch(map[string]Origin{"db/pg-0/postgres": {Sessions: true}, "other": {Sessions: true}})
@@ -270,7 +270,7 @@ func TestSessionsAreBounded(t *testing.T) {
 	require.Zero(t, r.Stats().Sessions, "those of an instance that is gone are forgotten")
 }
 
-func TestAUserIsNamedOnlyWhereTheStatementCameFromWhereTheLoginDid(t *testing.T) {
+func TestUserIsNamedOnlyForTheLoginsAddress(t *testing.T) {
 	r := New("node-a", nil, WithClock(at))
 	r.Watch(map[string]Origin{"db/pg-0/postgres": {Sessions: true}})
 	s, cancel := r.Subscribe("", nil)
@@ -411,7 +411,7 @@ func TestOpen(t *testing.T) {
 	require.Equal(t, "x", out.String())
 }
 
-func TestAFullFileIsSetAsideAndFiveOfThoseStay(t *testing.T) {
+func TestRotationKeepsFiveFiles(t *testing.T) {
 	dir := t.TempDir()
 	f, err := Open(filepath.Join(dir, "records.json"), nil)
 	require.NoError(t, err)

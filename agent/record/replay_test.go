@@ -27,7 +27,7 @@ func leave(r *Recorder) Position {
 	return (<-s.C).Position
 }
 
-func TestWhoComesBackGetsWhatWasMissed(t *testing.T) {
+func TestReconnectReplaysMissedRecords(t *testing.T) {
 	r, clock := followed()
 	r.Statement(slow(1))
 	last := leave(r)
@@ -59,7 +59,7 @@ func TestWhoComesBackGetsWhatWasMissed(t *testing.T) {
 	}
 }
 
-func TestWhoComesBackIsToldOfWhatWasOverTheRate(t *testing.T) {
+func TestReconnectReportsRateLimitedRecords(t *testing.T) {
 	r, clock := followed()
 	last := leave(r)
 	for range burst + 6 { // one of which was delivered
@@ -79,7 +79,7 @@ func TestWhoComesBackIsToldOfWhatWasOverTheRate(t *testing.T) {
 	require.Zero(t, (<-changes.C).Lost, "what it did not subscribe to")
 }
 
-func TestWhatIsKeptIsBoundedAndTheRestIsCounted(t *testing.T) {
+func TestReplayBufferIsBounded(t *testing.T) {
 	r, clock := followed()
 	last := leave(r)
 	const all = 20000

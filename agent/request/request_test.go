@@ -23,8 +23,8 @@ func latin(b []byte) string {
 	return string(runes)
 }
 
-// TestAutomatonIsTheExpression compares walks with the standard library's own.
-func TestAutomatonIsTheExpression(t *testing.T) {
+// TestAutomatonMatchesRegexp compares walks with the standard library's own.
+func TestAutomatonMatchesRegexp(t *testing.T) {
 	for _, e := range []string{
 		`abc`, `a*`, `(?s).*b.`, `(a|ab)(c|bcd)*`, `[^a-c]+x?`, `(?i:ab)c{2,3}`, `\x00[\x80-\xff]{2}`, `(?:a|b)*abb`, `a.{3}`, `(?s)'(?:[^'\\]|''|\\.)*'`, ``,
 	} {
@@ -125,9 +125,9 @@ var common = []string{
 	"/* first */ SELECT 1", "(SELECT a FROM t) UNION (SELECT b FROM u)",
 }
 
-// TestExpressionIsTheDigest: of two statements the one is found by the text of the other
+// TestExpressionMatchesExactlyItsDigest: of two statements the one is found by the text of the other
 // exactly when package sqltext gives them one digest.
-func TestExpressionIsTheDigest(t *testing.T) {
+func TestExpressionMatchesExactlyItsDigest(t *testing.T) {
 	for p, texts := range statements {
 		d := dialects[p]
 		for _, wanted := range texts {

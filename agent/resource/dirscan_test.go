@@ -63,7 +63,7 @@ func allocated(t *testing.T, names ...string) (bytes int64) {
 	return bytes
 }
 
-func TestWhatADirectoryTakes(t *testing.T) {
+func TestDirectorySize(t *testing.T) {
 	proc, data := server(t, 0)
 	write := func(name string, size int) string {
 		require.NoError(t, os.MkdirAll(filepath.Dir(name), 0o700))

@@ -32,7 +32,7 @@ func dirs1() Dirs {
 	return d
 }
 
-func TestBothVersionsSayTheSame(t *testing.T) {
+func TestCgroupVersionsAgree(t *testing.T) {
 	r := reader(t)
 	_, err := r.Machine() // names the devices
 	if err != nil {
@@ -297,7 +297,7 @@ func TestDevicesWithoutANumberOrALineOfTheirOwn(t *testing.T) {
 	require.Equal(t, []state.DiskUsage{{Device: "8:0"}}, order)
 }
 
-func TestTimesOfACPUFallOnlyWhereItBeginsAnew(t *testing.T) {
+func TestCPUTimesFallOnlyOnReset(t *testing.T) {
 	r, err := New("/proc", "/sys")
 	require.NoError(t, err)
 	iowait := func(idle, iowait time.Duration) time.Duration {

@@ -113,7 +113,7 @@ func TestDirectoriesStayInsideTheInstance(t *testing.T) {
 	require.Empty(t, found)
 }
 
-func TestADirectoryThatHangsHoldsUpNobody(t *testing.T) {
+func TestHungDirectoryDoesNotBlock(t *testing.T) {
 	var a backgroundReader
 	in, asked, hangs := &state.Instance{MainPID: 7}, make(chan int, 8), make(chan struct{})
 	look := func(in *state.Instance) ([]state.Directory, error) {
@@ -179,7 +179,7 @@ func TestRetransmissionsAddUpOverSurveys(t *testing.T) {
 	require.Equal(t, &state.Connections{Count: 2, MeanRoundTrip: 3, MaxRoundTrip: 4, Unacknowledged: 3, Retransmissions: 7}, c)
 }
 
-func TestSurveyThatHangsHoldsUpItselfAlone(t *testing.T) {
+func TestHungSurveyDoesNotBlockOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewSurveyor("testdata/proc")
 		hang := make(chan struct{})
@@ -307,7 +307,7 @@ func TestEnginesKeepTheirLogsWhereTheirRelativesDo(t *testing.T) {
 	}
 }
 
-func TestDescriptorsThatCannotBeListedAreNotAllThereAre(t *testing.T) {
+func TestUnlistableDescriptorsMarkTheSurveyIncomplete(t *testing.T) {
 	proc := t.TempDir()
 	require.NoError(t, os.MkdirAll(filepath.Join(proc, "7"), 0o700))
 	require.NoError(t, os.WriteFile(filepath.Join(proc, "7/fd"), nil, 0o600))

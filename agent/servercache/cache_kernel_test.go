@@ -60,7 +60,7 @@ func TestMariaDBsBufferPool(t *testing.T) {
 	}
 }
 
-func TestAnAccountThatMayNotIsTold(t *testing.T) {
+func TestMissingPrivilegeIsReported(t *testing.T) {
 	_, in := login(t, state.MariaDB, dbserver.StartMariaDB, "FLUSH PRIVILEGES; CREATE USER looks@localhost IDENTIFIED BY 'pass word'", "looks")
 	_, err := Set(t.Context(), in, state.MariaDB, 128<<20)
 	require.ErrorContains(t, err, "denied")
@@ -69,7 +69,7 @@ func TestAnAccountThatMayNotIsTold(t *testing.T) {
 	require.EqualValues(t, 64<<20, c.Bytes)
 }
 
-func TestRedisGivesBackWhatItMayNotHold(t *testing.T) {
+func TestRedisFreesMemoryAboveItsLimit(t *testing.T) {
 	_, in := login(t, state.Redis, dbserver.StartRedis, "", "default", "--maxmemory", "64mb", "--maxmemory-policy", "allkeys-lru", "--requirepass", "pass word")
 	_, err := in.Ask("DEBUG", "JMAP") // an error that the server answers with leaves the session good
 	require.Error(t, err)

@@ -101,7 +101,7 @@ func TestABufferPoolIsSizedAndWaitedFor(t *testing.T) {
 	}
 }
 
-func TestASizeThatCannotBeIsRefusedBeforeAnything(t *testing.T) {
+func TestInvalidSizeIsRejectedUpFront(t *testing.T) {
 	s := &innodb{size: 1 << 30, pool: 1 << 30, chunk: 128 << 20, instances: 8, most: 4 << 30}
 	for want, size := range map[string]int64{"smaller than the server's chunk size of 1024Mi": 900 << 20, "without a restart": 5 << 30} {
 		_, err := Set(t.Context(), s, state.MySQL, size)
@@ -227,7 +227,7 @@ func (s *kv) Ask(args ...string) ([][]string, error) {
 	return [][]string{{"OK"}}, nil
 }
 
-func TestWhatRedisMayHold(t *testing.T) {
+func TestRedisMaxmemory(t *testing.T) {
 	s := &kv{max: 1 << 30, used: 900 << 20, policy: "allkeys-lru"}
 	c, err := Set(t.Context(), s, state.Redis, 512<<20)
 	require.NoError(t, err)
@@ -254,7 +254,7 @@ func TestWhatRedisMayHold(t *testing.T) {
 	require.ErrorContains(t, err, "maxmemory is not set")
 }
 
-func TestAFullRedisWhoseReplicaIsBehindIsNotOnItsWayToAnotherSize(t *testing.T) {
+func TestFullRedisWithALaggingReplicaIsNotResizing(t *testing.T) {
 	c, err := Read(&kv{max: 1 << 30, used: 1100 << 20, buffered: 100 << 20, policy: "allkeys-lru"}, state.Redis)
 	require.NoError(t, err)
 	require.False(t, c.Changing)
@@ -307,7 +307,7 @@ func (s tidb) Ask(...string) ([][]string, error) {
 	return [][]string{{"tidb_server_memory_limit", string(s)}}, nil
 }
 
-func TestALimitIsAboveWhatTiDBTakesItselfToHave(t *testing.T) {
+func TestLimitExceedsTiDBsMemoryLimit(t *testing.T) {
 	for _, s := range []tidb{"", "80%", "0", "7GB", "8191MiB", "536870912", "much"} {
 		require.NoError(t, CheckLimit(s, state.TiDB, 8<<30), s)
 	}

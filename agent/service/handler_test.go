@@ -153,7 +153,7 @@ func TestAServiceThatTakesItsTimeIsNotAwaitedForEver(t *testing.T) {
 	require.Equal(t, []string{"stop db.timer"}, f.calls)
 }
 
-func TestAStrangersTimerIsLeftAlone(t *testing.T) {
+func TestForeignTimerIsLeftAlone(t *testing.T) {
 	f, c := newFake(), stopped()
 	f.units["db.timer"] = unit{"ActiveState": "active", "LoadState": "loaded", "Description": "nightly"}
 	require.ErrorContains(t, f.handler().Prepare(&c), "db.timer already exists")

@@ -82,7 +82,7 @@ func TestLimitsFollowFromTheMinuteBefore(t *testing.T) {
 	}
 }
 
-func TestGuardsThatCannotBe(t *testing.T) {
+func TestInvalidGuards(t *testing.T) {
 	before := steps(noon, quiet)
 	for name, c := range map[string]struct {
 		guard  v1alpha1.GuardLimit
@@ -160,7 +160,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-func TestTheWorstIsKept(t *testing.T) {
+func TestWorstValueIsKept(t *testing.T) {
 	rate := v1alpha1.GuardStatus{Figure: v1alpha1.GuardRate}
 	for _, v := range []float64{70, 50.5, 60, math.NaN()} {
 		rate.Worst = Worst(&rate, v)
@@ -173,9 +173,9 @@ func TestTheWorstIsKept(t *testing.T) {
 	require.Equal(t, "200ms", p99.Worst)
 }
 
-// TestNothingWorseNothingBroken: a guard that follows from what was measured holds for as
+// TestGuardHoldsOnUnchangedLoad: a guard that follows from what was measured holds for as
 // long as that goes on, whatever the figures are.
-func TestNothingWorseNothingBroken(t *testing.T) {
+func TestGuardHoldsOnUnchangedLoad(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := figures(rapid.Float64Range(0.2, 1e6).Draw(t, "rate"), rapid.Float64Range(1e-5, 1e3).Draw(t, "p99"), 0)
 		f[Errors] = f[Rate] * rapid.Float64Range(0, 0.01).Draw(t, "failing")

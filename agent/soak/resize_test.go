@@ -43,7 +43,7 @@ func TestTheUsualLimitsFollowFromTheWorstMoment(t *testing.T) {
 	require.Equal(t, []v1alpha1.GuardLimit{throttled, {MaxMemoryStall: "10%", For: patience}, {MaxP99: "25ms", For: patience}}, DefaultLimits(steps(noon, stalls), true, true))
 }
 
-func TestOnlyWholeStepsTellHowAChangeIsBorne(t *testing.T) {
+func TestOnlyCompleteStepsAreAssessed(t *testing.T) {
 	all := steps(noon, quiet, quiet, quiet)
 	for _, c := range []struct {
 		since  time.Duration

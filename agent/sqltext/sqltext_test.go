@@ -124,7 +124,7 @@ func TestTheKeyOfAWordDoesNotDependOnItsPlace(t *testing.T) {
 	}
 }
 
-func TestTheShortWayReadsLikeTheLongOne(t *testing.T) {
+func TestFastPathMatchesTheLexer(t *testing.T) {
 	const s = "SELECT a.seven77, a.eight888, nine99999 . x,true,row,a is null FROM b;.c;,d = e>=1.5 and f='x','y' , g=7 - 8 ,h (a,1,'b'),(2) order by a.* limit 5,6"
 	for i := range len(s) {
 		for n := i; n <= len(s); n++ {

@@ -76,7 +76,7 @@ func TestAChangeOfRoleLiesBetweenTwoAnswers(t *testing.T) {
 	require.Equal(t, []any{2, nil, "replica", 17, 12, "silent", 27, 22, "primary"}, s.told())
 }
 
-func TestWhatAProbeFoundMayShowLaterThanItsEnd(t *testing.T) {
+func TestLateProbeResultIsRecorded(t *testing.T) {
 	s := newServer(t)
 	s.answers("primary")
 	s.goes(5)
@@ -116,7 +116,7 @@ func TestAServerThatIsGoneIsSilent(t *testing.T) {
 	require.Equal(t, []any{0, nil, "primary", 11, 0, "silent", 20, 15, "replica"}, s.told())
 }
 
-func TestNobodyKnowsTheRoleOfWhoIsNotAskedAnyMore(t *testing.T) {
+func TestRoleIsUnknownAfterProbingStops(t *testing.T) {
 	s := newServer(t)
 	s.answers("primary")
 	s.goes(11)

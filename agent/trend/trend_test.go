@@ -26,7 +26,7 @@ func TestQuantileIsWithinItsBucket(t *testing.T) {
 	require.Zero(t, Histogram{9, map[int]uint64{0: 1}}.Quantile(0.5))
 }
 
-func TestQuantileOfAnythingIsNoDisaster(t *testing.T) {
+func TestQuantileAcceptsAnyInput(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := Histogram{rapid.IntRange(-9, 9).Draw(t, "schema"), rapid.MapOf(rapid.Int(), rapid.Uint64()).Draw(t, "buckets")}
 		q := rapid.Float64().Draw(t, "q")
@@ -44,7 +44,7 @@ func sample(at time.Duration, calls uint64) Sample {
 	}
 }
 
-func TestBetweenTwoLooksIsWhatGrew(t *testing.T) {
+func TestStepIsTheCounterDifference(t *testing.T) {
 	old, now := sample(0, 1000), sample(2*time.Second, 1500)
 	s := Between(&old, &now, 5)
 	require.InDelta(t, 250, s.Rate(s.Total.Calls), 1e-9)
@@ -58,7 +58,7 @@ func TestBetweenTwoLooksIsWhatGrew(t *testing.T) {
 	require.False(t, s.Waits[IO].Known)
 }
 
-func TestCountersThatFellBeganAgain(t *testing.T) {
+func TestCounterReset(t *testing.T) {
 	old, now := sample(0, 1000), sample(time.Second, 40)
 	now.MainPID = 10
 	s := Between(&old, &now, 5)
@@ -127,7 +127,7 @@ func TestASampleIsTakenFromASnapshot(t *testing.T) {
 	require.False(t, s.Limits.Known || s.CPU.Known || s.Waits[Throttled].Known || s.Waits[Client].Known || s.Statements)
 }
 
-func TestWhatOneEndDoesNotKnowIsNotTakenForZero(t *testing.T) {
+func TestMissingSampleIsNotZero(t *testing.T) {
 	known, unknown := sample(0, 1000), Sample{Time: begin.Add(Step), ID: "i", Cgroup: 7, MainPID: 9}
 	known.Limits.Known, known.OOMKills, known.Lost = true, 5, Losses{true, 6, 7}
 	known.SeenBytes, known.SocketBytes = 8, 9
@@ -219,7 +219,7 @@ func TestAKillThatEndsTheContainerIsCountedByItsPod(t *testing.T) {
 	}
 }
 
-func TestWhatIsReadNowAndThenIsAsMuchASecondInEachStep(t *testing.T) {
+func TestSlowCountersAreSpreadOverSteps(t *testing.T) {
 	// Two threads wait all the time, and ten fsyncs a second take a millisecond each.
 	usage := func(at time.Duration) *state.Usage {
 		n := uint64(at / (100 * time.Millisecond))
@@ -250,7 +250,7 @@ func TestAReplicaTellsWhatItKnows(t *testing.T) {
 		replicationOf(&state.Active{Lag: new(time.Duration(0)), HeartbeatAge: new(time.Minute), HeartbeatPeriod: 10 * time.Second}))
 }
 
-func TestWhoWritesThePodsLimits(t *testing.T) {
+func TestPodLimitOwner(t *testing.T) {
 	owner := func(writer, source, path string) Owner {
 		s := snapshot(0, 1, 1)
 		s.LimitsWriter = writer

@@ -62,7 +62,7 @@ func TestProbesAreAnsweredWhileThePortIsFlooded(t *testing.T) {
 	require.NoError(t, <-ended)
 }
 
-func TestAnUnusableListenAddressIsAMistakeInUse(t *testing.T) {
+func TestInvalidListenAddressIsAUsageError(t *testing.T) {
 	for name, c := range map[string]struct {
 		args []string
 		says string

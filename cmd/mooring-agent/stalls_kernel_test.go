@@ -23,7 +23,7 @@ func (n *node) stalls(t *testing.T) {
 	}
 }
 
-func TestADelayedInstanceGoesOnWhoeverIsKilled(t *testing.T) {
+func TestStalledInstanceResumesAfterAnyCrash(t *testing.T) {
 	n := newNode(t)
 	n.args = []string{noProbe}
 	n.start()

@@ -11,7 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/agentpb"
 )
 
-func TestWhatProbesFoundIsShown(t *testing.T) {
+func TestProbeResultsAreShown(t *testing.T) {
 	var out bytes.Buffer
 	c := &client{out: &out}
 	require.NoError(t, c.printActive([]*agentpb.Instance{{Name: "quiet"}}))

@@ -85,7 +85,7 @@ func runs(name, rest string) error {
 	return err
 }
 
-func TestWhatDocumentsHavePeopleTypeIsThere(t *testing.T) {
+func TestDocumentedCommandsExist(t *testing.T) {
 	lines, names := 0, 0
 	trees := map[string]*cobra.Command{"mooringctl": tree("mooringctl"), "kubectl mooring": tree("kubectl mooring")}
 	require.NoError(t, filepath.WalkDir("../..", func(path string, d fs.DirEntry, err error) error {

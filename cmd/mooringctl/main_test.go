@@ -141,7 +141,7 @@ func TestARefusalExits1AndAnInvalidRequest2WithTheAgentsWords(t *testing.T) {
 	}
 }
 
-func TestWhoMayNotAskOrHangsUpIsToldWhatToDo(t *testing.T) {
+func TestPermissionAndConnectionErrorsNameTheNextStep(t *testing.T) {
 	for code, row := range map[codes.Code][2]string{
 		codes.Unavailable: {"dial unix agent.sock: connect: permission denied", "sudo"},
 		codes.Canceled:    {"context canceled", "interrupted; run `mooringctl status`"},

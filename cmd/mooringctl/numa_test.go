@@ -43,7 +43,7 @@ func (*twoNodes) Status(context.Context, *agentpb.StatusRequest) (*agentpb.Statu
 	}, nil
 }
 
-func TestNumaShowsWhoIsWhere(t *testing.T) {
+func TestNumaShowsPlacements(t *testing.T) {
 	socket := serve(t, &twoNodes{})
 	code, stdout, stderr := ctl(socket, "numa")
 	require.Zero(t, code, stderr)
@@ -92,7 +92,7 @@ func TestAnInstanceOnSeveralNodesIsShownOnEach(t *testing.T) {
 	}
 }
 
-func TestNumaIsThereForPrograms(t *testing.T) {
+func TestNumaAsJSON(t *testing.T) {
 	var view struct{ Nodes []numaNodeView }
 	code, stdout, stderr := ctl(serve(t, &twoNodes{}), "numa", "-o", "json")
 	require.Zero(t, code, stderr)
@@ -101,7 +101,7 @@ func TestNumaIsThereForPrograms(t *testing.T) {
 	require.Equal(t, "/db/copy", view.Nodes[0].Instances[1].ID)
 }
 
-func TestABarShowsWhatThereIs(t *testing.T) {
+func TestUsageBar(t *testing.T) {
 	require.Equal(t, "........................................", bar(0, 1, 1))
 	require.Equal(t, "#+......................................", bar(1000, 1, 1))
 	require.Equal(t, "########################################", bar(10, 30, 5), "more than there is")

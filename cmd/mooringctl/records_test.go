@@ -78,7 +78,7 @@ func TestRecordsAsJSON(t *testing.T) {
 	require.Equal(t, 2, n)
 }
 
-func TestNamesThatClientsChoseSteerNoTerminal(t *testing.T) {
+func TestClientNamesAreSanitized(t *testing.T) {
 	bad := "\x1b]52;c;x\x07\x1b[2J\nroot\u202e\u009b"
 	rec := &agentpb.Record{Kind: "refused", Class: bad, Instance: "/db/" + bad, User: bad, Client: bad, Code: bad, Statement: bad}
 	code, out, errs := ctl(serve(t, newRecorder(rec)), "records", "--timeout", "1s")

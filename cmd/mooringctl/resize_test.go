@@ -87,7 +87,7 @@ func TestAResizeIsFollowedToItsEnd(t *testing.T) {
 	require.Equal(t, "mooringctl: it does not bear CPU 800m; it has CPU 1000m again\n", stderr)
 }
 
-func TestAResizeIsTakenUpAndAborted(t *testing.T) {
+func TestResizeIsReattachedAndAborted(t *testing.T) {
 	a := &carrier{uid: "earlier", lines: []string{"CPU 800m is borne"}, state: "Verified"}
 	socket := serve(t, a)
 	code, out, stderr := ctl(socket, "resize", "orders")
@@ -112,14 +112,14 @@ func (twins) Status(context.Context, *agentpb.StatusRequest) (*agentpb.StatusRep
 	return &agentpb.StatusReply{Instances: []*agentpb.Instance{{Id: "/a/orders", Name: "orders", Resizing: z}, {Id: "/b/orders", Name: "orders", Resizing: z}}}, nil
 }
 
-func TestOfTwoInstancesOfOneNameNoneIsTakenUp(t *testing.T) {
+func TestReattachRejectsAnAmbiguousName(t *testing.T) {
 	code, _, stderr := ctl(serve(t, &twins{}), "resize", "orders")
 	require.Equal(t, 2, code)
 	require.Contains(t, stderr, `2 instances are named "orders": specify an ID`)
 	require.Contains(t, stderr, "run `mooringctl resize --help`")
 }
 
-func TestWhoStopsWatchingIsToldThatTheAgentGoesOn(t *testing.T) {
+func TestInterruptedWatchSaysThatTheResizeContinues(t *testing.T) {
 	a := &carrier{stays: true, looked: make(chan struct{})}
 	var out bytes.Buffer
 	c := &client{out: &out, socket: serve(t, a), format: "table", timeout: time.Minute}
@@ -193,7 +193,7 @@ func (a *mortal) ctl(t *testing.T, line string) (code int, stdout, stderr string
 	return code, stdout, stderr
 }
 
-func TestTheNextAgentTellsWhatCameOfAResizeThatWasNotAnswered(t *testing.T) {
+func TestResizeOutcomeSurvivesAnAgentRestart(t *testing.T) {
 	over := timestamppb.New(time.Now().Add(-time.Second))
 	has := func(millicores int64, z *agentpb.Resizing) func(string) *agentpb.Instance {
 		return func(uid string) *agentpb.Instance {

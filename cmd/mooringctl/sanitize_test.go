@@ -26,7 +26,7 @@ func (loud) Apply(context.Context, *agentpb.ApplyRequest) (*agentpb.ApplyReply, 
 	}, nil
 }
 
-func TestNothingThatAnAgentSaysSteersTheTerminal(t *testing.T) {
+func TestAgentOutputIsSanitized(t *testing.T) {
 	socket := serve(t, loud{})
 	code, out, stderr := ctl(socket, "pin", "orders")
 	require.Zero(t, code, stderr)

@@ -52,7 +52,7 @@ func TestNamesDoNotLeaveTheDirectory(t *testing.T) {
 	require.Empty(t, there)
 }
 
-func TestADirectoryThatHangsHoldsNobody(t *testing.T) {
+func TestHungDirectoryDoesNotBlock(t *testing.T) {
 	a, err := Open(t.TempDir())
 	require.NoError(t, err)
 	hang := make(chan struct{})
@@ -136,7 +136,7 @@ func TestAnImageWithoutAuthoritiesKnowsThePublicOnes(t *testing.T) {
 	require.Fail(t, "the authority of Amazon's buckets is not known")
 }
 
-func TestPlacesThatCannotBe(t *testing.T) {
+func TestInvalidLocations(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
 	for where, says := range map[string]string{

@@ -113,7 +113,7 @@ func TestAnAgentIsConnectedTo(t *testing.T) {
 	})
 }
 
-func TestWhyAnAgentCannotBeAsked(t *testing.T) {
+func TestAgentUnavailableReasons(t *testing.T) {
 	ca, other := newAuthority(t), newAuthority(t)
 	for name, c := range map[string]struct {
 		ours   *authority
@@ -198,7 +198,7 @@ func TestWhyAnAgentCannotBeAsked(t *testing.T) {
 	})
 }
 
-func TestARequestHasAnEndWhoeverMakesIt(t *testing.T) {
+func TestEveryRequestHasADeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		soon, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -239,7 +239,7 @@ func TestConnectionsComeBack(t *testing.T) {
 	})
 }
 
-func TestWhoIsToBeFirstWaitsForNobody(t *testing.T) {
+func TestPriorityAgentsConnectWithoutDelay(t *testing.T) {
 	const agents = 5000
 	f, _ := newFleet(t, t.TempDir())
 	f.First(map[string]bool{"n1": true})
@@ -318,7 +318,7 @@ func TestManyAgentsCostLittle(t *testing.T) {
 	require.Eventually(t, func() bool { return runtime.NumGoroutine() <= before+2 }, eventually, 10*time.Millisecond)
 }
 
-func TestAFaultIsNewsOfAnInstanceOnlyWhereThatIsNotWell(t *testing.T) {
+func TestFaultChangesTheFingerprintOnlyOfUnhealthyInstances(t *testing.T) {
 	for _, up := range []bool{true, false} {
 		r := &agentpb.StatusReply{
 			Instances: []*agentpb.Instance{{Id: "db", Active: &agentpb.Active{Up: &up}}},

@@ -15,7 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/agentpb"
 )
 
-func TestHaltEndsWhatIsInForce(t *testing.T) {
+func TestHaltEndsActiveFaults(t *testing.T) {
 	ca, dir := newAuthority(t), t.TempDir()
 	ca.write(dir, "mooring-controller", time.Hour)
 	agent := newFakeAgent(t, "", ca, "mooring-agent", time.Hour)
@@ -60,7 +60,7 @@ func TestEachResponseExtendsTheIdleTimeout(t *testing.T) {
 }
 
 // Six agents respond, the first only on its second connection. The seventh never responds.
-func TestHaltGivesUpNobodyWhileOthersAnswer(t *testing.T) {
+func TestHaltKeepsWaitingWhileAgentsRespond(t *testing.T) {
 	ca, dir := newAuthority(t), t.TempDir()
 	ca.write(dir, "mooring-controller", time.Hour)
 	agent := newFakeAgent(t, "", ca, "mooring-agent", time.Hour)

@@ -25,7 +25,7 @@ func broken(spans ...span) Memory {
 	return m
 }
 
-func TestWhatOthersBrokeIsNotNormal(t *testing.T) {
+func TestBaselineExcludesOtherExperiments(t *testing.T) {
 	other := func(from, to int) Other {
 		return Other{"first", noon.Add(time.Duration(from) * time.Second), noon.Add(time.Duration(to) * time.Second)}
 	}

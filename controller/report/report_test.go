@@ -111,7 +111,7 @@ func TestGolden(t *testing.T) {
 	require.Equal(t, string(want), string(got)+"\n", "run `go test ./controller/report -update` and read what changed")
 }
 
-func TestPackedAndReadAgain(t *testing.T) {
+func TestReportRoundTrip(t *testing.T) {
 	r := sample()
 	_, data, err := r.Pack()
 	require.NoError(t, err)
@@ -124,7 +124,7 @@ func TestPackedAndReadAgain(t *testing.T) {
 	t.Logf("packed: JSON %d bytes, page %d of %d", len(data[JSONKey]), len(data[HTMLKey]), len(page))
 }
 
-func TestWhatIsTooLargeIsCutAndSaid(t *testing.T) {
+func TestOversizedReportIsMarkedTruncated(t *testing.T) {
 	e := experiment()
 	noise := rand.NewChaCha8([32]byte{1})
 	one := e.Status.Targets[0]
@@ -159,7 +159,7 @@ func TestWhatIsTooLargeIsCutAndSaid(t *testing.T) {
 	require.Contains(t, strings.Join(back.Missing, "\n"), "of 128 targets")
 }
 
-func TestASingleTargetWithTooMuchToTellLosesItsCurves(t *testing.T) {
+func TestOversizedTargetLosesItsCharts(t *testing.T) {
 	e := experiment()
 	e.Status.Targets = e.Status.Targets[:1]
 	noise := rand.NewChaCha8([32]byte{1})
@@ -179,7 +179,7 @@ func TestASingleTargetWithTooMuchToTellLosesItsCurves(t *testing.T) {
 	require.Contains(t, back.Missing[0], "Charts of orders-1")
 }
 
-func TestOnlyWhatIsAReportIsRead(t *testing.T) {
+func TestInvalidReportIsRejected(t *testing.T) {
 	_, err := Read(nil)
 	require.ErrorContains(t, err, JSONKey)
 	_, err = Read(map[string][]byte{JSONKey: []byte("no")})

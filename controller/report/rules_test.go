@@ -82,7 +82,7 @@ func TestRules(t *testing.T) {
 	}
 }
 
-func TestAFaultThatMetNothingProvesNothing(t *testing.T) {
+func TestFaultWithoutHitsIsInconclusive(t *testing.T) {
 	e := experiment()
 	verdict := func() Verdict {
 		return New(e, noon.Add(2*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) Memory { return slowed(0) }).Verdict
@@ -97,7 +97,7 @@ func TestAFaultThatMetNothingProvesNothing(t *testing.T) {
 	require.Equal(t, "recovered", verdict().Outcome, "nobody knows what it met")
 }
 
-func TestAFaultThatEndedWithItsContainerIsNotTakenForOneThatWasBorne(t *testing.T) {
+func TestFaultEndedByARestartIsNotTolerated(t *testing.T) {
 	r := of(0, func(s *Step) { s.Figures[Rate] = 0 }, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Reason = "container ended" })
 	require.Equal(t, "recovered", r.Verdict.Outcome)
 	require.Contains(t, r.Verdict.Text, "The fault ended when the container of orders-1 exited, so later measurements were taken without the fault.")
@@ -185,7 +185,7 @@ func TestAFailoverThatWorkedIsARecovery(t *testing.T) {
 	}
 }
 
-func TestWhetherDatabasesRecoveredDoesNotDependOnHowMuchClientsAsk(t *testing.T) {
+func TestRecoveryIsIndependentOfClientLoad(t *testing.T) {
 	e := experiment()
 	e.Status.Targets = e.Status.Targets[:1]
 	replica := []any{-900, Replica}
@@ -255,7 +255,7 @@ func TestAnInstanceHasAWholeMinuteToBeBack(t *testing.T) {
 	}
 }
 
-func TestAReplicaThatTookOverIsNotHeldToWhatItDidBefore(t *testing.T) {
+func TestPromotedReplicaIsNotComparedWithItsBaseline(t *testing.T) {
 	e := experiment()
 	e.Status.Targets = e.Status.Targets[:1]
 	for state, roles := range map[RecoveryState][]any{Undisturbed: {-900, Replica, 30, Primary}, NotYet: {-900, Replica}} {
@@ -315,7 +315,7 @@ func TestAnInstanceThatNeverCameBackDidNotRecover(t *testing.T) {
 	require.Equal(t, Recovered, report(slowed(0)).Targets[0].Recovery.State, "a step that is not over yet is no absence")
 }
 
-func TestWhatAnAgentDoesNotRememberIsSaid(t *testing.T) {
+func TestMissingHistoryIsReported(t *testing.T) {
 	all := slowed(0)
 	remember := func(m Memory) *Report {
 		return New(experiment(), noon.Add(2*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m })
@@ -343,7 +343,7 @@ func TestAFaultThatNeverBeganHasAReport(t *testing.T) {
 	require.Equal(t, []string{"started", "never"}, Table(r)[1])
 }
 
-func TestAnEndThatNobodySawIsWhyAnExperimentFailed(t *testing.T) {
+func TestUnconfirmedEndIsTheFailureReason(t *testing.T) {
 	for _, reason := range []string{"AgentRestarted", "AgentSilent"} {
 		e := experiment()
 		e.Status.Phase = v1alpha1.ExperimentFailed

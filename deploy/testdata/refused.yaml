@@ -1,4 +1,4 @@
-# What the API server must not take, with a part of what it says then. TestBadObjectsAreNotTaken asks its
+# What the API server must not take, with a part of what it says then. TestSchemaRejectsInvalidObjects asks its
 # libraries, and the end-to-end test a real one. An object is called x where no name is given.
 ChaosExperiment:
 - is: one instance of a site

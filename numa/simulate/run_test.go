@@ -77,8 +77,8 @@ func TestMachinesAreFilledAsAsked(t *testing.T) {
 	}
 }
 
-// TestWhatIsTakenIsGivenBack ends each trace with everybody leaving.
-func TestWhatIsTakenIsGivenBack(t *testing.T) {
+// TestDeparturesFreeTheirCapacity ends each trace with everybody leaving.
+func TestDeparturesFreeTheirCapacity(t *testing.T) {
 	trace := Generate(small)
 	for _, way := range Ways() {
 		f := newFleet(small, way)

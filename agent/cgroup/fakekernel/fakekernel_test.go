@@ -9,9 +9,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestWhatBecomesOfAMemoryLimit has 400 MiB in use and 1 GiB charged, and limits for which the
+// TestMemoryLimitWrites has 400 MiB in use and 1 GiB charged, and limits for which the
 // kernel was seen to do the same.
-func TestWhatBecomesOfAMemoryLimit(t *testing.T) {
+func TestMemoryLimitWrites(t *testing.T) {
 	const mib = 1 << 20
 	for name, c := range map[string]struct {
 		file, value      string

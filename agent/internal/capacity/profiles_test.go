@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestADiskThatRefusesProfilesIsToldOfOnce(t *testing.T) {
+func TestProfileWriteErrorIsLoggedOnce(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "missing")
 	synctest.Test(t, func(t *testing.T) {
 		said, err := os.Create(filepath.Join(t.TempDir(), "log"))

@@ -35,7 +35,7 @@ func TestRefusedLoginsAreKeptForTheNextAgent(t *testing.T) {
 	require.Empty(t, log.String())
 }
 
-func TestOnlyWhoMayBeAskedIsAsked(t *testing.T) {
+func TestOnlyOptedInInstancesAreProbed(t *testing.T) {
 	a := &Probes{}
 	a.loginsFile = filepath.Join(t.TempDir(), "logins")
 	require.NoError(t, os.WriteFile(a.loginsFile, []byte(`{"/pg": {"username": "u", "password": "p"}}`), 0o600))

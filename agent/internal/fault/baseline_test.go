@@ -31,7 +31,7 @@ func thawed(t *testing.T, f *fixture, in *state.Instance) (*activeFault, string)
 	}, path
 }
 
-func TestWhatAFaultLeftBehindIsFound(t *testing.T) {
+func TestFaultLeftoversAreDetected(t *testing.T) {
 	for name, c := range map[string]struct {
 		after    func(t *testing.T, a *testAgent, f *activeFault, path string)
 		verified bool
@@ -166,7 +166,7 @@ func TestAFaultOfANewerVersionIsNotSaidToBeOver(t *testing.T) {
 	require.Len(t, records, 1, "a newer agent can still undo it")
 }
 
-func TestAFaultOfANewerVersionIsInNobodysWayForGood(t *testing.T) {
+func TestNewerVersionsFaultDoesNotBlockForever(t *testing.T) {
 	for name, c := range map[string]struct {
 		boot string
 		left time.Duration // to its deadline

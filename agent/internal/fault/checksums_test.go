@@ -46,7 +46,7 @@ func TestChecksumsOfPagesAreReadFromTheControlFile(t *testing.T) {
 	}
 }
 
-func TestWhatWasReadOfAFormerServerDoesNotCount(t *testing.T) {
+func TestPreviousServersChecksumSettingIsIgnored(t *testing.T) {
 	kind, err := chaos.Find("disk-corruption")
 	require.NoError(t, err)
 	require.NoError(t, checksumResult{pid: 42}.of(kind, &state.Instance{MainPID: 42}))

@@ -80,7 +80,7 @@ func TestACommandIsTakenBack(t *testing.T) {
 	require.Equal(t, "start wan /db/orders\nrevert wan /db/orders\n", said())
 }
 
-func TestACommandWhoseWayBackFailsIsStuckUntilItDoesNot(t *testing.T) {
+func TestFailedCommandRevertIsRetried(t *testing.T) {
 	f := newFixture(t)
 	a, said := commanding(t, f, "[ -e "+filepath.Join(f.Root, "fixed")+" ]")
 	_, _, err := a.faults.Start(t.Context(), severed("c1", time.Minute), Options{})

@@ -12,7 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-func TestWhoIsSparedCannotBeTheOnlyPeer(t *testing.T) {
+func TestExcludedAddressCannotBeTheOnlyPeer(t *testing.T) {
 	node, api, other := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2"), netip.MustParseAddr("10.0.0.3")
 	h := &netHandler{excluded: func() ([]netip.Addr, []netip.AddrPort, error) { return []netip.Addr{node, api}, nil, nil }}
 	alone := func(all ...netip.Addr) *change.NetRule {

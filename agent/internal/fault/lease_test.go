@@ -235,7 +235,7 @@ func TestAFaultEndsWithItsContainer(t *testing.T) {
 	})
 }
 
-func TestWhatIsDoneToAPodOutlivesItsContainers(t *testing.T) {
+func TestPodFaultSurvivesContainerRestarts(t *testing.T) {
 	f := newFixture(t)
 	in := *f.AddInstance(t, "/db/orders", "orders")
 	a, _ := leased(t, f)
@@ -355,7 +355,7 @@ func TestAFaultThatEndedAfterTheClockWasSetBackIsNotBegunAgain(t *testing.T) {
 	require.NotContains(t, a.faults.faults, "old0", "the oldest is forgotten")
 }
 
-func TestOnlySoManyEndedFaultsAreKept(t *testing.T) {
+func TestFaultHistoryIsBounded(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders")
 	a, _ := leased(t, f)

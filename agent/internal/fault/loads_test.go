@@ -160,7 +160,7 @@ func TestALoadThatEndsWithItsServerTellsWhetherTheContainerDid(t *testing.T) {
 	}
 }
 
-func TestALoadThatCannotBeIsRefusedBeforeAnythingIsDone(t *testing.T) {
+func TestInvalidLoadIsRejectedUpFront(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders")
 	a := f.agent(t)

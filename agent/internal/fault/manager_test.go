@@ -36,7 +36,7 @@ func throttled(t *testing.T, f *fixture) (a *testAgent, cpu string) {
 	return a, cpu
 }
 
-func TestALimitOfAFaultIsNoneToBurn(t *testing.T) {
+func TestCPUBurnIgnoresALimitSetByAFault(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders")
 	for _, file := range []string{"cgroup.procs", "mooring.keeper/cgroup.procs"} {
@@ -102,7 +102,7 @@ func TestTheNextAgentGivesALimitBack(t *testing.T) {
 	require.Empty(t, got.Residue)
 }
 
-func TestFaultsThatWouldTakeNothingAreRefused(t *testing.T) {
+func TestIneffectiveFaultsAreRejected(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders")
 	a := f.agent(t)
@@ -180,7 +180,7 @@ func TestAServerIsSignalledOnce(t *testing.T) {
 	require.ErrorContains(t, err, "has exited")
 }
 
-func TestAnotherProcessOfTheSameNumberIsNotSignalled(t *testing.T) {
+func TestReusedPIDIsNotSignalled(t *testing.T) {
 	f := newFixture(t)
 	in, ended := serving(t, f)
 	in.MainStarted--
@@ -266,7 +266,7 @@ func TestThePartitionsDiskIsFound(t *testing.T) {
 	require.ErrorContains(t, err, "9:0")
 }
 
-func TestWhoWritesPastThePageCacheIsSeen(t *testing.T) {
+func TestDirectIOIsDetected(t *testing.T) {
 	proc, volume := t.TempDir(), state.Device{Major: 253, Minor: 1}
 	nodetest.Write(t, filepath.Join(proc, "7/mountinfo"), "1 0 253:1 / /data rw - xfs /dev/dm-1 rw\n2 0 8:1 / /log rw - xfs /dev/sda1 rw\n")
 	open := func(fd, flags, mount string) {

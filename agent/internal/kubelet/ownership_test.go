@@ -9,7 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/cri"
 )
 
-func TestWhoWritesLimitsAndPlacesInEachVersion(t *testing.T) {
+func TestLimitAndCpusetOwnersPerVersion(t *testing.T) {
 	const (
 		agent, kubelet = "the agent", "the kubelet"
 		shared         = "the agent, except for pods with exclusive CPUs from the static CPU manager"
@@ -49,7 +49,7 @@ func TestWhoWritesLimitsAndPlacesInEachVersion(t *testing.T) {
 	}
 }
 
-func TestWhatTheAPIServerServesDecidesWhoWritesLimits(t *testing.T) {
+func TestResizeAPIDeterminesTheLimitOwner(t *testing.T) {
 	require.Equal(t, owner{component: "the agent"}, State{minor: 36, resizes: new(false)}.limitsOwner(), "its feature gate is off")
 	require.Equal(t, owner{component: "the agent"}, State{minor: 32, resizes: new(true)}.limitsOwner(), "the kubelet is older")
 	require.Equal(t, owner{component: "the kubelet"}, State{resizes: new(true)}.limitsOwner())

@@ -67,7 +67,7 @@ func (v *version1) then(cpus string) {
 	nodetest.RequireFile(v.t, filepath.Join(v.Root, "cgroup/cpuset/db/orders/cpuset.cpus"), cpus)
 }
 
-func TestOnVersion1AnInstanceGetsTheCPUsOfItsNodeBackWithThoseAbove(t *testing.T) {
+func TestVersion1RestoresCPUsWithTheParent(t *testing.T) {
 	v := newVersion1(t)
 	v.then("0-1")
 	v.online("0")
@@ -86,7 +86,7 @@ func TestOnVersion1AnInstanceGetsTheCPUsOfItsNodeBackWithThoseAbove(t *testing.T
 	v.then("0-1")
 }
 
-func TestOnVersion1WhatSomebodyElseWroteStays(t *testing.T) {
+func TestVersion1KeepsExternalWrites(t *testing.T) {
 	v := newVersion1(t)
 	v.then("0-1")
 	v.has("db/orders", "0", "0")

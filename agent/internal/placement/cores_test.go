@@ -120,7 +120,7 @@ func TestOthersLeaveTheCoresThatAnInstanceHasAlone(t *testing.T) {
 	f.runsOn(t, "ledger", "0-3")
 }
 
-func TestNobodyHasCoresAloneThatOthersNeed(t *testing.T) {
+func TestExclusiveCoresLeaveEnoughForOthers(t *testing.T) {
 	for name, tt := range map[string]struct {
 		own, other int // CPU limits
 		says       string
@@ -152,7 +152,7 @@ func TestNobodyHasCoresAloneThatOthersNeed(t *testing.T) {
 	}
 }
 
-func TestAPolicyHasAnInstanceShareUntilThereAreCores(t *testing.T) {
+func TestInstanceSharesCPUsUntilCoresAreFree(t *testing.T) {
 	f := pairs(t)
 	f.begins(t, "ledger", 0, nil)
 	f.begins(t, "orders", 1, &state.Declared{Namespace: "db", Pod: "orders", PodUID: "u1", Policy: "db/postgres", NUMA: state.NUMASingleNode, Cores: "one-thread"})
@@ -181,7 +181,7 @@ func TestAPolicyHasAnInstanceShareUntilThereAreCores(t *testing.T) {
 	f.runsOn(t, "ledger", "0-3")
 }
 
-func TestNobodyLosesCPUsByALimitThatAFaultHasLowered(t *testing.T) {
+func TestFaultLimitDoesNotReduceAssignedCPUs(t *testing.T) {
 	f := pairs(t)
 	f.begins(t, "ledger", 3, nil)
 	f.begins(t, "orders", 2, nil)

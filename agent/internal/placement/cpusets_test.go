@@ -43,9 +43,9 @@ func TestAPinEndsWithItsCgroup(t *testing.T) {
 	}
 }
 
-// TestCPUsThatGoOfflineAsTheyAreWrittenAreNoPlace has the kernel take a list of CPUs none of which
+// TestCPUsGoingOfflineFailThePlacement has the kernel take a list of CPUs none of which
 // is online, and use that of the cgroup above.
-func TestCPUsThatGoOfflineAsTheyAreWrittenAreNoPlace(t *testing.T) {
+func TestCPUsGoingOfflineFailThePlacement(t *testing.T) {
 	f, in := fourNodes(t, "")
 	effective := filepath.Join(f.Root, "cgroup/db/orders/cpuset.cpus.effective")
 	require.NoError(t, os.Remove(effective))

@@ -42,7 +42,7 @@ func (b *attended) goes(d time.Duration, exponent int) (last *state.LastMove) {
 	return last
 }
 
-func TestWhatClientsNoticeOfAMoveIsMeasuredAroundIt(t *testing.T) {
+func TestMoveImpactIsMeasured(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newAttended()
 		b.goes(5*time.Minute, 4)
@@ -70,7 +70,7 @@ func TestWhatClientsNoticeOfAMoveIsMeasuredAroundIt(t *testing.T) {
 	})
 }
 
-func TestAMoveThatGoesOnIsOneAndNoneIsNone(t *testing.T) {
+func TestResumedMoveIsCountedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newAttended()
 		b.goes(time.Minute, 0)

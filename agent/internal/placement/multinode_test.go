@@ -155,7 +155,7 @@ func TestAnInstanceLeavesANodeThatIsSmallerThanOthersWhenItOutgrowsThat(t *testi
 	require.NotContains(t, p.Mems, 0)
 }
 
-func TestWhoComesMeanwhileTakesNobodysNodes(t *testing.T) {
+func TestNewInstanceDoesNotDisplaceOthers(t *testing.T) {
 	f, _ := fourNodes(t, state.NUMAMinimalNodes)
 	f.SetCpuset(t, "4-7", "2-3")
 	f.SetMemoryByNode(t, 0, 0, 200, 200)
@@ -167,7 +167,7 @@ func TestWhoComesMeanwhileTakesNobodysNodes(t *testing.T) {
 	require.Equal(t, []int{2, 3}, turn(t, a).Placement.Nodes(), "others have more room, and none of its memory")
 }
 
-func TestAllNodesAreAPlaceWhereFewerHadNoRoom(t *testing.T) {
+func TestPlacementFallsBackToAllNodes(t *testing.T) {
 	f, _ := fourNodes(t, state.NUMAMinimalNodes)
 	for n := range 4 { // one CPU is left on each
 		f.neighbour(t, fmt.Sprintf("other-%d", n), n, 1)
@@ -216,7 +216,7 @@ func TestAnInstanceIsWhereItWasWhenItsPolicyChanges(t *testing.T) {
 	require.ErrorContains(t, err, "requested NUMA node 2", "its processors are promised")
 }
 
-func TestWhoResetsACpusetAsItIsWrittenMakesNoHome(t *testing.T) {
+func TestOverwrittenCpusetIsNotRecordedAsPlacement(t *testing.T) {
 	f, in := fourNodes(t, state.NUMAMinimalNodes)
 	a := f.agent(t)
 	everywhere := state.Resources{CPUs: "0-7", MemoryNodes: "0-3"}
@@ -227,7 +227,7 @@ func TestWhoResetsACpusetAsItIsWrittenMakesNoHome(t *testing.T) {
 	require.Equal(t, "0-1", a.assignments.home(in.Cgroup.ID).String())
 }
 
-func TestWithoutAMemoryLimitNobodyKnowsHowManyNodesWillDo(t *testing.T) {
+func TestMinimalNodesNeedsAMemoryLimit(t *testing.T) {
 	f, _ := fourNodes(t, state.NUMAMinimalNodes)
 	nodetest.Write(t, filepath.Join(f.Root, "cgroup/db/orders/memory.max"), "max\n")
 	a := f.agent(t)
@@ -275,7 +275,7 @@ func TestAPolicyForOneNodeIsNeverServedBySeveral(t *testing.T) {
 	require.Equal(t, before, f.Content(t))
 }
 
-func TestWhomSomebodyElseHasConfinedToSeveralNodesIsNotPlaced(t *testing.T) {
+func TestExternallyPinnedInstanceIsNotPlaced(t *testing.T) {
 	for _, wants := range []string{"", state.NUMANone} {
 		f, in := fourNodes(t, wants)
 		f.SetCpuset(t, "0-3", "0-1")
@@ -339,7 +339,7 @@ func TestAPinToSeveralFullNodesIsRolledBack(t *testing.T) {
 	require.False(t, unfinished)
 }
 
-func TestMoreNodesThanBeforeLeaveNothingToFollow(t *testing.T) {
+func TestAddingNodesMigratesNoMemory(t *testing.T) {
 	f, in := fourNodes(t, "")
 	a := f.agent(t)
 	group, err := a.host.Open(in)

@@ -157,7 +157,7 @@ func TestOnOneNodeAPolicyGivesCoresThatOthersLeave(t *testing.T) {
 	}
 }
 
-func TestOnOneNodeAllIsGivenBack(t *testing.T) {
+func TestSingleNodeRestoresAllCPUs(t *testing.T) {
 	for name, ends := range map[string]func(m *oneNode){
 		"the policy wants no cores any more": func(m *oneNode) {
 			d := *m.Result.Instances[1].Declared
@@ -262,7 +262,7 @@ func TestOnOneNodeCoresAreOfThoseThatTheKubeletShares(t *testing.T) {
 	m.settles("cache", "0-3", "ledger", "4-7")
 }
 
-func TestOnOneNodeAFightForCoresIsGivenUp(t *testing.T) {
+func TestSingleNodeStopsAfterRepeatedOverwrites(t *testing.T) {
 	for _, name := range []string{"orders", "ledger"} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

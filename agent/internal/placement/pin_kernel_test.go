@@ -69,7 +69,7 @@ func isOn(t *testing.T, in *state.Instance, node int) {
 	require.Greater(t, float64(there), 0.99*float64(there+elsewhere))
 }
 
-func TestAPinHoldsUpNobody(t *testing.T) {
+func TestPinDoesNotStallTheInstance(t *testing.T) {
 	large, small := holding(t, "large", 320), holding(t, "small", 24)
 	a := pinnerOf(t, pinConfig(t), large, small)
 	atWork(t, a)
@@ -299,9 +299,9 @@ func TestAFullNodeEndsAPin(t *testing.T) {
 	require.False(t, unfinished)
 }
 
-// TestANodePoolHasMemoryMove has two instances on node 0, whose limits are too much for its
+// TestNodePoolMigratesMemory has two instances on node 0, whose limits are too much for its
 // lines, and lets the first of them move.
-func TestANodePoolHasMemoryMove(t *testing.T) {
+func TestNodePoolMigratesMemory(t *testing.T) {
 	large, small := holding(t, "large", 128), holding(t, "small", 8)
 	for _, in := range []*state.Instance{&large, &small} {
 		in.Declared = &state.Declared{Namespace: "db", Pod: in.Name, PodUID: in.Name, Policy: "db/postgres", NUMA: state.NUMASingleNode}

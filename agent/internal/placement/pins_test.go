@@ -32,7 +32,7 @@ func (f *fixture) pinned(t *testing.T, a *testAgent, in *state.Instance) (cpus, 
 	return cpus, mems
 }
 
-func TestAPinWithNothingBeforeItGetsWhatTheCgroupAboveHas(t *testing.T) {
+func TestUnpinWithoutPreviousValueUsesTheParent(t *testing.T) {
 	f := newFixture(t)
 	in := f.AddInstance(t, "/db/orders", "orders")
 	a := f.agent(t)
@@ -100,7 +100,7 @@ func TestRecordsOfPinsThatAreGoneMakeRoomAndLiveOnesDoNot(t *testing.T) {
 	}
 }
 
-func TestThePlaceThatAContainerWasMadeForIsGivenBack(t *testing.T) {
+func TestCreationTimePinIsReverted(t *testing.T) {
 	f := newFixture(t)
 	in := f.AddInstance(t, "/db/orders", "orders")
 	a := f.agent(t)

@@ -209,9 +209,9 @@ func (h hears) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// TestWhatIsLeftOfALargeInstanceIsGoneOverAgain has one pass leave 100 MiB of 100 GiB behind: a
+// TestRemainingPagesGetAnotherPass has one pass leave 100 MiB of 100 GiB behind: a
 // trifle, and too much for the kernel to move at once.
-func TestWhatIsLeftOfALargeInstanceIsGoneOverAgain(t *testing.T) {
+func TestRemainingPagesGetAnotherPass(t *testing.T) {
 	f := newFixture(t)
 	in := f.AddInstance(t, "/db/orders", "orders")
 	lies := func(left int) {
@@ -237,7 +237,7 @@ func TestWhatIsLeftOfALargeInstanceIsGoneOverAgain(t *testing.T) {
 	require.Equal(t, 2, passes)
 }
 
-func TestAPlaceThatCannotBeIsRefused(t *testing.T) {
+func TestInvalidPlacementIsRejected(t *testing.T) {
 	const node1, orders = "sys/devices/system/node/node1", "cgroup/db/orders"
 	for name, row := range map[string]struct {
 		change func(*testing.T, string)

@@ -24,7 +24,7 @@ func overfull(t *testing.T) *fixture {
 	return f
 }
 
-func TestAPlannedMoveIsOneThatAPinTakes(t *testing.T) {
+func TestPlannedMovesAreAcceptedByPin(t *testing.T) {
 	f := overfull(t)
 	a := f.agent(t)
 	before := f.Content(t)
@@ -47,7 +47,7 @@ func TestAPlannedMoveIsOneThatAPinTakes(t *testing.T) {
 	require.Equal(t, 3125*time.Millisecond, planOf(t, f.agent(t))[0].GetTakes().AsDuration(), "the next agent knows the pace")
 }
 
-func TestAPlanLeavesAloneWhomAPinWould(t *testing.T) {
+func TestPlanSkipsUnpinnableInstances(t *testing.T) {
 	for why, change := range map[string]func(f *fixture, a *testAgent){
 		"others have the memory of node 1": func(f *fixture, _ *testAgent) {
 			nodetest.Write(t, filepath.Join(f.Root, "sys/devices/system/node/node1/meminfo"), "Node 1 MemTotal: 4194304 kB\nNode 1 MemFree: 500000 kB\n")

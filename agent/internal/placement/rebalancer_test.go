@@ -61,7 +61,7 @@ func pass(t *testing.T, a *testAgent, d time.Duration) {
 	time.Sleep(time.Minute)
 }
 
-func TestWhoIsNotTheNodePoolsToMoveStays(t *testing.T) {
+func TestRebalancerSkipsUnmanagedInstances(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := crowded(t)
 		week(a, 0, 6)
@@ -102,7 +102,7 @@ func TestWhoIsNotTheNodePoolsToMoveStays(t *testing.T) {
 	})
 }
 
-func TestWhoCannotBeMovedIsNotInTheWayOfOthers(t *testing.T) {
+func TestUnmovableInstanceDoesNotBlockOthers(t *testing.T) {
 	for why, change := range map[string]func(t *testing.T, f *fixture){
 		"node 1 lacks": func(t *testing.T, f *fixture) {
 			nodetest.Write(t, filepath.Join(f.Root, "cgroup/db/orders/memory.numa_stat"), "anon N0=419430400 N1=0\nshmem N0=0 N1=0\n")
@@ -141,7 +141,7 @@ func TestWhoCannotBeMovedIsNotInTheWayOfOthers(t *testing.T) {
 	}
 }
 
-func TestWhatCameOfAMoveIsSeenByWhereTheInstanceIs(t *testing.T) {
+func TestMoveOutcomeFollowsActualPlacement(t *testing.T) {
 	for says, change := range map[string]func(t *testing.T, f *fixture, a *testAgent, id uint64){
 		"": func(t *testing.T, f *fixture, a *testAgent, id uint64) {
 			f.Confine(t, "orders", 1)
@@ -194,7 +194,7 @@ func TestADamagedRecordOfMovesBeginsThePauseAnew(t *testing.T) {
 	require.Contains(t, a.Snapshot().Pool.Moves[0].NotNow, "at least one hour apart")
 }
 
-func TestAMoveGoesWhereTheLinesPromiseProcessorsSeveralTimes(t *testing.T) {
+func TestMoveRespectsCPUOvercommit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := crowded(t)
 		f.AddInstance(t, "/db/busy", "busy")
@@ -212,7 +212,7 @@ func TestAMoveGoesWhereTheLinesPromiseProcessorsSeveralTimes(t *testing.T) {
 	})
 }
 
-func TestWhoWasPinnedByHandIsThatInItsNextContainer(t *testing.T) {
+func TestManualPinSurvivesAContainerRestart(t *testing.T) {
 	f := newFixture(t)
 	for _, path := range []string{"/pod1/first", "/pod1/second", "/pod2/first"} {
 		f.AddInstance(t, path, "server").ID = "db/orders/server"

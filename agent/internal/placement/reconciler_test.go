@@ -87,7 +87,7 @@ func turn(t *testing.T, a *testAgent) *state.InstanceStatus {
 	return in
 }
 
-func TestAnInstanceIsBroughtWhereItsPolicyWantsItAndStaysThere(t *testing.T) {
+func TestPolicyPlacementIsAppliedAndKept(t *testing.T) {
 	_, a, k := heldInstance(t, state.NUMASingleNode)
 	in, err := a.Snapshot().Find("/db/orders")
 	require.NoError(t, err)
@@ -100,7 +100,7 @@ func TestAnInstanceIsBroughtWhereItsPolicyWantsItAndStaysThere(t *testing.T) {
 	require.Len(t, k.asked, 1)
 }
 
-func TestWhatNoPolicyWantsIsLeftAlone(t *testing.T) {
+func TestInstanceWithoutAPolicyIsNotPlaced(t *testing.T) {
 	t.Run("numa none", func(t *testing.T) {
 		_, a, k := heldInstance(t, state.NUMANone)
 		require.Empty(t, turn(t, a).PlacementErr)
@@ -144,7 +144,7 @@ func TestCPUsOfAnotherNodeAreNotItsPlace(t *testing.T) {
 	require.Len(t, k.asked, 1)
 }
 
-func TestARefusedPlacementIsTriedAgainLaterAndLater(t *testing.T) {
+func TestRejectedPlacementBacksOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, k := heldInstance(t, state.NUMASingleNode)
 		k.err = reject.Refused(errors.New("no NUMA node fits"))
@@ -170,7 +170,7 @@ func TestARefusedPlacementIsTriedAgainLaterAndLater(t *testing.T) {
 	})
 }
 
-func TestMemoryThatNeverFollowsIsTriedLessAndLess(t *testing.T) {
+func TestFailedMigrationBacksOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, k := heldInstance(t, state.NUMASingleNode)
 		k.err = fmt.Errorf("100 MiB stay: %w", errInUse)
@@ -213,7 +213,7 @@ func TestAContainerMadeAgainIsPlacedAnew(t *testing.T) {
 	require.Equal(t, []int{-1, -1}, k.asked, "where its former container was does not bind it")
 }
 
-func TestAFightIsGivenUp(t *testing.T) {
+func TestRepeatedOverwritesStopPlacement(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, k := heldInstance(t, state.NUMASingleNode)
 		require.Empty(t, turn(t, a).PlacementErr)
@@ -254,7 +254,7 @@ func TestAFightIsGivenUp(t *testing.T) {
 	})
 }
 
-func TestRewritesNowAndThenAreNoFight(t *testing.T) {
+func TestOccasionalOverwritesAreRepaired(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, k := heldInstance(t, state.NUMASingleNode)
 		turn(t, a)
@@ -281,7 +281,7 @@ func TestAnInstanceIsNotMovedUnderAFault(t *testing.T) {
 	})
 }
 
-func TestWhatCannotBePlacedSaysWhy(t *testing.T) {
+func TestPlacementFailureHasAReason(t *testing.T) {
 	f, a, k := heldInstance(t, state.NUMASingleNode)
 	f.Result.Instances[0].Cgroup.Shared = "its cgroup also holds process 77"
 	a.discovery.Invalidate()
@@ -315,7 +315,7 @@ func TestAPolicySaysHowTheNodeIsChosen(t *testing.T) {
 	require.Equal(t, numa.SingleNode, placementPolicy(&state.InstanceStatus{}), "a pin by hand goes on")
 }
 
-func TestWhoCameMeanwhileKeepsNobodyFromTheCPUsOfItsNode(t *testing.T) {
+func TestNewInstanceDoesNotBlockRepinning(t *testing.T) {
 	f, a, k := heldInstance(t, state.NUMASingleNode)
 	f.AddInstance(t, "/db/ledger", "ledger")
 	nodetest.Write(t, filepath.Join(f.Root, "cgroup/db/ledger/cpu.max"), "200000 100000\n")

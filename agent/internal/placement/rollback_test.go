@@ -12,9 +12,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// TestWhoIsLeftAloneMayUseTheMemoryOfAllNodes has somebody write an instance's CPUs again and again,
+// TestAbandonedPlacementRestoresAllMemoryNodes has somebody write an instance's CPUs again and again,
 // and never its memory nodes.
-func TestWhoIsLeftAloneMayUseTheMemoryOfAllNodes(t *testing.T) {
+func TestAbandonedPlacementRestoresAllMemoryNodes(t *testing.T) {
 	t.Setenv("TMPDIR", "/dev/shm") // a busy disk takes long for all that is synced
 	f := newFixture(t)
 	f.Files.Write = fakekernel.Write

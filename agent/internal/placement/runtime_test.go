@@ -41,7 +41,7 @@ func TestAResizeDuringAMoveTakesNoMemoryNodesAway(t *testing.T) {
 	require.Equal(t, "2-3 0-1", r.Resize(t))
 }
 
-func TestTheRuntimeKnowsWhereAPinHasLed(t *testing.T) {
+func TestRuntimeIsUpdatedAfterAPin(t *testing.T) {
 	f, in := fourNodes(t, state.NUMAMinimalNodes)
 	in.PodUID, in.Container = "u1", "db"
 	f.SetMemoryByNode(t, 100, 100, 100, 100)
@@ -63,9 +63,9 @@ func TestTheRuntimeKnowsWhereAPinHasLed(t *testing.T) {
 	require.Equal(t, "0-3 0-1", r.Resize(t))
 }
 
-// TestTheRuntimeIsAnsweredWhateverTheAgentIsAt has it ask while all is locked that an agent locks for
+// TestRuntimeIsAnsweredWhileTheAgentIsBusy has it ask while all is locked that an agent locks for
 // a move, a resize or a fault.
-func TestTheRuntimeIsAnsweredWhateverTheAgentIsAt(t *testing.T) {
+func TestRuntimeIsAnsweredWhileTheAgentIsBusy(t *testing.T) {
 	f := newFixture(t)
 	a := f.agent(t)
 	r := f.StartRuntime(t, a.runtime)

@@ -88,7 +88,7 @@ func TestThePlacerCountsAnInstanceWhereItsMemoryIsToFollow(t *testing.T) {
 	}
 }
 
-func TestWhereThePolicySaysApartNobodyJoinsAnotherOfItsCluster(t *testing.T) {
+func TestApartPolicySeparatesClusterMembers(t *testing.T) {
 	f := newFixture(t)
 	for i, role := range []string{state.RolePrimary, state.RoleReplica, state.RoleReplica} {
 		name := fmt.Sprintf("orders-%d", i)
@@ -135,7 +135,7 @@ func TestANewcomerGoesWhereItStaysBelowTheBlueLine(t *testing.T) {
 	require.Equal(t, 0, chosen(), "nobody is refused for a line")
 }
 
-func TestHugePagesOnTheirWayTakeRoomThatIsFreeStill(t *testing.T) {
+func TestMigratingHugePagesReserveCapacity(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/new", "new")
 	nodetest.Write(t, filepath.Join(f.Root, "cgroup/db/new/memory.max"), "1610612736\n")

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestWhatAutomaticBalancingCostsPinnedInstances(t *testing.T) {
+func TestNUMABalancingCostIsReported(t *testing.T) {
 	const on, longer = "kernel.numa_balancing is on", "their memory migrations"
 	for _, c := range []struct {
 		mode, release string

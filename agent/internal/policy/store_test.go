@@ -115,7 +115,7 @@ func TestADeclarationThatIsWrongIsLeftOutAlone(t *testing.T) {
 	}
 }
 
-func TestWhatIsLeftOutDoesNotFloodTheSnapshot(t *testing.T) {
+func TestSkippedDeclarationsAreBounded(t *testing.T) {
 	a := newStore(t)
 	many := make([]state.Declared, maxIgnoredNotes+3)
 	for i := range many {

@@ -14,7 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-func TestWhoIsBackedUpByAProgramKeepsItsMemory(t *testing.T) {
+func TestLocalBackupBlocksMemoryShrink(t *testing.T) {
 	for name, c := range map[string]struct {
 		engine  state.Engine
 		program string
@@ -61,7 +61,7 @@ func asks(a *testAgent, text string) {
 	a.digests.Text(digest.Text{ID: "/db/orders", Hash: uint64(len(text)), Text: []byte(text)})
 }
 
-func TestWhoIsDumpedFromAfarKeepsItsMemory(t *testing.T) {
+func TestRemoteDumpBlocksMemoryShrink(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
 		f.AddInstance(t, "/db/orders", "orders").Engine = state.MySQL

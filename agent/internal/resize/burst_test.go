@@ -86,7 +86,7 @@ func TestABurstEndsWhereKubeletsBeginToWriteLimits(t *testing.T) {
 	require.Empty(t, a.sizes.all)
 }
 
-func TestABurstThatCannotBeIsRefused(t *testing.T) {
+func TestInvalidBurstIsRejected(t *testing.T) {
 	f, a, file := bursting(t)
 	refusal := func(percent int64) error {
 		before := f.Content(t)

@@ -119,7 +119,7 @@ func TestACacheGoesWithTheLimitThatItWasFor(t *testing.T) {
 	require.Empty(t, s.a.caches.by)
 }
 
-func TestWhatIsNoCacheIsNotKept(t *testing.T) {
+func TestInvalidCacheSizeIsNotStored(t *testing.T) {
 	c := newCarried(t)
 	_, err := c.a.KeepCache("orders", 0, 1<<20, FitOptions{})
 	require.ErrorIs(t, err, reject.ErrInvalid)

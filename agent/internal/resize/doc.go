@@ -29,5 +29,5 @@
 //
 // Property tests check that no write gives a container more than its pod or less memory than its floor
 // (TestNoWriteOfAResizeBreaksARule), that a crash leaves the old or the new size
-// (TestAResizeIsWholeWhateverHappens), and that reservations add up (TestPromisesAddUpWhateverIsAskedAtOnce).
+// (TestResizeIsAtomic), and that reservations add up (TestConcurrentReservationsAddUp).
 package resize

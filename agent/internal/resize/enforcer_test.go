@@ -84,7 +84,7 @@ func (s *sizedService) set(t *testing.T, cpu, memory string) (cpuNow, memoryNow 
 	return string(c), string(m)
 }
 
-func TestASizeThatIsPutBackIsSetAgainUntilItIsAFight(t *testing.T) {
+func TestRevertedSizeIsReappliedUntilConflict(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSizedService(t)
 		for range writer.MaxRewrites {
@@ -105,9 +105,9 @@ func TestASizeThatIsPutBackIsSetAgainUntilItIsAFight(t *testing.T) {
 	})
 }
 
-// TestNobodyIsFoughtForEverOverASize has others write the former limits, the given ones or any, at any time.
+// TestSizeEnforcementIsBounded has others write the former limits, the given ones or any, at any time.
 // What they write follows from the number of the test.
-func TestNobodyIsFoughtForEverOverASize(t *testing.T) {
+func TestSizeEnforcementIsBounded(t *testing.T) {
 	for seed := range uint64(8) {
 		synctest.Test(t, func(t *testing.T) {
 			s, draw := newSizedService(t), rand.New(rand.NewPCG(seed, 0))
@@ -131,7 +131,7 @@ func TestNobodyIsFoughtForEverOverASize(t *testing.T) {
 	}
 }
 
-func TestALimitThatSomebodyElseSetsIsTheirs(t *testing.T) {
+func TestExternalLimitIsKept(t *testing.T) {
 	s := newSizedService(t)
 	cpu, memory := s.set(t, "70000 100000\n", formerMemory)
 	require.Equal(t, "70000 100000\n"+givenMemory, cpu+memory, "one is back where it was, the other is news")
@@ -143,7 +143,7 @@ func TestALimitThatSomebodyElseSetsIsTheirs(t *testing.T) {
 	require.Equal(t, formerCPU+formerMemory, cpu+memory, "it was so when that agent came")
 }
 
-func TestWhatAFaultLowersIsNotRaisedForASize(t *testing.T) {
+func TestEnforcerKeepsAFaultsLimit(t *testing.T) {
 	s := newSizedService(t)
 	s.a.faults["f1"] = &state.Fault{UID: "f1", Kind: "cpu-throttle", Instance: "/system.slice/orders.service", Phase: state.FaultActive}
 	cpu, _ := s.set(t, formerCPU, givenMemory)
@@ -219,7 +219,7 @@ func TestSystemdKeepsNoLimitThatWasTakenBack(t *testing.T) {
 	})
 }
 
-func TestASystemdThatDoesNotAnswerHoldsUpNobodyElse(t *testing.T) {
+func TestHungSystemdDoesNotBlockOthers(t *testing.T) {
 	s := newSizedService(t)
 	s.f.AddInstance(t, "/db/ledger", "ledger")
 	s.a.capabilities = append(s.a.capabilities, state.Capability{Name: "service-stop", OK: true})

@@ -17,7 +17,7 @@ import (
 
 func toMemory(mib int64) Spec { return Spec{Size: cgroup.Size{MemoryBytes: new(mib << 20)}} }
 
-func TestPageCacheGoesBeforeALimit(t *testing.T) {
+func TestReclaimPrecedesTheLimit(t *testing.T) {
 	c := newCarried(t)
 	var asked []Fit
 	done := false
@@ -92,7 +92,7 @@ func TestAnAbortedResizeTakesNoMorePageCache(t *testing.T) {
 	}
 }
 
-func TestLessMemoryIsGivenBackToWhoIsSlowerWithoutIt(t *testing.T) {
+func TestMemoryShrinkRollsBackOnSlowdown(t *testing.T) {
 	for name, suffers := range map[string]struct {
 		figure soak.Figure
 		is     float64

@@ -50,7 +50,7 @@ func (c *cached) reclaim(_ *cgroup.Group, bytes int64, _ time.Duration) error {
 	return nil
 }
 
-func TestPageCacheIsTakenAsFastAsTheServerBears(t *testing.T) {
+func TestReclaimAdaptsToServerLatency(t *testing.T) {
 	for name, tt := range map[string]struct {
 		cached
 		check func(t *testing.T, c *cached, took time.Duration, err error)
@@ -93,9 +93,9 @@ func TestPageCacheIsTakenAsFastAsTheServerBears(t *testing.T) {
 	}
 }
 
-// TestNoInstanceIsMadeToFitForLongerThanItMayTake has servers that read back what is taken, wait for
+// TestReclaimHasADeadline has servers that read back what is taken, wait for
 // memory and save their data, some of them for ever. What they do follows from the number of the test.
-func TestNoInstanceIsMadeToFitForLongerThanItMayTake(t *testing.T) {
+func TestReclaimHasADeadline(t *testing.T) {
 	for seed := range uint64(6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -158,9 +158,9 @@ func TestPageCacheIsLeftAloneWhileStatementsTakeLong(t *testing.T) {
 	})
 }
 
-// TestWhatNobodyAsksForAnyMoreTakesNoPageCache has a controller give up on a server that saves its
+// TestCancelledRequestStopsReclaim has a controller give up on a server that saves its
 // data, and say nothing.
-func TestWhatNobodyAsksForAnyMoreTakesNoPageCache(t *testing.T) {
+func TestCancelledRequestStopsReclaim(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
 		f.AddInstance(t, "/db/orders", "orders").Engine = state.Redis
@@ -184,9 +184,9 @@ func TestWhatNobodyAsksForAnyMoreTakesNoPageCache(t *testing.T) {
 	})
 }
 
-// TestWithoutMemoryReclaimPageCacheIsTakenByALimitThatNeverStays has a kernel before 5.19, and an agent
+// TestReclaimFallsBackToATemporaryLimit has a kernel before 5.19, and an agent
 // that dies at any write.
-func TestWithoutMemoryReclaimPageCacheIsTakenByALimitThatNeverStays(t *testing.T) {
+func TestReclaimFallsBackToATemporaryLimit(t *testing.T) {
 	for dies := range 4 {
 		f := newFixture(t)
 		in := f.AddInstance(t, "/db/orders", "orders")

@@ -11,9 +11,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
 )
 
-// TestWhatIsAboveAContainerGoneAstrayIsLeftAlone has containerd make a pod's cgroup below the one in
+// TestUnexpectedParentCgroupIsNotResized has containerd make a pod's cgroup below the one in
 // which all services are.
-func TestWhatIsAboveAContainerGoneAstrayIsLeftAlone(t *testing.T) {
+func TestUnexpectedParentCgroupIsNotResized(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/system.slice", "") // for its control files
 	f.Result.Instances = nil

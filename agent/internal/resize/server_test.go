@@ -24,7 +24,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-func TestTheLeastLimitSaysWhereTheServersCacheIsNotKnown(t *testing.T) {
+func TestMinimumLimitReportsAnUnknownCache(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders").Engine = state.MariaDB
 	a := f.agent(t)
@@ -45,8 +45,8 @@ func shrunk(t *testing.T, a *testAgent, mib int64, o Options) error {
 	return err
 }
 
-// TestLessMemorySwapsNobodyOut has 400 MiB in use and 476 MiB charged.
-func TestLessMemorySwapsNobodyOut(t *testing.T) {
+// TestMemoryShrinkDoesNotSwap has 400 MiB in use and 476 MiB charged.
+func TestMemoryShrinkDoesNotSwap(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders")
 	dir := f.Root + "/cgroup/db/orders/"
@@ -86,7 +86,7 @@ func TestLessMemorySwapsNobodyOut(t *testing.T) {
 	require.ErrorContains(t, shrunk(t, a, 512, Options{}), "(500Mi, 100Mi of it swapped out) plus headroom (64Mi)", "it wants that back")
 }
 
-func TestASmallerLimitWaitsForWhoIsAtWork(t *testing.T) {
+func TestShrinkWaitsForABusyServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
 		f.AddInstance(t, "/db/orders", "orders").Engine = state.Redis
@@ -107,8 +107,8 @@ func TestASmallerLimitWaitsForWhoIsAtWork(t *testing.T) {
 	})
 }
 
-// TestAServerThatKeepsWhatItsCacheGaveUp is about one that says that its cache is smaller.
-func TestAServerThatKeepsWhatItsCacheGaveUp(t *testing.T) {
+// TestServerRetainsFreedCacheMemory is about one that says that its cache is smaller.
+func TestServerRetainsFreedCacheMemory(t *testing.T) {
 	for name, frees := range map[string]time.Duration{"for a while": 20 * time.Second, "for good": time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -145,7 +145,7 @@ func TestAServerThatKeepsWhatItsCacheGaveUp(t *testing.T) {
 	}
 }
 
-func TestALimitHoldsWhatPostgreSQLSharesOnceThatIsFull(t *testing.T) {
+func TestLimitCoversFullPostgresSharedMemory(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders")
 	// 300 and 100 MiB, 20 of which are of its cache. The others are files in memory.
@@ -177,7 +177,7 @@ func TestALimitHoldsWhatPostgreSQLSharesOnceThatIsFull(t *testing.T) {
 	require.NoError(t, shrunk(t, a, 600, Options{DryRun: true}))
 }
 
-func TestALimitGoesByWhatIsInUseNow(t *testing.T) {
+func TestLimitCheckUsesCurrentUsage(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders")
 	stat := f.Root + "/cgroup/db/orders/memory.stat"
@@ -292,7 +292,7 @@ func TestACacheThatCannotShrinkWhileItsServerSavesIsWaitedFor(t *testing.T) {
 	require.ErrorIs(t, err, reject.ErrLater)
 }
 
-func TestAServerThatMayBeAskedHasToServe(t *testing.T) {
+func TestProbedServerMustRespond(t *testing.T) {
 	var s pretended
 	f, a := s.asked(t)
 	refuses := func(o Options, says string) bool {

@@ -15,9 +15,9 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// TestAResizeInStepsThatCannotBeIsRefusedBeforeItsFirst has half a CPU, and 1 GiB with 400 MiB in
+// TestInvalidSteppedResizeIsRejectedUpFront has half a CPU, and 1 GiB with 400 MiB in
 // use, on a machine of 8 GiB.
-func TestAResizeInStepsThatCannotBeIsRefusedBeforeItsFirst(t *testing.T) {
+func TestInvalidSteppedResizeIsRejectedUpFront(t *testing.T) {
 	for name, bad := range map[string]struct {
 		memory int64
 		o      Options
@@ -56,7 +56,7 @@ func swapping(c *carried) {
 	nodetest.Write(c.t, c.Root+"/proc/swaps", "Filename\tType\tSize\tUsed\tPriority\n/dev/sda2 partition 8388604 0 -2\n")
 }
 
-func TestACacheThatIsSmallerInWordsAloneIsGivenItsSizeBack(t *testing.T) {
+func TestIneffectiveCacheShrinkIsRolledBack(t *testing.T) {
 	c := newCarried(t)
 	c.cache = 512 << 20
 	nodetest.Write(t, c.Root+"/cgroup/db/orders/memory.stat", "anon "+strconv.Itoa(900<<20)+"\nfile 0\nshmem 0\n")
@@ -103,7 +103,7 @@ func TestAResizeThatWaitsForTooLongIsTakenBack(t *testing.T) {
 	require.Less(t, r.Ended.Sub(began), time.Minute+r.soak()+20*time.Second)
 }
 
-func TestAResizeOfWhatCannotBeReadComesToAnEnd(t *testing.T) {
+func TestResizeOfAnUnreadableInstanceEnds(t *testing.T) {
 	c := newCarried(t)
 	_, err := c.ask(lower(250, 0))
 	require.NoError(t, err)

@@ -187,7 +187,7 @@ func lower(cpu, memory int64) Spec {
 	return s
 }
 
-func TestAnAgentThatDiesDuringAResizeIsFollowedByOneThatGoesOn(t *testing.T) {
+func TestResizeResumesAfterAnAgentCrash(t *testing.T) {
 	for _, needs := range []int64{0, 350} {
 		for _, after := range []bool{false, true} {
 			// One run more than there are writes: the last one has no crash.
@@ -259,7 +259,7 @@ func TestAnInstanceHasOneResizeAtATime(t *testing.T) {
 	require.NoError(t, err, "it is over")
 }
 
-func TestWhatSomebodyElseSetsDuringAResizeStays(t *testing.T) {
+func TestExternalChangeDuringAResizeIsKept(t *testing.T) {
 	c := newCarried(t)
 	_, err := c.ask(lower(250, 0))
 	require.NoError(t, err)
@@ -273,7 +273,7 @@ func TestWhatSomebodyElseSetsDuringAResizeStays(t *testing.T) {
 	require.EqualValues(t, 500, *c.a.sizes.all[0].CPUMillicores, "it does not get the last step back")
 }
 
-func TestWhatSomebodyElseSetsBeforeAStepIsWrittenStays(t *testing.T) {
+func TestExternalChangeBeforeAStepIsKept(t *testing.T) {
 	c := newCarried(t)
 	c.cache = 512 << 20
 	resize := lower(250, 768)
@@ -410,7 +410,7 @@ func TestRestartDuringTheSoakOfAnIncreaseIsNotVerified(t *testing.T) {
 	require.Empty(t, c.cpus, "the restart restored the previous size, so the agent lowers no limit")
 }
 
-func TestWhatCannotBePutOnRecordIsNotDone(t *testing.T) {
+func TestResizeNeedsAWritableRecord(t *testing.T) {
 	c := newCarried(t)
 	c.full = true
 	_, err := c.ask(lower(250, 0))
@@ -432,7 +432,7 @@ func TestWhatCannotBePutOnRecordIsNotDone(t *testing.T) {
 	require.EqualValues(t, 500, c.cpu(), "it is taken back all the same")
 }
 
-func TestWhatNobodyMeasuresIsTakenBackOrNotBegun(t *testing.T) {
+func TestUnmeasuredResizeIsRejectedOrRolledBack(t *testing.T) {
 	c := newCarried(t)
 	nothing := func(string, time.Time, time.Time) []soak.Measured { return nil }
 	c.a.measured = nothing
@@ -491,7 +491,7 @@ func TestACacheThatShrankForNothingIsGivenItsSizeBack(t *testing.T) {
 	require.Equal(t, "1073741824\n", limit)
 }
 
-func TestWhoHasNoLimitHasWhatItIsPinnedTo(t *testing.T) {
+func TestUnlimitedSizeIsThatOfTheCpuset(t *testing.T) {
 	nodes := []state.Node{{ID: 0, CPUs: "0-3", TotalBytes: 4 << 30}, {ID: 1, CPUs: "4-7", TotalBytes: 6 << 30}}
 	for _, c := range []struct {
 		has               state.Resources
@@ -509,7 +509,7 @@ func TestWhoHasNoLimitHasWhatItIsPinnedTo(t *testing.T) {
 	}
 }
 
-func TestALimitThatTheRuntimeHasRoundedUpIsNobodyElses(t *testing.T) {
+func TestRuntimeRoundingIsNotAnExternalChange(t *testing.T) {
 	r := &Operation{Was: cgroup.Size{CPUMillicores: new(int64(1000))}, Has: cgroup.Size{CPUMillicores: new(int64(505))}, State: v1alpha1.TargetSoaking}
 	r.Next = r.Has
 	for has, knows := range map[int64]bool{505: true, 510: true, 504: false, 506: false, 520: false} {

@@ -85,7 +85,7 @@ func TestTheBlockCacheOfTiKVShrinksBeforeItsLimitAndGrowsAfterIt(t *testing.T) {
 	}
 }
 
-func TestWhatTiKVWouldNotBearIsRefused(t *testing.T) {
+func TestUnsafeTiKVSizesAreRejected(t *testing.T) {
 	s := newStore(t, true)
 	before := s.Content(t)
 	require.ErrorContains(t, shrunk(t, s.a, 600, Options{}), "the server's cache can grow to 512Mi, so the server needs 676Mi")

@@ -20,7 +20,7 @@ func newBoundless(t *testing.T) *carried {
 	return c
 }
 
-func TestWhoHadNoLimitHasNoneAfterAResizeThatWasTakenBack(t *testing.T) {
+func TestRollbackRestoresUnlimited(t *testing.T) {
 	for name, end := range map[string]func(*carried){
 		"aborted before its first step": func(c *carried) {
 			_, _, err := c.a.stepper.Abort("orders")
@@ -65,9 +65,9 @@ func TestWhoHadNoLimitHasNoneAfterAResizeThatWasTakenBack(t *testing.T) {
 	}
 }
 
-// TestWhoHadNoLimitCanBePinnedDuringItsResize has another size each time by what it may use, and
+// TestUnlimitedInstanceCanBePinnedDuringAResize has another size each time by what it may use, and
 // nobody has changed a limit.
-func TestWhoHadNoLimitCanBePinnedDuringItsResize(t *testing.T) {
+func TestUnlimitedInstanceCanBePinnedDuringAResize(t *testing.T) {
 	begin := func(t *testing.T) *carried {
 		c := newBoundless(t)
 		nodetest.Write(t, c.Root+"/cgroup/db/orders/memory.max", "1073741824\n")
@@ -130,7 +130,7 @@ func TestALimitAsLargeAsTheMachineIsSetAndTakenBack(t *testing.T) {
 	require.Equal(t, "max 100000\n", cpu)
 }
 
-func TestRoomIsKeptForWhatAnInstanceWithoutLimitsCountedFor(t *testing.T) {
+func TestUnlimitedInstanceKeepsItsReservation(t *testing.T) {
 	c := newBoundless(t)
 	c.a.cfg.Pool.Class = "dedicated"
 	_, err := c.ask(lower(2500, 2048))

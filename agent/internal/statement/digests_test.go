@@ -13,9 +13,9 @@ import (
 	"github.com/mooring-dev/mooring/bpf"
 )
 
-// TestNoEngineKeepsWhatMayBeAString: of what is in double quotes nobody but
+// TestPossibleStringLiteralsAreHidden: of what is in double quotes nobody but
 // PostgreSQL itself, where it is never a string, keeps anything.
-func TestNoEngineKeepsWhatMayBeAString(t *testing.T) {
+func TestPossibleStringLiteralsAreHidden(t *testing.T) {
 	const text = `SELECT * FROM card WHERE no = "6222020200112233445"`
 	other := `select * from card where no = "1"`
 	for _, f := range state.Engines() {
@@ -33,7 +33,7 @@ func TestNoEngineKeepsWhatMayBeAString(t *testing.T) {
 	}
 }
 
-func TestTypesOfParametersAreNotOfTheText(t *testing.T) {
+func TestParameterTypesAreNotPartOfTheText(t *testing.T) {
 	for _, f := range state.Engines() {
 		if f.Wire != state.WirePostgreSQL {
 			continue
@@ -45,9 +45,9 @@ func TestTypesOfParametersAreNotOfTheText(t *testing.T) {
 	}
 }
 
-// TestTheNumbersAreTheKernels: package digest knows the kernel's numbers and does
+// TestDigestNumbersMatchTheKernel: package digest knows the kernel's numbers and does
 // not import it.
-func TestTheNumbersAreTheKernels(t *testing.T) {
+func TestDigestNumbersMatchTheKernel(t *testing.T) {
 	require.Equal(t, []uint32{bpf.DigestNone, bpf.DigestTLS, bpf.DigestUnsampled, bpf.DigestOther, bpf.DigestBatch, bpf.FirstDigest},
 		[]uint32{digest.NumberNone, digest.NumberTLS, digest.NumberUnsampled, digest.NumberOther, digest.NumberBatch, digest.FirstNumber})
 }
@@ -82,7 +82,7 @@ func TestAnAuditGoesByAllStatementsOfAText(t *testing.T) {
 	}
 }
 
-func TestAStatementWhoseTextWasLostIsInTheAuditForWhatItMayBe(t *testing.T) {
+func TestStatementWithLostTextIsAudited(t *testing.T) {
 	e := auditing(t)
 	e.Record(&bpf.Record{ID: "a", Hash: 1, Uncounted: true, Operation: "select", Audited: true, Unclear: true})
 	e.Record(&bpf.Record{ID: "a", Hash: 2, Uncounted: true, Operation: "ddl", Audited: true})

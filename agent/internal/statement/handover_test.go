@@ -22,7 +22,7 @@ import (
 	"github.com/mooring-dev/mooring/cmd/test/compat"
 )
 
-func TestWhatTheLastAgentLeftIsReadOnce(t *testing.T) {
+func TestHandoverIsReadOnce(t *testing.T) {
 	for name, content := range map[string]string{
 		"another start of the machine": `{"boot":"then"}`, "no statement probe": `{"boot":"now"}`, "damaged": `{"boot":`,
 	} {
@@ -65,7 +65,7 @@ func TestAHandoverThatIsTooLargeGoesWithoutSessions(t *testing.T) {
 	require.Contains(t, string(b), `"boot":"now"`)
 }
 
-func TestTheNextAgentKnowsWhoseConnectionsAre(t *testing.T) {
+func TestHandoverKeepsConnectionUsers(t *testing.T) {
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer l.Close()
@@ -107,7 +107,7 @@ func TestTheNextAgentKnowsWhoseConnectionsAre(t *testing.T) {
 	require.Zero(t, third.records.recorder.Stats().Sessions, "it was closed meanwhile")
 }
 
-func TestNobodyElseReadsTheHandover(t *testing.T) {
+func TestHandoverFileIsPrivate(t *testing.T) {
 	a := newMonitor(t)
 	require.NoError(t, host.WriteState(a.handoverPath(), nil))
 	info, err := os.Stat(a.handoverPath())

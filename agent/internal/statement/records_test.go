@@ -77,7 +77,7 @@ func errorOf(s *state.Snapshot, name string) string {
 	return "no such collector"
 }
 
-func TestWhatIsNotKnownOfItsEndIsSaid(t *testing.T) {
+func TestUnknownOutcomeIsRecorded(t *testing.T) {
 	a := recording(t)
 	s, cancel := a.records.recorder.Subscribe("", nil)
 	defer cancel()

@@ -17,7 +17,7 @@ func TestFunctionsOfALibraryAreFoundInItsFile(t *testing.T) {
 	require.Equal(t, map[string]uint64{"SSL_read": 0x1010, "SSL_write": 0x1020}, found)
 }
 
-func TestALibraryThatIsNoneTakesNoMemory(t *testing.T) {
+func TestInvalidLibraryAllocatesLittle(t *testing.T) {
 	for name, c := range map[string]struct {
 		spoil func(*elftest.Library)
 		says  string

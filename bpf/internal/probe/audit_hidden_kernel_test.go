@@ -16,8 +16,8 @@ import (
 // encryptedData is a record of TLS.
 func encryptedData() []byte { return []byte("\x17\x03\x03\x00\x20" + strings.Repeat("?", 32)) }
 
-// TestWhatNobodyCanReadIsAHoleInTheAudit is about requests of which neither an operation nor a text is known.
-func TestWhatNobodyCanReadIsAHoleInTheAudit(t *testing.T) {
+// TestUnreadableRequestIsAnAuditGap is about requests of which neither an operation nor a text is known.
+func TestUnreadableRequestIsAnAuditGap(t *testing.T) {
 	execute := slices.Concat(wire.PG('B', "\x00s1\x00"+strings.Repeat("\x00", 6)), wire.PG('E', strings.Repeat("\x00", 5)), wire.PG('S', ""))
 	done := wire.Packet(1, "\x00\x00\x00\x02\x00\x00\x00")
 	eachTimer(t, func(t *testing.T, timer *Statements) {
@@ -170,8 +170,8 @@ func TestALoginInsideTLSIsNotSaidToBeAccepted(t *testing.T) {
 	})
 }
 
-// TestWhoLeavesTheDatabaseOfTheLoginIsTold each time, or in system call mode once for each login.
-func TestWhoLeavesTheDatabaseOfTheLoginIsTold(t *testing.T) {
+// TestDatabaseSwitchIsReported each time, or in system call mode once for each login.
+func TestDatabaseSwitchIsReported(t *testing.T) {
 	done := wire.Packet(1, "\x00\x00\x00\x02\x00\x00\x00")
 	eachTimer(t, func(t *testing.T, timer *Statements) {
 		l, heard := hostileLabOf(t, timer), listen(t, timer)

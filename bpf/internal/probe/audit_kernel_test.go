@@ -61,8 +61,8 @@ func TestAFloodOfNewTextsPushesNoChangeOutOfTheAudit(t *testing.T) {
 	})
 }
 
-// TestWhatMayWriteIsAuditedWithoutItsText is about servers whose texts stay in the kernel.
-func TestWhatMayWriteIsAuditedWithoutItsText(t *testing.T) {
+// TestPossibleWriteIsAuditedWithoutText is about servers whose texts stay in the kernel.
+func TestPossibleWriteIsAuditedWithoutText(t *testing.T) {
 	eachTimer(t, func(t *testing.T, timer *Statements) {
 		l, heard := hostileLabOf(t, timer), listen(t, timer)
 		for _, p := range talks() {
@@ -319,8 +319,8 @@ func TestAHoleInTheAuditIsCounted(t *testing.T) {
 	})
 }
 
-// TestWhatGoesUnansweredIsAHoleInTheAudit has a client of Redis ask for no replies.
-func TestWhatGoesUnansweredIsAHoleInTheAudit(t *testing.T) {
+// TestUnansweredRequestIsAnAuditGap has a client of Redis ask for no replies.
+func TestUnansweredRequestIsAnAuditGap(t *testing.T) {
 	eachTimer(t, func(t *testing.T, timer *Statements) {
 		l := hostileLabOf(t, timer)
 		for audit, want := range map[AuditClass]uint64{AuditWrite: 2, AuditSession: 0} {

@@ -12,9 +12,9 @@ import (
 	"github.com/mooring-dev/mooring/bpf/kerneltest/wire"
 )
 
-// TestDataIsNoStatement has PostgreSQL receive data where a request might begin: what a client
+// TestCopyDataIsNotAStatement has PostgreSQL receive data where a request might begin: what a client
 // still sends for a COPY that has failed, and the rest of what was not followed.
-func TestDataIsNoStatement(t *testing.T) {
+func TestCopyDataIsNotAStatement(t *testing.T) {
 	refused := wire.PG('E', "SERROR\x00VERROR\x00C22P02\x00Mno\x00\x00")
 	notice := wire.PG('N', "SNOTICE\x00VNOTICE\x00C00000\x00Mno\x00\x00")
 	ready, wants := wire.PG('Z', "I"), wire.PG('G', "\x00\x00\x00")

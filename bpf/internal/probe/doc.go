@@ -175,7 +175,7 @@
 // # Maps
 //
 // All maps have fixed sizes. Malformed, oversized or flooding input affects only its own connection until a map
-// is full, and no byte of a password leaves the kernel. See TestHostileClients, TestDataIsNoStatement and
+// is full, and no byte of a password leaves the kernel. See TestHostileClients, TestCopyDataIsNotAStatement and
 // TestFullMaps.
 //
 // With BPF_F_NO_PREALLOC, an update fails with ENOMEM when page cache fills the memory limit of the agent or of a
@@ -196,7 +196,7 @@
 //   - flow.h, finish.h, session.h: the state machine. io.h and socket.h drive it, or tail_calls.h in system call mode.
 //
 // Two limits shape the code. A chain of global functions shares 512 bytes of stack, and a program of the loop-free
-// build has at most 4,096 instructions (TestStatementObjects). After a change, run TestTheVerifierIsFarFromGivingUp
+// build has at most 4,096 instructions (TestStatementObjects). After a change, run TestVerifierHeadroom
 // on each supported kernel.
 //
 // To add a protocol, write a directory like headers/mongo, and list it in protocol.h, connection.h and parsers.h.

@@ -23,7 +23,7 @@ type driverLab struct {
 	heard *listener
 }
 
-func TestWhatDriversSendToPostgres(t *testing.T) {
+func TestPostgresDriverMessages(t *testing.T) {
 	db := kerneltest.Postgres(t, kerneltest.Dir(t), kerneltest.Port(t), kerneltest.Cgroup(t))
 	psql(t, db, "CREATE TABLE item (id int PRIMARY KEY, note text, must int NOT NULL DEFAULT 1); INSERT INTO item SELECT generate_series(1, 100)")
 	eachFullTimer(t, func(t *testing.T, timer *Statements, heard *listener) {

@@ -99,7 +99,7 @@ func TestAPasswordAloneIsThatOfRedisDefaultUser(t *testing.T) {
 	}
 }
 
-func TestSignsInANameOfMongoDB(t *testing.T) {
+func TestSpecialCharactersInMongoDBNames(t *testing.T) {
 	for named, want := range map[string]string{"eve": "eve", "a=2Cb=3D2C": "a,b=2C", "": ""} {
 		require.Equal(t, [2]string{want}, names(ProtocolMongo, []byte(named+",r=x"), uint64(len(named))))
 	}
@@ -118,7 +118,7 @@ func TestALoginAmongOthersHasNoName(t *testing.T) {
 	}
 }
 
-func TestLoginsWhoseEndWasLostKeepNoOtherFromItsNames(t *testing.T) {
+func TestUnfinishedLoginsDoNotBlockOthers(t *testing.T) {
 	d, h := newDispatcher()
 	const lost = 3 * maxHellos
 	for i := range lost {

@@ -35,8 +35,8 @@ func insertionOf(p Protocol) insertion {
 	}
 }
 
-// TestTheNextTimerKnowsWhatWasPrepared has one timer follow another on open connections.
-func TestTheNextTimerKnowsWhatWasPrepared(t *testing.T) {
+// TestPreparedStatementsSurviveHandover has one timer follow another on open connections.
+func TestPreparedStatementsSurviveHandover(t *testing.T) {
 	eachTimer(t, func(t *testing.T, timer *Statements) {
 		c := insertionOf(ProtocolMySQL)
 		if timer.mode == ModeFentry {

@@ -60,7 +60,7 @@ func (l *listener) users(id string) []string {
 	return all
 }
 
-func TestWhoseAConnectionOfRedisIs(t *testing.T) {
+func TestRedisConnectionUser(t *testing.T) {
 	say := func(text string) wire.Step { return wire.Server([]byte(text)) }
 	ask := func(commands ...string) wire.Step {
 		var all []byte
@@ -90,13 +90,13 @@ func TestWhoseAConnectionOfRedisIs(t *testing.T) {
 	})
 }
 
-func TestWhoseAConnectionOfPostgreSQLIs(t *testing.T) {
+func TestPostgresConnectionUser(t *testing.T) {
 	login := wire.Client(wire.PG(0, "\x00\x03\x00\x00options\x00"+strings.Repeat("-c a=b ", 50)+"\x00user\x00last\x00\x00"))
 	accepted := wire.Server(slices.Concat(wire.PG('R', "\x00\x00\x00\x00"), wire.PG('Z', "I")))
 	playLogins(t, ProtocolPostgres, wire.RecvSend, []wire.Step{login, accepted}, []played{{"the user comes last", nil, ""}})
 }
 
-func TestWhoseAConnectionOfMySQLIs(t *testing.T) {
+func TestMySQLConnectionUser(t *testing.T) {
 	asked := func(m []byte) wire.Step { return wire.Step{Pieces: wire.Pieces(m)} }
 	ok := wire.Server(wire.Packet(2, "\x00\x00\x00\x02\x00\x00\x00"))
 	login := func(before ...[]byte) []wire.Step {
@@ -116,7 +116,7 @@ func TestWhoseAConnectionOfMySQLIs(t *testing.T) {
 	})
 }
 
-func TestWhoseAConnectionOfMongoDBIs(t *testing.T) {
+func TestMongoDBConnectionUser(t *testing.T) {
 	asked := func(m []byte) wire.Step { return wire.Client(m[:16], m[16:]) }
 	start := func(payload string) wire.D {
 		return wire.D{{Name: "saslStart", Value: int32(1)}, {Name: "mechanism", Value: "SCRAM-SHA-256"}, {Name: "payload", Value: []byte(payload)}, {Name: "$db", Value: "admin"}}

@@ -31,7 +31,7 @@ func TestTextsInFramesOfOceanBase(t *testing.T) {
 	})
 }
 
-func TestWhoseAConnectionOfOceanBaseIs(t *testing.T) {
+func TestOceanBaseConnectionUser(t *testing.T) {
 	ok := wire.Server(wire.Packet(2, "\x00\x00\x00\x02\x00\x00\x00"))
 	// 0x8 is CLIENT_CONNECT_WITH_DB, 0x8000 that the answer has its length in front.
 	login := func(user, attributes string) []wire.Step {
@@ -47,7 +47,7 @@ func TestWhoseAConnectionOfOceanBaseIs(t *testing.T) {
 }
 
 // COM_STMT_PREXECUTE is a PREPARE and its first execution in one, or a later one.
-func TestWhatOceanBasePreparesAndExecutesAtOnce(t *testing.T) {
+func TestOceanBasePrepareAndExecute(t *testing.T) {
 	r := newReaders(t)
 	request := func(number byte, text string) []byte {
 		return wire.Packet(0, "\xa1"+string([]byte{number, 0, 0, 0, 0, 1, 0, 0, 0, byte(len(text))})+text+"\x01\x00\x00\x00; DROP")

@@ -139,7 +139,7 @@ func (l *hostileLab) watchWithNeighbor(t *testing.T) Watched {
 	return own
 }
 
-func TestNoServerTakesAllOfTheKernelsRoom(t *testing.T) {
+func TestOneServerCannotFillTheMaps(t *testing.T) {
 	for _, mode := range testModes(t) {
 		t.Run(string(mode), func(t *testing.T) {
 			l := newHostileLab(t, mode)
@@ -212,7 +212,7 @@ func TestABatchThatIsCutInTheNameOfItsStatement(t *testing.T) {
 	})
 }
 
-func TestCommandsOfRedisThatReceivesCut(t *testing.T) {
+func TestRedisCommandsSplitAcrossReads(t *testing.T) {
 	const get, set = "*2\r\n$3\r\nGET\r\n", "*3\r\n$3\r\nSET\r\n"
 	const both = "batch: " + get + "; " + set
 	read, write := wire.RESP("GET", "a"), wire.RESP("SET", "k", strings.Repeat("v", 300))

@@ -144,9 +144,9 @@ func largeBatch() wire.Scenario {
 	}
 }
 
-// TestALoginThatTLSIsRefusedHasItsNames asks for encryption first, as clients do of
+// TestLoginIsParsedAfterTLSIsDeclined asks for encryption first, as clients do of
 // themselves.
-func TestALoginThatTLSIsRefusedHasItsNames(t *testing.T) {
+func TestLoginIsParsedAfterTLSIsDeclined(t *testing.T) {
 	eachTimer(t, func(t *testing.T, timer *Statements) {
 		l := hostileLabOf(t, timer)
 		heard := listen(t, timer)
@@ -163,9 +163,9 @@ func TestALoginThatTLSIsRefusedHasItsNames(t *testing.T) {
 	})
 }
 
-// TestNobodyNamesItselfInAStatement has a client that cuts who it is, so that it is
+// TestStatementCannotForgeALogin has a client that cuts who it is, so that it is
 // not read, and names another user where a later request is cut.
-func TestNobodyNamesItselfInAStatement(t *testing.T) {
+func TestStatementCannotForgeALogin(t *testing.T) {
 	eachTimer(t, func(t *testing.T, timer *Statements) {
 		l := hostileLabOf(t, timer)
 		id := l.watch(t, ProtocolPostgres)

@@ -37,7 +37,7 @@ func TestCheckWatched(t *testing.T) {
 	}
 }
 
-func TestWhoComesFirstIsWatched(t *testing.T) {
+func TestEarlierServersHavePriority(t *testing.T) {
 	var list []Watched
 	for i := range maxServers {
 		list = append(list, Watched{ID: strconv.Itoa(i), Protocol: ProtocolRedis, PIDs: []int{i, 10_000 + i/2}})
@@ -96,7 +96,7 @@ func TestPlan(t *testing.T) {
 	})
 }
 
-func TestNobodyTakesThePortsOfOthers(t *testing.T) {
+func TestOneServerCannotTakeOthersPorts(t *testing.T) {
 	spec, err := loadQueryCore()
 	require.NoError(t, err)
 	require.EqualValues(t, maxPorts, spec.Maps["ports"].MaxEntries)

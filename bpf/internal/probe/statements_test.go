@@ -140,7 +140,7 @@ func TestPlaces(t *testing.T) {
 	}
 }
 
-func TestAServerThatPollsItsClientIsAtWorkAllTheSame(t *testing.T) {
+func TestServerPollingItsClientCountsAsBusy(t *testing.T) {
 	asking := &queryCoreConnection{Protocol: uint8(ProtocolMySQL), Phase: phaseRequest, Started: 1, WaitingSince: 2}
 	for polls, want := range map[bool]int{false: 0, true: 1} {
 		var o Open

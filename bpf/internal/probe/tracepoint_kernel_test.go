@@ -34,7 +34,7 @@ func TestTracepointMode(t *testing.T) {
 // need more of them for the same program.
 const maxVerified = 500_000
 
-func TestTheVerifierIsFarFromGivingUp(t *testing.T) {
+func TestVerifierHeadroom(t *testing.T) {
 	check := func(t *testing.T, timer *Statements) {
 		for name, program := range timer.coll.Programs {
 			info, err := program.Info()

@@ -16,7 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/bpf/kerneltest"
 )
 
-func TestAnotherProcessSeesWhatAFaultTakesHoldOf(t *testing.T) {
+func TestFaultHitsAreVisibleToOtherProcesses(t *testing.T) {
 	_, err := Open(Files)
 	require.ErrorContains(t, err, "no fault")
 	f, err := bpf.OpenIOFaults()

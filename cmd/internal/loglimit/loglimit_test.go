@@ -31,7 +31,7 @@ func TestTheSameMessageIsSaidOnceInAPeriod(t *testing.T) {
 	})
 }
 
-func TestWhatIsRememberedIsBounded(t *testing.T) {
+func TestMessageTableIsBounded(t *testing.T) {
 	var b bytes.Buffer
 	h := New(slog.NewTextHandler(&b, nil), time.Minute)
 	log := slog.New(h)

@@ -88,7 +88,7 @@ func blade(scenario string, matchers ...string) string {
 	return text
 }
 
-func TestWhatCannotBeImportedSaysWhy(t *testing.T) {
+func TestImportErrorsGiveAReason(t *testing.T) {
 	const delay = "action: delay, delay: {latency: 5ms}"
 	const io = "volumePath: /data, action: "
 	for name, row := range map[string]struct{ text, says string }{
@@ -208,9 +208,9 @@ func seeds(t testing.TB) []string {
 	return all
 }
 
-// TestWhateverIsImportedIsAccepted puts nonsense into good files. What comes of that may be
+// TestImportedResourcesAreValid puts nonsense into good files. What comes of that may be
 // refused, and otherwise has to be what the API server takes.
-func TestWhateverIsImportedIsAccepted(t *testing.T) {
+func TestImportedResourcesAreValid(t *testing.T) {
 	good := seeds(t)
 	// As YAML, which makes each a new value.
 	nonsense := []string{

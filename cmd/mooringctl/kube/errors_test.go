@@ -65,7 +65,7 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 	}
 }
 
-func TestWrongUsageAsksNothing(t *testing.T) {
+func TestUsageErrorSendsNoRequest(t *testing.T) {
 	c := plugintest.NewCluster(t, interceptor.Funcs{})
 	c.ConnectErr = errors.New("must not connect")
 	for args, says := range map[string]string{
@@ -188,7 +188,7 @@ func TestUnreachableAPIServerIsReportedOnce(t *testing.T) {
 	}
 }
 
-func TestWhatTheClusterDoesNotKnowIsNoSuccess(t *testing.T) {
+func TestFieldUnknownToTheClusterIsAnError(t *testing.T) {
 	meta := metav1.ObjectMeta{Namespace: "shop", Name: "x"}
 	objects := []client.Object{
 		&v1alpha1.MooringConfig{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.ConfigName}},
@@ -211,8 +211,8 @@ func TestWhatTheClusterDoesNotKnowIsNoSuccess(t *testing.T) {
 	}
 }
 
-// TestAnAbortThatNobodyCarriesOutIsNoSuccess is at night, with an API server and no controller.
-func TestAnAbortThatNobodyCarriesOutIsNoSuccess(t *testing.T) {
+// TestUnprocessedAbortIsAnError is at night, with an API server and no controller.
+func TestUnprocessedAbortIsAnError(t *testing.T) {
 	for _, args := range [][]string{{"chaos", "abort", "live"}, {"chaos", "abort", "live", "--watch"}, {"chaos", "workflow", "abort", "live"}} {
 		synctest.Test(t, func(t *testing.T) {
 			x := plugintest.Experiment("live")

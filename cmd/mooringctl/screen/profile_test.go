@@ -40,7 +40,7 @@ func office() *agentpb.ProfileReply {
 	return r
 }
 
-func TestAWeekIsDrawnAsItWas(t *testing.T) {
+func TestWeekMatchesGoldenFile(t *testing.T) {
 	for _, resource := range []string{"cpu", "statements"} {
 		var b bytes.Buffer
 		require.NoError(t, WriteWeek(&b, office(), resource))
@@ -58,7 +58,7 @@ func TestAWeekOfWhichNothingIsKnownIsDrawnToo(t *testing.T) {
 	require.NoError(t, WriteWeek(&b, r, "io"))
 }
 
-func TestAdviceIsDrawnAsItWas(t *testing.T) {
+func TestAdviceMatchesGoldenFile(t *testing.T) {
 	r := &agentpb.AdviseReply{
 		Advice: []*agentpb.Advice{
 			{Instance: "shop/orders-0/pg", Kind: "raise", Resource: "cpu", Limit: 4000, Proposed: 5000, Evidence: []string{"Monday 09:00 UTC is its busiest hour: 95 % of its minutes need at most 3.9 CPUs of 4 CPUs", "3.9 CPUs and a margin of 25 % is 5 CPUs"}},

@@ -68,7 +68,7 @@ func frame(sort string) Frame {
 	return f
 }
 
-func TestFramesAreDrawnAsTheyWere(t *testing.T) {
+func TestFramesMatchGoldenFiles(t *testing.T) {
 	f := frame("load")
 	golden(t, "top.txt", strings.Join(f.Lines(unlimitedWidth), "\n")+"\n")
 	golden(t, "top-80.txt", strings.Join(f.Lines(80), "\n")+"\n")
@@ -108,7 +108,7 @@ func TestWaitsThatAreReadLessOftenAreThoseOfTheLastReading(t *testing.T) {
 	require.InDelta(t, 0.01, *in.FsyncMean, 1e-9)
 }
 
-func TestThePageIsDrawnAsItWas(t *testing.T) {
+func TestPageMatchesGoldenFile(t *testing.T) {
 	stamp := func(d time.Duration) *timestamppb.Timestamp { return timestamppb.New(at.Add(d)) }
 	r := &agentpb.ExplainReply{
 		Instance: "shop/orders-0/pg", Engine: "postgresql", From: stamp(-5 * time.Minute), To: stamp(0), History: durationpb.New(3 * time.Hour),
@@ -129,7 +129,7 @@ func TestThePageIsDrawnAsItWas(t *testing.T) {
 	golden(t, "explain-nothing.txt", draw())
 }
 
-func TestNothingThatSteersATerminalSurvivesAndWidthHolds(t *testing.T) {
+func TestControlCharactersAreRemovedAndWidthHolds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := Clean(rapid.OneOf(rapid.String(), rapid.Map(rapid.SliceOf(rapid.Byte()), func(b []byte) string { return string(b) })).Draw(t, "s"))
 		for _, r := range s {
@@ -195,7 +195,7 @@ func TestATerminalWithoutASizeIsDrawnOn(t *testing.T) {
 	require.Equal(t, got{80, 24}, of(0, 0, errors.New("no terminal")))
 }
 
-func TestWhatWasCountedIsNotLost(t *testing.T) {
+func TestCountedStatementsAreShown(t *testing.T) {
 	look := func(at time.Time, lost map[string]uint64) []trend.Sample {
 		return Samples(&agentpb.CountersReply{Time: timestamppb.New(at), Probe: &agentpb.Probe{Lost: lost}, Instances: []*agentpb.Counters{{Id: "a"}}})
 	}

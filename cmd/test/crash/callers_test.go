@@ -11,7 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/bpf/kerneltest/wire"
 )
 
-func TestAnAnswerEndsWhereTheServerIsReadyForMore(t *testing.T) {
+func TestResponseEndsAtReadyForQuery(t *testing.T) {
 	row, wrong, ready := wire.PG('D', "\x00\x00"), wire.PG('E', "SERROR\x00C42601\x00\x00"), wire.PG('Z', "I")
 	in := bytes.NewReader(bytes.Join([][]byte{row, ready, wrong, ready, wrong}, nil))
 	require.NoError(t, readAnswer(in))
@@ -22,7 +22,7 @@ func TestAnAnswerEndsWhereTheServerIsReadyForMore(t *testing.T) {
 	require.ErrorContains(t, readAnswer(bytes.NewReader(make([]byte, 5))), "a message of -4 bytes")
 }
 
-func TestWhatWasAskedBeforeTheEndIsNoSignOfAnEnd(t *testing.T) {
+func TestEarlierRequestDoesNotShowRecovery(t *testing.T) {
 	end := time.Now()
 	c := &callers{answers: []answer{{end.Add(-time.Second), 3 * time.Second}, {end.Add(time.Second), time.Second}, {end.Add(2 * time.Second), 0}}}
 	took, err := c.servedAgain(end)

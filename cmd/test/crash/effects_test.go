@@ -22,7 +22,7 @@ func TestAFaultEndsBetweenTwoTries(t *testing.T) {
 	require.Equal(t, span{}, w.ended("net-loss"), "it was over before")
 }
 
-func TestAFaultThatIsStillMetIsWaitedForHoweverLateOneBeginsToLook(t *testing.T) {
+func TestActiveFaultIsAwaitedAfterALateStart(t *testing.T) {
 	over := time.Now().Add(-bed.RollbackLimit / 2)
 	w := &watch{stop: func() {}, met: map[string]time.Time{"freeze": time.Now()}, free: map[string]time.Time{}}
 	x := &trial{over: over, watch: w, asked: []*agentpb.ApplyRequest{bed.Request("1", bed.Fault{Kind: "freeze"}, time.Minute)}}

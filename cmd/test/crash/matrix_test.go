@@ -28,7 +28,7 @@ func TestTheMatrixTellsTheFaultThatHadNoEffectFromThoseBesideIt(t *testing.T) {
 	require.Equal(t, map[string]int{restart: 2}, m.well)
 }
 
-func TestAnEndingIsTheLatestOfItsSort(t *testing.T) {
+func TestMatrixKeepsTheLatestEndPerKind(t *testing.T) {
 	m := newMatrix(nil)
 	for _, late := range []time.Duration{10, 30, 20} {
 		m.measured(accident{name: "agent killed"}, &trial{ended: map[string]span{"freeze": {late, 50 - late}}, served: 2 * late, clean: 100 - late})

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestWhatTakesLongIsPlayedOnlyWhereItIsNamed(t *testing.T) {
+func TestSlowCasesRunOnlyByName(t *testing.T) {
 	all, err := choose((&stage{}).acts(), "")
 	require.NoError(t, err)
 	require.Contains(t, names(all), "resize")
@@ -19,13 +19,13 @@ func TestWhatTakesLongIsPlayedOnlyWhereItIsNamed(t *testing.T) {
 	require.Greater(t, len(some), 1, "what has no name is always played")
 }
 
-func TestAnActBringsWhatItGoesOnFrom(t *testing.T) {
+func TestSelectionIncludesDependencies(t *testing.T) {
 	some, err := choose((&stage{}).acts(), "page,writes")
 	require.NoError(t, err)
 	require.Equal(t, []string{"restart", "metrics", "delay", "writes", "page"}, names(some))
 }
 
-func TestWhatAnActNeedsComesBeforeIt(t *testing.T) {
+func TestDependenciesComeFirst(t *testing.T) {
 	all := (&stage{}).acts()
 	for i, a := range all {
 		for _, before := range a.needs {

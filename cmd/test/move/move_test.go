@@ -9,7 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/cmd/test/internal/bed"
 )
 
-func TestWhoWaitsWhenAPinBeginsWaitsDuringIt(t *testing.T) {
+func TestWaitOverlappingAPinIsCounted(t *testing.T) {
 	at := func(second int) time.Time { return time.Unix(int64(second), 0) }
 	before, during := split([]bed.Sample{
 		{Began: at(1), Took: 3 * time.Second},
@@ -22,7 +22,7 @@ func TestWhoWaitsWhenAPinBeginsWaitsDuringIt(t *testing.T) {
 	require.Equal(t, bed.Durations{2 * time.Second, 9 * time.Second}, during)
 }
 
-func TestTheHostsScaleIsThatOfWhatTakesTheFewestTimesAsLong(t *testing.T) {
+func TestHostScaleUsesTheSmallestRatio(t *testing.T) {
 	here := costs{2 * time.Millisecond, 30 * time.Millisecond, 5 * time.Millisecond, time.Millisecond}
 	var host costs
 	require.NoError(t, host.Set(""))

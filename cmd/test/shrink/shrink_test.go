@@ -9,7 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/cmd/test/internal/bed"
 )
 
-func TestOnlyWhatMetInnoDBsOwnResizeIsLeftOut(t *testing.T) {
+func TestOnlyInnoDBResizeStallsAreExcluded(t *testing.T) {
 	at := func(s int) time.Time { return time.Unix(int64(s), 0) }
 	const s = time.Second
 	all := []bed.Sample{

@@ -30,14 +30,14 @@ readonly smoke_test=TestAgentOnARealKernel
 # probe: each protocol, TLS, and the tests that expect different results from the two probes.
 readonly fentry_tests=(
 	TestAChangeWhoseClientIsGoneIsAudited TestCallsOfServers TestMongoAnswers TestOnePortInTwoPods
-	TestStatementsOfPostgres TestStatementsOfRedis TestTextInsideTLSOfMariaDB TestTheNextTimerKnowsWhatWasPrepared
-	TestTheVerifierIsFarFromGivingUp TestWaitClasses TestWireConversations TestDistributedDatabases
+	TestStatementsOfPostgres TestStatementsOfRedis TestTextInsideTLSOfMariaDB TestPreparedStatementsSurviveHandover
+	TestVerifierHeadroom TestWaitClasses TestWireConversations TestDistributedDatabases
 	TestEveryErrorOfARedisPipeline TestMessagesOfOpenGauss TestNoRequestVanishes
 )
 
 # Stress tests, and others that are slow in emulation. They run in "vm", which "make test-release" includes.
 readonly slow_tests=(
-	TestADatabaseWithAFullCacheShrinksAndServes TestAFullCacheTakesWhatWasForetold TestCPUIsTakenAwayInStepsAndGivenBack
+	TestADatabaseWithAFullCacheShrinksAndServes TestFullCacheUsesThePredictedMemory TestCPUIsTakenAwayInStepsAndGivenBack
 	TestHostileClientsOfARunningAgent TestTLSTextIsSampledOverItsBudget
 	TestAFloodOfDistinctTexts TestHangReproducer TestRandomFaultsLeaveNothingBehind
 	TestAPinOutlivesItsAgent TestPagesThatCannotMoveLeaveAnInstanceOnBothNodes
@@ -45,7 +45,7 @@ readonly slow_tests=(
 
 # These tests depend on the architecture: registers, system call numbers, uprobes and the JIT compiler.
 readonly arm64_probe_tests=(TestCallsOfServers TestStatementsOfRedis TestTextInsideTLSOfRedis)
-readonly arm64_bpf_tests=(TestTheClockOfRedisIsWrong TestIOFaults TestFsyncBySystemCalls TestNamespaceFaultEffects)
+readonly arm64_bpf_tests=(TestClockFaultOnRedis TestIOFaults TestFsyncBySystemCalls TestNamespaceFaultEffects)
 
 readonly kernel_tag='^//go:build kernel( \|\| kernelv1)?$'
 
@@ -110,8 +110,8 @@ vm/amd64)
 	# One of the slow tests starts the CLI.
 	inputs=$PWD/bin/mooringctl remaining_in_vm
 	VMTEST_BOOTS=4 tags=kernel,boots start vm-reboots ./cmd/mooring-agent TestTheNodeGoesDown
-	VMTEST_CPUS=4 tags=kernel,cores start vm-four-cpus ./agent TestCoresOfOnesOwn
-	VMTEST_CMDLINE=numa=off tags=kernel,cores start vm-no-numa ./agent TestCoresOfOnesOwnOnOneNode
+	VMTEST_CPUS=4 tags=kernel,cores start vm-four-cpus ./agent TestExclusiveCores
+	VMTEST_CMDLINE=numa=off tags=kernel,cores start vm-no-numa ./agent TestExclusiveCoresOnOneNode
 	;;
 vm/arm64)
 	if [[ $VMTEST_KERNEL != 6.12 ]]; then

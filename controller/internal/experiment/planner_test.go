@@ -20,8 +20,8 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// TestWhatAnOlderAgentDoesNotKnowIsWhatStoodForIt has agents of this release and of the one before.
-func TestWhatAnOlderAgentDoesNotKnowIsWhatStoodForIt(t *testing.T) {
+// TestCapabilityFallbackForOlderAgents has agents of this release and of the one before.
+func TestCapabilityFallbackForOlderAgents(t *testing.T) {
 	able := func(name string) *agentpb.Capability { return &agentpb.Capability{Name: name, Ok: true} }
 	unable := func(name string) *agentpb.Capability { return &agentpb.Capability{Name: name, Detail: "no module"} }
 	for name, tt := range map[string]struct {

@@ -13,7 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-func TestAGraceOfNoneFromAnOlderExperimentIsOneSecond(t *testing.T) {
+func TestStoredZeroGracePeriodBecomesOneSecond(t *testing.T) {
 	pod := fixture.Pod(1)
 	api := fixture.Client(pod)
 	var deletions []client.DeleteOptions

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestWhatWaitedForAControllerIsGivenTimeForItsAgents(t *testing.T) {
+func TestNewLeaderWaitsForAgentsToConnect(t *testing.T) {
 	now := time.Now()
 	r := NewTerm(func() time.Time { return now })
 	require.Equal(t, time.Minute, r.Waited(now.Add(-time.Minute)))

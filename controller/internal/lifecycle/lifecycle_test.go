@@ -10,7 +10,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-func TestATargetThatMayComeBackIsNotFree(t *testing.T) {
+func TestResumableTargetStaysClaimed(t *testing.T) {
 	now := time.Now()
 	deadline := metav1.NewMicroTime(now.Add(time.Minute))
 	base := func() (*v1alpha1.ChaosExperiment, *v1alpha1.ChaosTargetStatus) {

@@ -35,7 +35,7 @@ func hostWith(node string, instances ...string) *host {
 	return hostOf(node, s)
 }
 
-func TestWhoCouldLeaveAFullNodeIsNamed(t *testing.T) {
+func TestFullNodeListsMoveCandidates(t *testing.T) {
 	for name, row := range map[string]struct {
 		nodes []*host
 		says  []string

@@ -14,7 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-func TestStatementsInTheAgentsWords(t *testing.T) {
+func TestStatementPolicyConversion(t *testing.T) {
 	require.Nil(t, statementsOf(nil), "then the agents' flags decide")
 	yes, no, none, below, few := true, false, int32(0), int32(-3), int32(7)
 	usual := durationpb.New(100 * time.Millisecond)
@@ -95,7 +95,7 @@ func TestDirectoriesAreDeclared(t *testing.T) {
 	require.NotEqual(t, before, digest(&agentpb.Policy{Instances: []*agentpb.Declared{d}}), "agents are told")
 }
 
-func TestWhatTLSHidesFromAnAudit(t *testing.T) {
+func TestAuditGapsUnderTLS(t *testing.T) {
 	used := []*agentpb.Operation{{Name: "select", Count: 5}, {Name: "tls", Count: 1}}
 	for name, c := range map[string]struct {
 		audit []v1alpha1.AuditClass

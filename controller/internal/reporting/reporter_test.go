@@ -23,7 +23,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-func TestReportsThatWaitAreFew(t *testing.T) {
+func TestReportQueueIsBounded(t *testing.T) {
 	var f reportFiles
 	now := time.Now()
 	for i := range 100 {

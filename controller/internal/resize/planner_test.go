@@ -21,7 +21,7 @@ func TestRejectedResizeNamesThePodOnce(t *testing.T) {
 	require.Equal(t, `pod "pg-1" cannot be resized: 600Mi is in use`, no.Message)
 }
 
-func TestARefusalThatPassesCountsOnlyWhereAllDo(t *testing.T) {
+func TestMergedRejectionIsTransientOnlyIfAllAre(t *testing.T) {
 	soon, final := kube.RejectTransient("NotChecked", "soon"), kube.Reject("NoLimit", "final")
 	require.Nil(t, mergeRejections([]*kube.Rejection{nil, nil}))
 	require.Equal(t, &kube.Rejection{Reason: "NotChecked", Message: "soon; soon", Transient: true}, mergeRejections([]*kube.Rejection{soon, nil, soon}))
@@ -42,7 +42,7 @@ func TestStepsComeToAnEnd(t *testing.T) {
 	}
 }
 
-func TestWhatAKubeletSaysOfAnEarlierGenerationIsNotHeard(t *testing.T) {
+func TestStaleKubeletConditionIsIgnored(t *testing.T) {
 	pod, memory := fixture.Pod(1), resource.MustParse("2Gi")
 	pod.Generation = 2
 	c := corev1.PodCondition{Type: corev1.PodResizePending, Status: corev1.ConditionTrue, Reason: corev1.PodReasonInfeasible, Message: "Node didn't have enough capacity: memory, requested: 8589934592, capacity: 4294967296"}

@@ -45,7 +45,7 @@ func published() *props {
 	return &p
 }
 
-func TestTopologiesAreAsTheirDefinitionWantsThem(t *testing.T) {
+func TestTopologiesMatchTheirSchema(t *testing.T) {
 	structural, err := schema.NewStructural(published())
 	require.NoError(t, err)
 	judge, _, err := validation.NewSchemaValidator(published())
@@ -72,7 +72,7 @@ func TestTopologiesAreAsTheirDefinitionWantsThem(t *testing.T) {
 	}
 }
 
-func TestWhoHasWrittenTheZonesOwnsThem(t *testing.T) {
+func TestZoneWriterOwnsTheTopology(t *testing.T) {
 	entry := func(manager, fields string) metav1.ManagedFieldsEntry {
 		return metav1.ManagedFieldsEntry{Manager: manager, FieldsV1: metav1.NewFieldsV1(fields)}
 	}

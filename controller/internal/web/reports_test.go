@@ -104,8 +104,8 @@ func TestReportsAreListedAndOpened(t *testing.T) {
 	require.Contains(t, header.Get("Content-Security-Policy"), "sandbox", "anybody may have written it")
 }
 
-// TestReportsAreReadInTheNameOfWhoLooks: the controller has no right to read ConfigMaps.
-func TestReportsAreReadInTheNameOfWhoLooks(t *testing.T) {
+// TestReportsUseTheViewersPermissions: the controller has no right to read ConfigMaps.
+func TestReportsUseTheViewersPermissions(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, in *http.Request) {
 		if in.Header.Get("Authorization") != "Bearer hers" || in.URL.Path != "/api/v1/namespaces/db/configmaps/monday" {
 			http.Error(out, fmt.Sprint(in.URL, in.Header), http.StatusForbidden)

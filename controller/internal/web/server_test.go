@@ -139,7 +139,7 @@ func (s *site) get(token, path string) (int, string, http.Header) {
 	return reply.StatusCode, string(b), reply.Header
 }
 
-func TestThePageShowsWhatSomebodyMaySee(t *testing.T) {
+func TestPageUsesTheViewersPermissions(t *testing.T) {
 	s := newSite(t)
 	s.agents.nodes["n1"].Faults = []*agentpb.Fault{{Uid: "f", Kind: "net-delay", Instance: "db/pg-1/server", Phase: "active"}}
 	s.agents.nodes["n2"].Instances[0].Shared = "there are two of them"
@@ -209,7 +209,7 @@ func TestAPodCanSayThatItIsAGateway(t *testing.T) {
 	require.NotContains(t, body, "pg-1")
 }
 
-func TestWhoIsNotLoggedInSeesNothing(t *testing.T) {
+func TestPageRequiresALogin(t *testing.T) {
 	s := newSite(t)
 	for token, says := range map[string]string{"": "Log in with a Kubernetes token", "stolen": "token is invalid", "down": "no answer"} {
 		for _, path := range []string{"/", "/nodes", "/experiments/db/lag"} {

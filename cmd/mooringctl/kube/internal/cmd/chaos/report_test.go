@@ -101,7 +101,7 @@ func TestTheListHasTheVerdict(t *testing.T) {
 	require.Regexp(t, `Recovered +NotRecovered .* 1 of 1 targets did not work as before\. +28s +- `, out)
 }
 
-func TestTheListSaysThatAFaultMetNothing(t *testing.T) {
+func TestListShowsFaultsWithoutHits(t *testing.T) {
 	x := &v1alpha1.ChaosExperiment{Status: v1alpha1.ChaosExperimentStatus{Phase: v1alpha1.ExperimentRecovered, Conditions: []metav1.Condition{
 		{Type: v1alpha1.EffectObserved, Status: metav1.ConditionTrue, Message: "the kernel applied the fault on every target"},
 	}}}

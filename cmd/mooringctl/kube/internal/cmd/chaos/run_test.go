@@ -59,7 +59,7 @@ func TestRunExitsWellOnlyWhenTheExperimentRecovered(t *testing.T) {
 	}
 }
 
-func TestWhoStopsWatchingIsToldThatItGoesOnAndHowToEndIt(t *testing.T) {
+func TestInterruptedWatchExplainsHowToAbort(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	hooks := interceptor.Funcs{Watch: func(ctx context.Context, w client.WithWatch, l client.ObjectList, o ...client.ListOption) (watch.Interface, error) {
 		defer cancel()

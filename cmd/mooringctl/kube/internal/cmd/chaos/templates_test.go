@@ -49,7 +49,7 @@ func TestEveryScenarioOfTheLibraryRuns(t *testing.T) {
 	}
 }
 
-func TestFlagsCountMoreThanTheTemplate(t *testing.T) {
+func TestFlagsOverrideTheTemplate(t *testing.T) {
 	c := plugintest.NewCluster(t, interceptor.Funcs{}, plugintest.Scenarios(t)...)
 	_, _, err := c.Run(t.Context(), "chaos", "run", "--name", "x", "--template", "replica-behind", "--policy", "orders", "--set", "delay=5s", "--set", "replication=false",
 		"--duration", "10s", "--role", "primary", "--cluster", "a", "--count", "2", "--pods", "a-0,a-1", "--guard", "max-errors=2%", "--resume", "--on-container-restart", "resume")

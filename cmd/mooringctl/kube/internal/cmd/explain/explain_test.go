@@ -104,7 +104,7 @@ func TestEverythingThatShipsCanBeExplained(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeIsNotExplained(t *testing.T) {
+func TestExplainRejectsInvalidResources(t *testing.T) {
 	c := plugintest.NewCluster(t, interceptor.Funcs{})
 	for args, says := range map[string]string{
 		"": "specify a FILE",

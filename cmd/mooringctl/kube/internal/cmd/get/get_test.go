@@ -92,7 +92,7 @@ func TestGetShowsInstancesWithTheirSizeAndWhatIsDoneToThem(t *testing.T) {
 	require.ErrorContains(t, err, `"ghost"`)
 }
 
-func TestGetShowsWhoHasItsTemplatesSizeAgain(t *testing.T) {
+func TestGetShowsLostSizes(t *testing.T) {
 	grow := &v1alpha1.InstanceResize{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "past"}}
 	grow.Spec.Resources.Memory = new(resource.MustParse("2Gi"))
 	grow.Status = v1alpha1.InstanceResizeStatus{Phase: v1alpha1.ResizeDone, Targets: []v1alpha1.ResizeTargetStatus{
@@ -106,7 +106,7 @@ func TestGetShowsWhoHasItsTemplatesSizeAgain(t *testing.T) {
 	require.Contains(t, out, "; to make it permanent, run: kubectl patch statefulset orders")
 }
 
-func TestWhoMayNotReadPodsSeesInstancesWithoutTheirSize(t *testing.T) {
+func TestSizesAreOmittedWithoutPodAccess(t *testing.T) {
 	c := plugintest.NewCluster(t, interceptor.Funcs{List: func(ctx context.Context, w client.WithWatch, l client.ObjectList, o ...client.ListOption) error {
 		if _, pods := l.(*corev1.PodList); pods {
 			return plugintest.Forbidden("", "pods", "list")

@@ -71,8 +71,8 @@ func TestAnInstancesTurnIsApproved(t *testing.T) {
 	}
 }
 
-// TestWhoChangesAResizeIsToldWhatAControllerMakesOfIt has one that takes a second, and none.
-func TestWhoChangesAResizeIsToldWhatAControllerMakesOfIt(t *testing.T) {
+// TestResizeUpdateReportsTheControllersResponse has one that takes a second, and none.
+func TestResizeUpdateReportsTheControllersResponse(t *testing.T) {
 	for _, there := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
 			r := &v1alpha1.InstanceResize{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "grow", Generation: 1}}

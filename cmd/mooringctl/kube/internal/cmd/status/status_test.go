@@ -40,7 +40,7 @@ func TestStatusSaysWhenNobodyLeads(t *testing.T) {
 	require.Contains(t, out, "no leader: mooring-controller-a has not renewed the lease")
 }
 
-func TestWhoMaySeeOnlyDatabasesStillGetsTheirStatus(t *testing.T) {
+func TestStatusWithDatabaseAccessOnly(t *testing.T) {
 	c := plugintest.NewCluster(t, interceptor.Funcs{List: func(ctx context.Context, w client.WithWatch, l client.ObjectList, o ...client.ListOption) error {
 		if _, pods := l.(*corev1.PodList); pods {
 			return plugintest.Forbidden("", "pods", "list")

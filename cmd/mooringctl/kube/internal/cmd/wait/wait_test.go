@@ -14,7 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-func TestWaitTellsScriptsWhatCameOfIt(t *testing.T) {
+func TestWaitExitStatus(t *testing.T) {
 	named := func(name string, s v1alpha1.ChaosExperimentStatus) *v1alpha1.ChaosExperiment {
 		x := plugintest.Experiment(name)
 		x.Status = s
