@@ -52,7 +52,7 @@ func TestCompatRestartFiles(t *testing.T) {
 
 // The directory "cluster" is the state of a node on which one PostgreSQL pod was placed, resized and delayed twice.
 func TestCompatStateOfARealNode(t *testing.T) {
-	dir := compat.Copy(t, "testdata/release-4051edf6/cluster")
+	dir := compat.Copy(t, "testdata/release-v0.3.0/cluster")
 	require.Empty(t, compatJournal(t, dir))
 	require.Equal(t, uint64(1885663096995840), openFence(dir, nil).Highest())
 	profiles := capacity.OpenProfiles(dir, slog.New(slog.DiscardHandler))

@@ -156,7 +156,7 @@ func TestCompatStoredObjects(t *testing.T) {
 
 func TestCompatObjectsOfARealCluster(t *testing.T) {
 	var list struct{ Items []json.RawMessage }
-	require.NoError(t, yaml.Unmarshal(compat.Read(t, "testdata/release-4051edf6", "cluster.yaml"), &list))
+	require.NoError(t, yaml.Unmarshal(compat.Read(t, "testdata/release-v0.3.0", "cluster.yaml"), &list))
 	objects := map[string]runtime.Object{}
 	for _, stored := range list.Items {
 		o := compatObject(t, stored)

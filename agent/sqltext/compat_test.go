@@ -10,7 +10,7 @@ import (
 	"github.com/mooring-dev/mooring/cmd/test/compat"
 )
 
-// TestCompatKeys holds keys that release 4051edf6 computed. Dashboards and alerts refer to them as digest IDs.
+// TestCompatKeys holds keys that release v0.3.0 computed. Dashboards and alerts refer to them as digest IDs.
 func TestCompatKeys(t *testing.T) {
 	for _, c := range []struct {
 		key  uint64
@@ -46,7 +46,7 @@ func TestCompatKeys(t *testing.T) {
 	}
 }
 
-// Release 391cc97f changed how these kinds of statement are normalized, and recorded their keys.
+// Release v0.4.0 changed how these kinds of statement are normalized, and recorded their keys.
 func TestCompatKeysOfDriverStatements(t *testing.T) {
 	var facts []string
 	for name, k := range map[string]uint64{

@@ -74,7 +74,7 @@ func TestCompatFailover(t *testing.T) {
 
 func TestCompatReportOfARealExperiment(t *testing.T) {
 	var stored corev1.ConfigMap
-	require.NoError(t, yaml.UnmarshalStrict(compat.Read(t, "testdata/release-4051edf6", "configmap.yaml"), &stored))
+	require.NoError(t, yaml.UnmarshalStrict(compat.Read(t, "testdata/release-v0.3.0", "configmap.yaml"), &stored))
 	r := compatReport(t, stored.BinaryData)
 	require.Equal(t, "net-delay-wwd7m", r.Name)
 	require.Equal(t, "pay-1", r.Targets[0].Pod)

@@ -107,6 +107,6 @@ func compatManager(dir string) *Manager {
 }
 
 func TestCompatFaultsOfARealNode(t *testing.T) {
-	dir := compat.Copy(t, "../../testdata/release-4051edf6/cluster")
+	dir := compat.Copy(t, "../../testdata/release-v0.3.0/cluster")
 	require.EqualValues(t, 572, compatHistory(t, dir)[1].Fault.Hits)
 }

@@ -43,6 +43,6 @@ func compatStore(dir string) *Store {
 }
 
 func TestCompatPinsOfARealNode(t *testing.T) {
-	dir := compat.Copy(t, "../../testdata/release-4051edf6/cluster")
+	dir := compat.Copy(t, "../../testdata/release-v0.3.0/cluster")
 	require.Equal(t, map[int]int64{0: 17858560, 1: 19984384}, compatPins(t, dir)[0].Before)
 }

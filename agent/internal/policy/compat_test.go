@@ -66,7 +66,7 @@ func compatSeen(t *testing.T, dir string) map[string]pods.Seen {
 
 func TestCompatPolicyOfARealNode(t *testing.T) {
 	const podUID = "158a5e7e-2078-486b-8061-4eb26363b0d3"
-	dir := compat.Copy(t, "../../testdata/release-4051edf6/cluster")
+	dir := compat.Copy(t, "../../testdata/release-v0.3.0/cluster")
 	declared := compatPolicy(t, dir).Declared[0]
 	require.Equal(t, podUID, declared.PodUID)
 	require.Equal(t, 100*time.Millisecond, declared.Statements.Slow)
