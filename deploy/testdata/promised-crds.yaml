@@ -36,6 +36,9 @@ spec:
     - jsonPath: .status.hits
       name: Hits
       type: integer
+    - jsonPath: .status.conditions[?(@.type=="CutShort")].reason
+      name: Cut short
+      type: string
     - jsonPath: .status.verdict.recoveryTime
       name: RTO
       priority: 1
@@ -65,14 +68,31 @@ spec:
             properties:
               abort:
                 type: boolean
+              allowWiderOutage:
+                type: boolean
               canary:
                 properties:
                   database:
                     maxLength: 63
                     pattern: ^[^\x00-\x1f\x7f]*$
                     type: string
+                  maxFastWrites:
+                    format: int32
+                    maximum: 500000
+                    minimum: 1
+                    type: integer
+                  maxWriteRate:
+                    format: int32
+                    maximum: 10000
+                    minimum: 10
+                    type: integer
                   objectives:
                     properties:
+                      maxConnectDowntime:
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must not be negative
+                          rule: duration(self) >= duration('0s')
                       maxDowntime:
                         type: string
                         x-kubernetes-validations:
@@ -117,6 +137,7 @@ spec:
                     default: Disable
                     enum:
                     - Disable
+                    - Require
                     - VerifyCA
                     type: string
                 required:
@@ -2025,6 +2046,9 @@ spec:
                 - expect
                 - proves
                 type: object
+              startAt:
+                format: date-time
+                type: string
               startingDeadline:
                 type: string
                 x-kubernetes-validations:
@@ -2133,13 +2157,19 @@ spec:
                 || self.canary == oldSelf.canary) && has(self.scenario) == has(oldSelf.scenario)
                 && (!has(self.scenario) || self.scenario == oldSelf.scenario) && has(self.startingDeadline)
                 == has(oldSelf.startingDeadline) && (!has(self.startingDeadline) ||
-                self.startingDeadline == oldSelf.startingDeadline) && (has(self.dryRun)
-                && self.dryRun) == (has(oldSelf.dryRun) && oldSelf.dryRun)
+                self.startingDeadline == oldSelf.startingDeadline) && has(self.startAt)
+                == has(oldSelf.startAt) && (!has(self.startAt) || self.startAt ==
+                oldSelf.startAt) && (has(self.allowWiderOutage) && self.allowWiderOutage)
+                == (has(oldSelf.allowWiderOutage) && oldSelf.allowWiderOutage) &&
+                (has(self.dryRun) && self.dryRun) == (has(oldSelf.dryRun) && oldSelf.dryRun)
             - message: abort cannot be unset
               rule: '!(has(oldSelf.abort) && oldSelf.abort) || (has(self.abort) &&
                 self.abort)'
           status:
             properties:
+              abortedBy:
+                maxLength: 512
+                type: string
               admitted:
                 properties:
                   generation:
@@ -2168,6 +2198,31 @@ spec:
                   acknowledged:
                     format: int64
                     type: integer
+                  connectDowntime:
+                    properties:
+                      ongoing:
+                        type: boolean
+                      periods:
+                        items:
+                          properties:
+                            end:
+                              format: date-time
+                              type: string
+                            start:
+                              format: date-time
+                              type: string
+                          required:
+                          - end
+                          - start
+                          type: object
+                        maxItems: 16
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      total:
+                        type: string
+                    required:
+                    - total
+                    type: object
                   downtime:
                     properties:
                       ongoing:
@@ -2249,9 +2304,20 @@ spec:
                     type: object
                   lostCommits:
                     properties:
+                      blindSpot:
+                        type: string
                       count:
                         format: int64
                         type: integer
+                      evidence:
+                        maxLength: 256
+                        type: string
+                      replication:
+                        enum:
+                        - Synchronous
+                        - Asynchronous
+                        - Unknown
+                        type: string
                       window:
                         properties:
                           end:
@@ -2454,6 +2520,31 @@ spec:
               hits:
                 format: int64
                 type: integer
+              members:
+                items:
+                  properties:
+                    alreadyDown:
+                      type: boolean
+                    cluster:
+                      type: string
+                    namespace:
+                      type: string
+                    pod:
+                      type: string
+                    policy:
+                      type: string
+                    target:
+                      type: boolean
+                    unavailableSince:
+                      format: date-time
+                      type: string
+                  required:
+                  - namespace
+                  - pod
+                  - policy
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
               metrics:
                 items:
                   properties:
@@ -2735,14 +2826,31 @@ spec:
                 properties:
                   abort:
                     type: boolean
+                  allowWiderOutage:
+                    type: boolean
                   canary:
                     properties:
                       database:
                         maxLength: 63
                         pattern: ^[^\x00-\x1f\x7f]*$
                         type: string
+                      maxFastWrites:
+                        format: int32
+                        maximum: 500000
+                        minimum: 1
+                        type: integer
+                      maxWriteRate:
+                        format: int32
+                        maximum: 10000
+                        minimum: 10
+                        type: integer
                       objectives:
                         properties:
+                          maxConnectDowntime:
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must not be negative
+                              rule: duration(self) >= duration('0s')
                           maxDowntime:
                             type: string
                             x-kubernetes-validations:
@@ -2787,6 +2895,7 @@ spec:
                         default: Disable
                         enum:
                         - Disable
+                        - Require
                         - VerifyCA
                         type: string
                     required:
@@ -4710,6 +4819,9 @@ spec:
                     - expect
                     - proves
                     type: object
+                  startAt:
+                    format: date-time
+                    type: string
                   startingDeadline:
                     type: string
                     x-kubernetes-validations:
@@ -4812,6 +4924,9 @@ spec:
                 - message: 'abort applies only to a running experiment: set suspend
                     to pause the schedule'
                   rule: '!(has(self.abort) && self.abort)'
+                - message: 'startAt applies only to a single experiment: the schedule
+                    sets the start times'
+                  rule: '!has(self.startAt)'
               history:
                 format: int32
                 maximum: 100
@@ -4887,8 +5002,23 @@ spec:
                               maxLength: 63
                               pattern: ^[^\x00-\x1f\x7f]*$
                               type: string
+                            maxFastWrites:
+                              format: int32
+                              maximum: 500000
+                              minimum: 1
+                              type: integer
+                            maxWriteRate:
+                              format: int32
+                              maximum: 10000
+                              minimum: 10
+                              type: integer
                             objectives:
                               properties:
+                                maxConnectDowntime:
+                                  type: string
+                                  x-kubernetes-validations:
+                                  - message: must not be negative
+                                    rule: duration(self) >= duration('0s')
                                 maxDowntime:
                                   type: string
                                   x-kubernetes-validations:
@@ -4933,6 +5063,7 @@ spec:
                               default: Disable
                               enum:
                               - Disable
+                              - Require
                               - VerifyCA
                               type: string
                           required:
@@ -5017,6 +5148,13 @@ spec:
                     - Stop
                     - Continue
                     type: string
+                  reapproved:
+                    items:
+                      maxLength: 32
+                      type: string
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: atomic
                   rights:
                     properties:
                       deletePods:
@@ -5374,14 +5512,31 @@ spec:
                 type: string
               experiment:
                 properties:
+                  allowWiderOutage:
+                    type: boolean
                   canary:
                     properties:
                       database:
                         maxLength: 63
                         pattern: ^[^\x00-\x1f\x7f]*$
                         type: string
+                      maxFastWrites:
+                        format: int32
+                        maximum: 500000
+                        minimum: 1
+                        type: integer
+                      maxWriteRate:
+                        format: int32
+                        maximum: 10000
+                        minimum: 10
+                        type: integer
                       objectives:
                         properties:
+                          maxConnectDowntime:
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must not be negative
+                              rule: duration(self) >= duration('0s')
                           maxDowntime:
                             type: string
                             x-kubernetes-validations:
@@ -5426,6 +5581,7 @@ spec:
                         default: Disable
                         enum:
                         - Disable
+                        - Require
                         - VerifyCA
                         type: string
                     required:
@@ -7421,8 +7577,23 @@ spec:
                           maxLength: 63
                           pattern: ^[^\x00-\x1f\x7f]*$
                           type: string
+                        maxFastWrites:
+                          format: int32
+                          maximum: 500000
+                          minimum: 1
+                          type: integer
+                        maxWriteRate:
+                          format: int32
+                          maximum: 10000
+                          minimum: 10
+                          type: integer
                         objectives:
                           properties:
+                            maxConnectDowntime:
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must not be negative
+                                rule: duration(self) >= duration('0s')
                             maxDowntime:
                               type: string
                               x-kubernetes-validations:
@@ -7467,6 +7638,7 @@ spec:
                           default: Disable
                           enum:
                           - Disable
+                          - Require
                           - VerifyCA
                           type: string
                       required:
@@ -7551,6 +7723,13 @@ spec:
                 - Stop
                 - Continue
                 type: string
+              reapproved:
+                items:
+                  maxLength: 32
+                  type: string
+                maxItems: 64
+                type: array
+                x-kubernetes-list-type: atomic
               rights:
                 properties:
                   deletePods:
@@ -7855,6 +8034,8 @@ spec:
                             - Failed
                             - Unknown
                             type: string
+                          cutShort:
+                            type: boolean
                           message:
                             maxLength: 1024
                             type: string
@@ -7992,11 +8173,194 @@ spec:
                 - Steady
                 - Bursty
                 type: string
+              autoscale:
+                properties:
+                  cache:
+                    enum:
+                    - Leave
+                    - Follow
+                    type: string
+                  cpu:
+                    properties:
+                      max:
+                        pattern: ^([0-9]{1,3}([.][0-9]{1,3})?|[0-9]{1,6}m)$
+                        x-kubernetes-int-or-string: true
+                        x-kubernetes-validations:
+                        - message: must be from 10m to 999 CPUs, such as 500m or 2
+                          rule: '[(type(self) == string && size(self) < 8 ? quantity(self).asApproximateFloat()
+                            : double(self))].all(n, n >= 0.01 && n < 1000.0)'
+                      min:
+                        pattern: ^([0-9]{1,3}([.][0-9]{1,3})?|[0-9]{1,6}m)$
+                        x-kubernetes-int-or-string: true
+                        x-kubernetes-validations:
+                        - message: must be from 10m to 999 CPUs, such as 500m or 2
+                          rule: '[(type(self) == string && size(self) < 8 ? quantity(self).asApproximateFloat()
+                            : double(self))].all(n, n >= 0.01 && n < 1000.0)'
+                    required:
+                    - max
+                    - min
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'min must not exceed max, as in {min: 500m, max: 4}'
+                      rule: '(type(self.min) == string && size(self.min) < 8 ? quantity(self.min).asApproximateFloat()
+                        : double(self.min)) < (type(self.max) == string && size(self.max)
+                        < 8 ? quantity(self.max).asApproximateFloat() : double(self.max))
+                        + 0.0001'
+                  memory:
+                    properties:
+                      max:
+                        maxLength: 16
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be a positive size with a unit, such as 512Mi
+                            or 8Gi
+                          rule: self.matches('^[0-9]{1,6}([.][0-9]{1,3})?[MGT]i?$')
+                            && self.matches('[1-9]')
+                      min:
+                        maxLength: 16
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be a positive size with a unit, such as 512Mi
+                            or 8Gi
+                          rule: self.matches('^[0-9]{1,6}([.][0-9]{1,3})?[MGT]i?$')
+                            && self.matches('[1-9]')
+                    required:
+                    - max
+                    - min
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'min must not exceed max, as in {min: 8Gi, max: 32Gi}'
+                      rule: '!self.min.matches(''[MGT]i?$'') || !self.max.matches(''[MGT]i?$'')
+                        || !quantity(self.min).isGreaterThan(quantity(self.max))'
+                  mode:
+                    default: Recommend
+                    enum:
+                    - Recommend
+                    - Grow
+                    - Auto
+                    type: string
+                  schedule:
+                    items:
+                      properties:
+                        cpu:
+                          pattern: ^([0-9]{1,3}([.][0-9]{1,3})?|[0-9]{1,6}m)$
+                          x-kubernetes-int-or-string: true
+                        days:
+                          items:
+                            enum:
+                            - Monday
+                            - Tuesday
+                            - Wednesday
+                            - Thursday
+                            - Friday
+                            - Saturday
+                            - Sunday
+                            type: string
+                          maxItems: 7
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: set
+                        end:
+                          format: date-time
+                          pattern: ^[-0-9]{10}T[:0-9]{8}([.][0-9]+)?(Z|[+-][01][0-9]:[0-5][0-9])$
+                          type: string
+                        from:
+                          maxLength: 16
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a time of day, such as 08:00
+                            rule: self.matches('^([01][0-9]|2[0-3]):[0-5][0-9]$')
+                        memory:
+                          maxLength: 16
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a positive size with a unit, such as
+                              512Mi or 8Gi
+                            rule: self.matches('^[0-9]{1,6}([.][0-9]{1,3})?[MGT]i?$')
+                              && self.matches('[1-9]')
+                        start:
+                          format: date-time
+                          pattern: ^[-0-9]{10}T[:0-9]{8}([.][0-9]+)?(Z|[+-][01][0-9]:[0-5][0-9])$
+                          type: string
+                        to:
+                          maxLength: 16
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a time of day, such as 18:00
+                            rule: self.matches('^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$')
+                      type: object
+                      x-kubernetes-validations:
+                      - message: specify either from and to (such as 08:00) with optional
+                          days, or start and end (such as 2027-11-26T00:00:00Z)
+                        rule: 'has(self.start) ? has(self.end) && !has(self.from)
+                          && !has(self.to) && !has(self.days) : has(self.from) &&
+                          has(self.to) && !has(self.end)'
+                      - message: end must be after start
+                        rule: '!has(self.start) || !has(self.end) || self.start <
+                          self.end'
+                      - message: specify cpu, memory or both
+                        rule: has(self.cpu) || has(self.memory)
+                      - message: cpu must be from 10m to 999 CPUs, such as 500m or
+                          2
+                        rule: '!has(self.cpu) || [(type(self.cpu) == string && size(self.cpu)
+                          < 8 ? quantity(self.cpu).asApproximateFloat() : double(self.cpu))].all(n,
+                          n >= 0.01 && n < 1000.0)'
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  shrinkAfter:
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be from 30s to 168h
+                      rule: duration(self) >= duration('30s') && duration(self) <=
+                        duration('168h')
+                  timeZone:
+                    maxLength: 64
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be an IANA time zone, such as Europe/Berlin
+                      rule: self != 'Local' && !self.contains(':') && timestamp('2026-01-01T00:00:00Z').getHours(self)
+                        >= 0
+                  volume:
+                    properties:
+                      max:
+                        maxLength: 16
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be a positive size with a unit, such as 512Mi
+                            or 8Gi
+                          rule: self.matches('^[0-9]{1,6}([.][0-9]{1,3})?[MGT]i?$')
+                            && self.matches('[1-9]')
+                    required:
+                    - max
+                    type: object
+                type: object
+                x-kubernetes-validations:
+                - message: schedule[].cpu requires cpu.max and must not exceed it
+                  rule: '!has(self.schedule) || [has(self.cpu) ? (type(self.cpu.max)
+                    == string && size(self.cpu.max) < 8 ? quantity(self.cpu.max).asApproximateFloat()
+                    : double(self.cpu.max)) : 0.0].all(max, self.schedule.all(e, !has(e.cpu)
+                    || (type(e.cpu) == string && size(e.cpu) < 8 ? quantity(e.cpu).asApproximateFloat()
+                    : double(e.cpu)) < max + 0.0001))'
+                - message: schedule[].memory requires memory.max and must not exceed
+                    it
+                  rule: '!has(self.schedule) || self.schedule.all(e, !has(e.memory)
+                    || has(self.memory) && (!e.memory.matches(''[MGT]i?$'') || !self.memory.max.matches(''[MGT]i?$'')
+                    || !quantity(e.memory).isGreaterThan(quantity(self.memory.max))))'
+                - message: 'cache: Follow requires memory, such as memory: {min: 8Gi,
+                    max: 32Gi}'
+                  rule: '!has(self.cache) || self.cache != ''Follow'' || has(self.memory)'
+                - message: 'specify cpu, memory or volume, such as cpu: {min: 1, max:
+                    8}'
+                  rule: has(self.cpu) || has(self.memory) || has(self.volume)
               chaos:
                 properties:
                   allow:
                     type: boolean
                   allowNode:
+                    type: boolean
+                  fourEyes:
                     type: boolean
                   maxAffected:
                     anyOf:
@@ -8066,6 +8430,12 @@ spec:
                 - mongodb
                 - ferretdb
                 - tikv
+                - pgbouncer
+                - pgpool
+                - proxysql
+                - mysql-router
+                - obproxy
+                - mongos
                 type: string
               grade:
                 enum:
@@ -8074,6 +8444,30 @@ spec:
                 - Normal
                 - LongTail
                 type: string
+              limits:
+                minProperties: 1
+                properties:
+                  egress:
+                    maxLength: 7
+                    pattern: ^[1-9][0-9]{0,4}(M|Mi|G|Gi)$
+                    type: string
+                  readBandwidth:
+                    maxLength: 7
+                    pattern: ^[1-9][0-9]{0,4}(M|Mi|G|Gi)$
+                    type: string
+                  readIOPS:
+                    format: int32
+                    minimum: 10
+                    type: integer
+                  writeBandwidth:
+                    maxLength: 7
+                    pattern: ^[1-9][0-9]{0,4}(M|Mi|G|Gi)$
+                    type: string
+                  writeIOPS:
+                    format: int32
+                    minimum: 10
+                    type: integer
+                type: object
               numa:
                 default: None
                 enum:
@@ -8084,6 +8478,18 @@ spec:
                 - Apart
                 - MinimalNodes
                 type: string
+              objective:
+                properties:
+                  latency:
+                    pattern: ^([1-9][0-9]{2,3}us|[1-9][0-9]{0,3}ms|([1-9]|[1-5][0-9])s)$
+                    type: string
+                  target:
+                    default: 99.9%
+                    pattern: ^9[5-9](\.[0-9]{1,3})?%$
+                    type: string
+                required:
+                - latency
+                type: object
               probe:
                 properties:
                   database:
@@ -8156,6 +8562,56 @@ spec:
                     - Primary
                     - Each
                     type: string
+                  changeWindows:
+                    properties:
+                      timeZone:
+                        maxLength: 64
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be an IANA time zone, such as Europe/Berlin
+                          rule: self != 'Local' && !self.contains(':') && timestamp('2026-01-01T00:00:00Z').getHours(self)
+                            >= 0
+                      weekly:
+                        items:
+                          properties:
+                            days:
+                              items:
+                                enum:
+                                - Monday
+                                - Tuesday
+                                - Wednesday
+                                - Thursday
+                                - Friday
+                                - Saturday
+                                - Sunday
+                                type: string
+                              maxItems: 7
+                              minItems: 1
+                              type: array
+                              x-kubernetes-list-type: set
+                            from:
+                              pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
+                              type: string
+                            to:
+                              pattern: ^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$
+                              type: string
+                          required:
+                          - from
+                          - to
+                          type: object
+                          x-kubernetes-validations:
+                          - message: must end after it starts; 00:00 to 24:00 is a
+                              whole day
+                            rule: self.from != self.to
+                        maxItems: 16
+                        minItems: 1
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    required:
+                    - weekly
+                    type: object
+                  fourEyes:
+                    type: boolean
                   reapply:
                     type: boolean
                   soak:
@@ -8306,6 +8762,46 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-map-type: atomic
+              sessions:
+                properties:
+                  expected:
+                    properties:
+                      networks:
+                        items:
+                          format: cidr
+                          maxLength: 49
+                          type: string
+                        maxItems: 64
+                        type: array
+                        x-kubernetes-list-type: set
+                      users:
+                        items:
+                          maxLength: 63
+                          pattern: ^[^\x00-\x1f]+$
+                          type: string
+                        maxItems: 64
+                        type: array
+                        x-kubernetes-list-type: set
+                    type: object
+                  loadMetrics:
+                    items:
+                      enum:
+                      - user
+                      - database
+                      - application
+                      - client
+                      type: string
+                    maxItems: 4
+                    type: array
+                    x-kubernetes-list-type: set
+                  longTransaction:
+                    default: 30s
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be from 0s to 24h
+                      rule: duration(self) >= duration('0s') && duration(self) <=
+                        duration('24h')
+                type: object
               statements:
                 properties:
                   audit:
@@ -8322,6 +8818,10 @@ spec:
                     x-kubernetes-list-type: set
                   digests:
                     default: true
+                    type: boolean
+                  foldNumberedTables:
+                    type: boolean
+                  keepAgentAudit:
                     type: boolean
                   slowThreshold:
                     default: 100ms
@@ -8345,6 +8845,19 @@ spec:
                     minimum: 0
                     type: integer
                 type: object
+              volume:
+                properties:
+                  size:
+                    maxLength: 16
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be a positive size with a unit, such as 512Mi
+                        or 8Gi
+                      rule: self.matches('^[0-9]{1,6}([.][0-9]{1,3})?[MGT]i?$') &&
+                        self.matches('[1-9]')
+                required:
+                - size
+                type: object
             required:
             - engine
             - selector
@@ -8355,8 +8868,10 @@ spec:
               rule: '!has(self.probe) || !has(self.probe.write) || self.probe.write.mode
                 != ''Replicated'' || !(self.engine in [''redis'', ''valkey'', ''mongodb'',
                 ''goldendb''])'
-            - message: probe is not supported for ferretdb
-              rule: '!has(self.probe) || self.engine != ''ferretdb'''
+            - message: probe is not supported for ferretdb, pgbouncer, pgpool, proxysql,
+                mysql-router, obproxy and mongos
+              rule: '!has(self.probe) || !(self.engine in [''ferretdb'', ''pgbouncer'',
+                ''pgpool'', ''proxysql'', ''mysql-router'', ''obproxy'', ''mongos''])'
             - message: 'probe and statements are not supported for tikv: the agent
                 does not implement its protocol'
               rule: self.engine != 'tikv' || !has(self.probe) && !has(self.statements)
@@ -8364,16 +8879,120 @@ spec:
                 and percona
               rule: '!has(self.probe) || !has(self.probe.socketUser) || self.engine
                 in [''postgresql'', ''mysql'', ''mariadb'', ''percona'']'
-            - message: 'statements.tlsText is not supported for mongodb, ferretdb
-                and tidb: they do not use a libssl that the agent can trace'
+            - message: 'sessions is not supported for tikv: the agent does not implement
+                its protocol'
+              rule: self.engine != 'tikv' || !has(self.sessions)
+            - message: 'statements.tlsText is not supported for mongodb, ferretdb,
+                tidb, proxysql, mysql-router, obproxy and mongos: they do not use
+                a libssl that the agent can trace'
               rule: '!has(self.statements) || !has(self.statements.tlsText) || !self.statements.tlsText
-                || !(self.engine in [''mongodb'', ''ferretdb'', ''tidb''])'
+                || !(self.engine in [''mongodb'', ''ferretdb'', ''tidb'', ''proxysql'',
+                ''mysql-router'', ''obproxy'', ''mongos''])'
             - message: 'dedicated cores require placement on one NUMA node: numa must
                 be SingleNode, Pack, Spread or Apart'
               rule: '!has(self.cores) || self.cores == ''Shared'' || (has(self.numa)
                 && self.numa in [''SingleNode'', ''Pack'', ''Spread'', ''Apart''])'
+            - message: 'autoscale.cache: Follow is supported only for mysql, mariadb,
+                percona, oceanbase, redis, valkey, mongodb and tikv'
+              rule: '!has(self.autoscale) || !has(self.autoscale.cache) || self.autoscale.cache
+                != ''Follow'' || self.engine in [''mysql'', ''mariadb'', ''percona'',
+                ''oceanbase'', ''redis'', ''valkey'', ''mongodb'', ''tikv'']'
+            - message: 'autoscale.cache: Follow requires probe, except for tikv'
+              rule: '!has(self.autoscale) || !has(self.autoscale.cache) || self.autoscale.cache
+                != ''Follow'' || has(self.probe) || self.engine == ''tikv'''
           status:
             properties:
+              autoscale:
+                items:
+                  properties:
+                    cpu:
+                      properties:
+                        current:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                        evidence:
+                          maxLength: 1024
+                          type: string
+                        message:
+                          maxLength: 1024
+                          type: string
+                        obstacle:
+                          type: string
+                        reason:
+                          type: string
+                        wanted:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                      type: object
+                    memory:
+                      properties:
+                        current:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                        evidence:
+                          maxLength: 1024
+                          type: string
+                        message:
+                          maxLength: 1024
+                          type: string
+                        obstacle:
+                          type: string
+                        reason:
+                          type: string
+                        wanted:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                      type: object
+                    pod:
+                      type: string
+                    volume:
+                      properties:
+                        current:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                        evidence:
+                          maxLength: 1024
+                          type: string
+                        message:
+                          maxLength: 1024
+                          type: string
+                        obstacle:
+                          type: string
+                        reason:
+                          type: string
+                        wanted:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                      type: object
+                    volumeFullAt:
+                      format: date-time
+                      type: string
+                  required:
+                  - pod
+                  type: object
+                maxItems: 128
+                type: array
+                x-kubernetes-list-map-keys:
+                - pod
+                x-kubernetes-list-type: map
               conditions:
                 items:
                   properties:
@@ -8423,6 +9042,32 @@ spec:
                       type: string
                     dead:
                       type: boolean
+                    isolation:
+                      properties:
+                        grade:
+                          type: string
+                        limits:
+                          items:
+                            properties:
+                              name:
+                                type: string
+                              perSecond:
+                                format: int64
+                                type: integer
+                              secondsAtLimit:
+                                format: int64
+                                type: integer
+                            required:
+                            - name
+                            - perSecond
+                            - secondsAtLimit
+                            type: object
+                          maxItems: 8
+                          type: array
+                          x-kubernetes-list-map-keys:
+                          - name
+                          x-kubernetes-list-type: map
+                      type: object
                     message:
                       maxLength: 1024
                       type: string
@@ -8455,6 +9100,90 @@ spec:
               ready:
                 format: int32
                 type: integer
+            type: object
+        required:
+        - spec
+        type: object
+    served: true
+    storage: true
+    subresources:
+      status: {}
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  annotations:
+    controller-gen.kubebuilder.io/version: v0.23.0
+  name: diagnosticqueries.mooring.dev
+spec:
+  group: mooring.dev
+  names:
+    kind: DiagnosticQuery
+    listKind: DiagnosticQueryList
+    plural: diagnosticqueries
+    shortNames:
+    - diagq
+    singular: diagnosticquery
+  scope: Namespaced
+  versions:
+  - additionalPrinterColumns:
+    - jsonPath: .spec.type
+      name: Type
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    name: v1alpha1
+    schema:
+      openAPIV3Schema:
+        properties:
+          apiVersion:
+            type: string
+          kind:
+            type: string
+          metadata:
+            type: object
+          spec:
+            properties:
+              allNamespaces:
+                type: boolean
+              at:
+                format: date-time
+                type: string
+              pod:
+                maxLength: 253
+                type: string
+              policy:
+                maxLength: 253
+                type: string
+              publicKey:
+                format: byte
+                maxLength: 128
+                type: string
+              type:
+                enum:
+                - Top
+                - Sessions
+                - Diagnose
+                - Inspect
+                type: string
+              windowSeconds:
+                format: int32
+                maximum: 21600
+                minimum: 30
+                type: integer
+            required:
+            - publicKey
+            - type
+            type: object
+          status:
+            properties:
+              error:
+                maxLength: 1024
+                type: string
+              reply:
+                format: byte
+                type: string
             type: object
         required:
         - spec
@@ -8548,6 +9277,15 @@ spec:
                 type: boolean
               ignoreOperator:
                 type: boolean
+              ignoreWindows:
+                type: boolean
+              reapproved:
+                items:
+                  maxLength: 253
+                  type: string
+                maxItems: 128
+                type: array
+                x-kubernetes-list-type: atomic
               resources:
                 properties:
                   cpu:
@@ -8784,6 +9522,8 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              fourEyes:
+                type: boolean
               next:
                 maxLength: 253
                 type: string
@@ -9251,6 +9991,9 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              haltedBy:
+                maxLength: 512
+                type: string
               observedGeneration:
                 format: int64
                 type: integer
@@ -9342,8 +10085,26 @@ spec:
                       - mongodb
                       - ferretdb
                       - tikv
+                      - pgbouncer
+                      - pgpool
+                      - proxysql
+                      - mysql-router
+                      - obproxy
+                      - mongos
                       type: string
                     maxItems: 32
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: set
+                  grades:
+                    items:
+                      enum:
+                      - Core
+                      - Important
+                      - Normal
+                      - LongTail
+                      type: string
+                    maxItems: 4
                     minItems: 1
                     type: array
                     x-kubernetes-list-type: set
@@ -9419,6 +10180,59 @@ spec:
                 type: string
               forbidAboveRed:
                 type: boolean
+              isolation:
+                properties:
+                  disk:
+                    properties:
+                      bandwidth:
+                        maxLength: 7
+                        pattern: ^[1-9][0-9]{0,4}(M|Mi|G|Gi)$
+                        type: string
+                      iops:
+                        format: int32
+                        minimum: 100
+                        type: integer
+                    required:
+                    - bandwidth
+                    - iops
+                    type: object
+                  gradeNamespaces:
+                    items:
+                      maxLength: 63
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                      type: string
+                    maxItems: 1024
+                    type: array
+                    x-kubernetes-list-type: set
+                  noisyNeighbors:
+                    default: Report
+                    enum:
+                    - Report
+                    - Throttle
+                    type: string
+                  protect:
+                    items:
+                      enum:
+                      - CPU
+                      - Memory
+                      - Disk
+                      type: string
+                    maxItems: 3
+                    type: array
+                    x-kubernetes-list-type: set
+                  throttleNamespaces:
+                    items:
+                      maxLength: 63
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                      type: string
+                    maxItems: 1024
+                    type: array
+                    x-kubernetes-list-type: set
+                type: object
+                x-kubernetes-validations:
+                - message: to protect Disk, set disk.iops and disk.bandwidth to the
+                    capacity of one data disk
+                  rule: '!has(self.protect) || !(''Disk'' in self.protect) || has(self.disk)'
               memory:
                 default:
                   blue: 70

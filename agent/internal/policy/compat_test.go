@@ -24,6 +24,10 @@ func TestCompatPolicyFiles(t *testing.T) {
 		d.Role, d.NUMA, d.Cores = "primary", "single-node", coresValues[len(coresValues)-1]
 		d.Probe.Secret, d.Probe.SocketUser, d.Probe.Read, d.Probe.WritePeriod = "orders-probe", "", time.Minute, time.Hour
 		d.Probe.Write, d.Probe.TLS, d.Statements.Audit = state.WriteReplicated, state.TLSVerifyCA, state.AuditAll
+		d.Limits = state.IOLimits{ReadIOPS: 100, WriteIOPS: 200, ReadBandwidth: 3e6, WriteBandwidth: 4e6, Egress: 5e6}
+		p.Isolation.Protect = []string{state.ProtectCPU, state.ProtectMemory, state.ProtectDisk}
+		p.Isolation.DiskIOPS, p.Isolation.DiskBandwidth = 3000, 125e6
+		p.Isolation.Grades = map[string]state.Grade{d.PodUID: state.GradeCore}
 		local := *d
 		local.Pod, local.PodUID = "orders-1", "uid-1"
 		local.Probe.Secret, local.Probe.SocketUser, local.Probe.TLS = "", "postgres", state.TLSDisable

@@ -89,8 +89,7 @@ func (a *goAPI) declaration(name string, t types.Type) {
 		}
 	case *types.Interface:
 		var methods []string
-		// protoc adds a method to the gRPC client for each new RPC; the contract test of agentpb covers those.
-		implementable := name != "agent/agentpb.AgentClient"
+		implementable := true // a new method breaks the implementations in other modules
 		for m := range u.Methods() {
 			methods = append(methods, m.Name())
 			implementable = implementable && m.Exported()

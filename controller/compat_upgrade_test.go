@@ -1,0 +1,158 @@
+package controller
+
+import (
+	"encoding/json"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/cmd/test/compat"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+// In these tests, a released controller has started some work, and today's controller continues it.
+
+func TestCompatAutomaticGrowthContinues(t *testing.T) {
+	const name = "automatic-growth.yaml"
+	compat.Fixture(t, name, func(t *testing.T, dir string) {
+		s := newScaling(t)
+		s.wantsCPU(state.DemandThrottled, 2000, 0)
+		s.run(1)
+		s.saveCluster(dir, name)
+	}, func(t *testing.T, dir string) {
+		s := newScaling(t)
+		s.loadCluster(dir, name)
+		s.requireCPU(2000, 1000, 1000)
+		s.run(10)
+		s.requireCPU(2000)
+		require.Equal(t, []string{"pg-1", "pg-2"}, s.kubelets.order)
+	})
+}
+
+func TestCompatIneffectiveGrowthIsNotRepeated(t *testing.T) {
+	const name = "reverted-growth.yaml"
+	compat.Fixture(t, name, func(t *testing.T, dir string) {
+		s := newCacheScaling(t)
+		s.instance(0).Autoscale.Memory = demand(state.DemandCacheTooSmall, 1536<<20)
+		s.run(8)
+		s.instance(0).Autoscale.Memory = demand(state.DemandCacheIneffective, 0)
+		s.run(20)
+		s.saveCluster(dir, name)
+	}, func(t *testing.T, dir string) {
+		s := newCacheScaling(t)
+		s.loadCluster(dir, name)
+		s.instance(0).Autoscale.Memory = demand(state.DemandCacheTooSmall, 1536<<20)
+		s.run(2)
+		require.Equal(t, "CacheIneffective", s.row(0).Memory.Obstacle)
+		s.requireMemory(1024, 512)
+	})
+}
+
+func TestCompatResizeKeepsItsApprovals(t *testing.T) {
+	const name = "approved-resize.yaml"
+	approve := func(w *world, user string, pods ...string) *v1alpha1.InstanceResize {
+		changeAs(w, user, w.resized("grow"), func(z *v1alpha1.InstanceResize) {
+			z.Spec.Approved = append(z.Spec.Approved, pods...)
+		})
+		return w.turnsOf("grow")
+	}
+	compat.Fixture(t, name, func(t *testing.T, dir string) {
+		w := fourEyesWorld(t)
+		newKubelets(w)
+		w.newResize()
+		w.submit("alice", nil, w.resized("grow"))
+		w.turnsOf("grow")
+		approve(w, "bob", "pg-1", "pg-0")
+		w.saveCluster(dir, name)
+	}, func(t *testing.T, dir string) {
+		w := newWorld(t)
+		k := newKubelets(w)
+		w.loadCluster(dir, name)
+		require.Equal(t, "pg-2", w.turnsOf("grow").Status.Next)
+		require.Empty(t, k.order)
+
+		z := approve(w, "carol", "pg-2")
+		require.Equal(t, v1alpha1.ResizeDone, z.Status.Phase)
+		require.Equal(t, "alice", z.Status.RequestedBy)
+		approvers := map[string]string{}
+		for _, x := range z.Status.Targets {
+			approvers[x.Pod] = x.ApprovedBy
+		}
+		require.Equal(t, map[string]string{"pg-0": "bob", "pg-1": "bob", "pg-2": "carol"}, approvers)
+	})
+}
+
+func TestCompatWorkflowKeepsItsApproval(t *testing.T) {
+	const name, experiment = "approved-workflow.yaml", "payday.go.slow"
+	compat.Fixture(t, name, func(t *testing.T, dir string) {
+		w := fourEyesWorld(t)
+		w.workflow(approvedSteps)
+		w.submit("alice", nil, w.payday())
+		o, _ := w.march()
+		changeAs(w, "bob", o, func(o *v1alpha1.ChaosWorkflow) { o.Spec.Approved = []string{"look"} })
+		w.march()
+		e := w.born()[experiment]
+		e.UID = experimentUID
+		w.update(e)
+		w.saveCluster(dir, name)
+	}, func(t *testing.T, dir string) {
+		w := newWorld(t)
+		w.loadCluster(dir, name)
+		w.march()
+		require.Equal(t, v1alpha1.ExperimentActive, w.phase(experiment))
+		status := w.born()[experiment].Status
+		require.Equal(t, "ChaosWorkflow payday of alice", status.RequestedBy)
+		require.Equal(t, []string{"bob (step look)"}, status.ApprovedBy)
+	})
+}
+
+// storedCluster is the content of the API server at one time.
+type storedCluster struct {
+	Time  time.Time         `json:"time"`
+	Items []json.RawMessage `json:"items"`
+}
+
+func (w *world) saveCluster(dir, name string) {
+	stored := storedCluster{Time: w.clock}
+	for _, list := range []client.ObjectList{
+		&corev1.PodList{}, &v1alpha1.DatabasePolicyList{}, &v1alpha1.InstanceResizeList{},
+		&v1alpha1.ChaosTemplateList{}, &v1alpha1.ChaosWorkflowList{}, &v1alpha1.ChaosExperimentList{},
+	} {
+		require.NoError(w, w.kube.List(w.Context(), list))
+		require.NoError(w, meta.EachListItem(list, func(o runtime.Object) error {
+			kind, err := w.kube.GroupVersionKindFor(o)
+			o.GetObjectKind().SetGroupVersionKind(kind)
+			stored.Items = append(stored.Items, encode(w, o.(client.Object)))
+			return err
+		}))
+	}
+	text, err := yaml.Marshal(stored)
+	require.NoError(w, err)
+	compat.Write(w.T, dir, name, text)
+}
+
+// loadCluster restores the objects and the time, and makes the agents report the sizes of the restored pods.
+func (w *world) loadCluster(dir, name string) {
+	var stored storedCluster
+	require.NoError(w, yaml.UnmarshalStrict(compat.Read(w.T, dir, name), &stored))
+	w.clock = stored.Time
+	for _, item := range stored.Items {
+		o := compatObject(w.T, item).(client.Object)
+		o.SetResourceVersion("")
+		require.NoError(w, client.IgnoreNotFound(w.kube.Delete(w.Context(), o)))
+		require.NoError(w, w.kube.Create(w.Context(), o)) // the fake API server keeps the status
+		if pod, ok := o.(*corev1.Pod); ok {
+			limits := pod.Spec.Containers[0].Resources.Limits
+			size := w.agents.nodes[pod.Spec.NodeName].reply.Instances[0].Resources
+			size.CpuMillicores, size.MemoryLimitBytes = limits.Cpu().MilliValue(), limits.Memory().Value()
+		}
+	}
+	w.fresh()
+}
