@@ -29,7 +29,7 @@ CACHE    = $(or $(MOORING_CACHE),$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/mooring)
 KERNEL_TESTS = cmd/test/vmtest/kernel-tests.sh
 export ARCH CACHE KERNEL TAGS TESTCACHE VMS
 # With these two sets of build tags, vet and staticcheck see every file. cmd/layout_test.go checks that.
-LINT_TAGS = kernel,boots,cores,engines,servers,browser,promtool,kube,systemd,vmhost,release,containerd,drivers,patroni kernelv1
+LINT_TAGS = kernel,boots,cores,engines,servers,browser,promtool,kube,systemd,vmhost,release,containerd,drivers,patroni,scenario kernelv1
 V1_PACKAGES = $(sort $(dir $(shell grep -rl '^//go:build kernelv1' --include='*_test.go' .)))
 
 ifneq ($(ARCH),amd64)
@@ -124,6 +124,19 @@ install-test: ## kubectl mooring install and uninstall against real API servers:
 	@$(SETUP) kubernetes 1.24
 	$(BUILD) ./cmd/mooring-controller
 	go test -tags $(TAGS),kube -count 1 -timeout 20m -run '^Test(RealAPIServer|OlderAPIServersWithTheCLI)' ./cmd/mooringctl/install
+
+QUICK_SCENARIOS = ThrottledDatabaseGrowsAndLockedOneDoesNot|CPUNeighborIsNamedAndCapped|BlockerIsFoundFromKubectl|FaultStopsWhenSecondMemberFails
+SCENARIO_TEST   = go test -tags $(TAGS),scenario -count 1 -timeout 3h ./cmd/test/scenarios
+
+testbed: need-root build
+	@$(SETUP) kube
+
+scenarios-quick: testbed ## four scenarios, from a real statement to Mooring's action
+	$(SCENARIO_TEST) -run '^Test($(QUICK_SCENARIOS))$$'
+
+scenarios: testbed ## all scenarios on the host test bed (RUN=REGEXP selects some); needs micromamba
+	@$(SETUP) kubernetes 1.24
+	$(SCENARIO_TEST) -v -parallel 4 -run '$(RUN)' -skip '^TestBench'
 
 scheduler-test: ## the scheduler extender with a real kube-scheduler
 	@$(SETUP) kube

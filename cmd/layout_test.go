@@ -186,6 +186,10 @@ var arrows = map[string][]string{
 	"cmd/test/demo":                  {"bpf/kerneltest/timing", "chaos", "cmd/test/internal/bed", "cmd/test/internal/figure"},
 	"cmd/test/crash":                 {"bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "bpf/kerneltest/hits", "bpf/kerneltest/wire", "chaos", "cmd/test/internal/bed", "cmd/test/internal/figure", "cmd/test/internal/steady"},
 	"cmd/test/isolation":             {"bpf/kerneltest/dbserver", "cmd/test/internal/bed", "cmd/test/internal/steady"},
+	"cmd/internal/rig":               {"bpf/kerneltest/cgroups"},
+	"cmd/internal/rig/apiserver":     {"cmd/internal/rig"},
+	"cmd/test/scenarios":             {},
+	"cmd/test/internal/testbed":      {"bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "cmd/internal/rig", "cmd/internal/rig/apiserver", "cmd/test/internal/lab", "controller/v1alpha1"},
 	"cmd/test/internal/steady":       {},
 	"cmd/test/soak":                  {"bpf/kerneltest/fatal", "cmd/test/internal/bed"},
 	"cmd/test/hosts":                 {"bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "bpf/kerneltest/oldkernel", "chaos", "cmd/test/internal/bed"},
@@ -222,14 +226,14 @@ var contracts = []string{"agent/agentpb", "agent/change", "agent/state", "contro
 // touches one directory. "" stands for test files only.
 var owners = map[string][]string{
 	"github.com/cilium/ebpf":                 {"bpf", "bpf/internal/kernel", "bpf/internal/probe", "bpf/kerneltest/fatal", "bpf/kerneltest/hits"},
-	"github.com/vishvananda/netlink":         {"bpf", "agent/pods", "agent/resource", "cmd/test/e2e", "cmd/test/e2e/testbed"},
+	"github.com/vishvananda/netlink":         {"cmd/test/internal/testbed", "bpf", "agent/pods", "agent/resource", "cmd/test/e2e", "cmd/test/e2e/testbed"},
 	"github.com/containerd/cgroups/v3":       {"agent/cgroup"},
-	"github.com/opencontainers/runtime-spec": {"agent/cri"},
-	"github.com/prometheus/procfs":           {"numa", "agent/pods", "agent/resource"},
+	"github.com/opencontainers/runtime-spec": {"cmd/test/internal/testbed", "agent/cri"},
+	"github.com/prometheus/procfs":           {"cmd/internal/rig", "numa", "agent/pods", "agent/resource"},
 	"github.com/shirou/gopsutil/v3":          {"agent/pods"},
 	"github.com/prometheus/client_golang":    {"exporter", "controller", "controller/internal/experiment", "controller/internal/extender", "controller/internal/nodepool", "controller/internal/reporting", "controller/internal/topology", "controller/internal/webhook", "controller/internal/crdcheck", "controller/internal/inspect"},
-	"k8s.io/client-go":                       {"agent/pods", "cmd/mooringctl/install", plugin + "plugin", "cmd/test/e2e", "cmd/test/e2e/testbed", "cmd/test/scale", "cmd/mooring-controller", "controller", "controller/internal/kube", "controller/internal/policy", "controller/internal/web", "controller/internal/webhook", "controller/canary", "cmd/test/e2e/failover", "cmd/internal/metricsauth"},
-	"sigs.k8s.io/controller-runtime":         {"cmd/mooring-controller", "cmd/mooringctl/install", plugin + "cmd/adopt", plugin + "cmd/chaos", plugin + "cmd/get", plugin + "cmd/install", plugin + "cmd/resize", plugin + "cmd/status", plugin + "cmd/wait", plugin + "cmd/workflow", plugin + "plugin", plugin + "plugintest", plugin + "progress", plugin + "resources", plugin + "root", plugin + "scenario", plugin + "system", "cmd/test/e2e", "cmd/test/e2e/testbed", "cmd/test/scale", "controller", "controller/internal/admission", "controller/internal/autoscale", "controller/internal/disruption", "controller/internal/experiment", "controller/internal/fixture", "controller/internal/inventory", "controller/internal/killswitch", "controller/internal/kube", "controller/internal/leader", "controller/internal/nodepool", "controller/internal/policy", "controller/internal/reporting", "controller/internal/resize", "controller/internal/schedule", "controller/internal/topology", "controller/internal/web", "controller/internal/webhook", "controller/internal/workflow", "controller/canary", "cmd/test/e2e/failover", "controller/query", "controller/internal/responder", "controller/internal/crdcheck", "controller/internal/inspect", "controller/internal/requester"},
+	"k8s.io/client-go":                       {"cmd/internal/rig/apiserver", "cmd/test/internal/testbed", "agent/pods", "cmd/mooringctl/install", plugin + "plugin", "cmd/test/e2e", "cmd/test/e2e/testbed", "cmd/test/scale", "cmd/mooring-controller", "controller", "controller/internal/kube", "controller/internal/policy", "controller/internal/web", "controller/internal/webhook", "controller/canary", "cmd/test/e2e/failover", "cmd/internal/metricsauth"},
+	"sigs.k8s.io/controller-runtime":         {"cmd/test/internal/testbed", "cmd/mooring-controller", "cmd/mooringctl/install", plugin + "cmd/adopt", plugin + "cmd/chaos", plugin + "cmd/get", plugin + "cmd/install", plugin + "cmd/resize", plugin + "cmd/status", plugin + "cmd/wait", plugin + "cmd/workflow", plugin + "plugin", plugin + "plugintest", plugin + "progress", plugin + "resources", plugin + "root", plugin + "scenario", plugin + "system", "cmd/test/e2e", "cmd/test/e2e/testbed", "cmd/test/scale", "controller", "controller/internal/admission", "controller/internal/autoscale", "controller/internal/disruption", "controller/internal/experiment", "controller/internal/fixture", "controller/internal/inventory", "controller/internal/killswitch", "controller/internal/kube", "controller/internal/leader", "controller/internal/nodepool", "controller/internal/policy", "controller/internal/reporting", "controller/internal/resize", "controller/internal/schedule", "controller/internal/topology", "controller/internal/web", "controller/internal/webhook", "controller/internal/workflow", "controller/canary", "cmd/test/e2e/failover", "controller/query", "controller/internal/responder", "controller/internal/crdcheck", "controller/internal/inspect", "controller/internal/requester"},
 	"google.golang.org/grpc":                 {"agent", "agent/agentpb", "agent/cri", "agent/podresources", "cmd/mooringctl", "cmd/test/bench", "cmd/test/crash", "cmd/test/soak", "cmd/test/internal/bed", "cmd/test/scale", "controller/fleet", "controller/internal/experiment", "controller/internal/inventory", "controller/internal/resize", "agent/internal/nodetest", "controller/internal/diagnosis"},
 	"github.com/coreos/go-systemd/v22":       {"agent/service"},
 	"github.com/containerd/nri":              {"agent/cri", "agent/internal/nodetest"},
@@ -244,7 +248,7 @@ var owners = map[string][]string{
 	"github.com/xdg-go/scram":                {"agent/active"},
 	"gopkg.in/natefinch/lumberjack.v2":       {"agent/record"},
 	"golang.org/x/time":                      {"cmd/internal/metricsauth", "agent/record", "controller/internal/policy"},
-	"github.com/stretchr/testify":            {"", "bpf/kerneltest", "agent/internal/nodetest", plugin + "plugintest"},
+	"github.com/stretchr/testify":            {"cmd/test/internal/testbed", "", "bpf/kerneltest", "agent/internal/nodetest", plugin + "plugintest"},
 	"pgregory.net/rapid":                     {""},
 	"github.com/robfig/cron/v3":              {"cmd/mooringctl/manifest", "controller/faults", "controller/internal/schedule"},
 	"github.com/minio/minio-go/v7":           {"controller/archive"},
@@ -259,7 +263,7 @@ var owners = map[string][]string{
 
 // starters may start other programs. Everything else that needs one is wrong. Of what
 // is shipped there is one, for the commands that a node's operator allows.
-var starters = []string{"agent/command", "cmd/test/isolation", "cmd/test/hosts", "cmd/test/vmtest", "cmd/test/testcache", "cmd/test/demo", "cmd/test/crash", "cmd/test/accuracy", "cmd/test/shrink", "cmd/test/move", "cmd/test/internal/bed", "cmd/test/bench", "cmd/internal/dist", "bpf/kerneltest", "bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "cmd/test/e2e", "cmd/test/e2e/failover", "cmd/test/e2e/node", "cmd/test/e2e/testbed", "cmd/test/internal/lab", "cmd/test/monitorcheck", "cmd/test/scale", "controller/browsing", "cmd/test/autoscale"}
+var starters = []string{"cmd/internal/rig", "cmd/internal/rig/apiserver", "cmd/test/internal/testbed", "agent/command", "cmd/test/isolation", "cmd/test/hosts", "cmd/test/vmtest", "cmd/test/testcache", "cmd/test/demo", "cmd/test/crash", "cmd/test/accuracy", "cmd/test/shrink", "cmd/test/move", "cmd/test/internal/bed", "cmd/test/bench", "cmd/internal/dist", "bpf/kerneltest", "bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "cmd/test/e2e", "cmd/test/e2e/failover", "cmd/test/e2e/node", "cmd/test/e2e/testbed", "cmd/test/internal/lab", "cmd/test/monitorcheck", "cmd/test/scale", "controller/browsing", "cmd/test/autoscale"}
 
 type pkg struct {
 	ImportPath string

@@ -1,0 +1,85 @@
+package testbed
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
+)
+
+// sandboxVariable holds the scenario's directory in the process that runs it.
+const sandboxVariable = "MOORING_TEST_SANDBOX"
+
+// enterScript joins the cgroups first, because they become the root of the new cgroup namespace.
+const enterScript = `set -e
+for dir in $CGROUPS; do echo $$ >$dir/cgroup.procs; done
+exec unshare --mount --net --ipc --cgroup "$@"`
+
+// cleanupScript starts its work when its input closes, so it also cleans up after a test that was killed.
+const cleanupScript = `read -r _
+for _ in $(seq 600); do
+	[ -n "$(ls -d $CGROUPS)" ] || exec rm -rf --one-file-system "$0"
+	for file in $(find $CGROUPS -name freezer.state); do echo THAWED >$file; done
+	kill -9 $(find $CGROUPS -name cgroup.procs -exec cat {} +)
+	sleep 0.1
+	find $CGROUPS -depth -type d -delete
+done
+exit 1`
+
+// sandboxCPUs is the CPU weight of a scenario, as a request. It keeps builds on the machine from starving it.
+const sandboxCPUs = 16
+
+// rerunInSandbox runs the calling test in a child process with its own namespaces and cgroup tree.
+func rerunInSandbox(t *testing.T) {
+	require.Zero(t, os.Geteuid(), "scenarios need root")
+	dir, err := os.MkdirTemp(cmp.Or(os.Getenv("TMPDIR"), "/var/tmp"), "mooring-scenario-") // /tmp can be in memory
+	require.NoError(t, err)
+	root := cgroup(filepath.Base(dir))
+	// Less garbage collection shortens the start of the control plane. Pods do not inherit this environment.
+	env := append(os.Environ(), sandboxVariable+"="+dir, "CGROUPS="+strings.Join(root.dirs(), " "), "GOGC=300")
+
+	cleanup := exec.Command("sh", "-c", cleanupScript, dir)
+	cleanup.Env, cleanup.SysProcAttr = env, &syscall.SysProcAttr{Setsid: true}
+	trigger, err := cleanup.StdinPipe()
+	require.NoError(t, errors.Join(err, cleanup.Start()))
+	defer func() { require.NoError(t, errors.Join(trigger.Close(), cleanup.Wait()), "remove %s", root) }()
+	require.NoError(t, errors.Join(root.create(), root.setWeight(1000*sandboxCPUs)))
+
+	self, err := os.Executable()
+	require.NoError(t, err)
+	only := "-test.run=^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"
+	child := exec.Command("sh", "-c", enterScript, "sh", self, only, "-test.v")
+	child.Env, child.Stdout, child.Stderr = env, t.Output(), os.Stderr
+	err = child.Run()
+	if keep := os.Getenv("MOORING_TEST_LOGS"); keep != "" {
+		keep = filepath.Join(keep, t.Name())
+		err = errors.Join(err, os.RemoveAll(keep), os.CopyFS(keep, os.DirFS(dir+"/logs")))
+	}
+	require.NoError(t, err)
+	require.DirExists(t, dir+"/logs", "the child did not run the scenario")
+}
+
+// becomeNode makes the sandbox look like a machine. The PID namespace stays shared, because BPF programs report the
+// machine's process IDs. The agent ignores other servers, because they are outside its cgroup namespace.
+func becomeNode(dir string) error {
+	err := errors.Join(
+		unix.Mount("tmpfs", "/run", "tmpfs", 0, ""),
+		unix.Mount(fmt.Sprint("/proc/", os.Getpid()), "/proc/1", "", unix.MS_BIND, ""), // defines the host's namespaces
+		os.Mkdir(dir+"/logs", 0o755), createBridge())
+	// On cgroup v2, a cgroup with processes cannot give controllers to its children.
+	for _, root := range cgroup(filepath.Base(dir)).dirs() {
+		system := filepath.Dir(root) + "/system"
+		err = errors.Join(err, unix.Mount(root, filepath.Dir(root), "", unix.MS_BIND, ""),
+			createCgroupDir(system), os.WriteFile(system+"/cgroup.procs", []byte("0"), 0))
+	}
+	return err
+}
