@@ -19,6 +19,7 @@ type mergedSource struct{ kubernetes, standalone pods.Source }
 // Instances implements pods.Source. Until the pod informer has synced, it returns only the instances
 // found by the process scan, with their declarations.
 func (b mergedSource) Instances(ctx context.Context) (pods.Result, error) {
+	ctx = pods.WithSharedScan(ctx)
 	alone, err := b.standalone.Instances(ctx)
 	if err != nil {
 		return pods.Result{}, err

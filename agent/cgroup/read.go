@@ -1,10 +1,8 @@
 package cgroup
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"os"
 	"path/filepath"
@@ -12,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/mooring-dev/mooring/agent/internal/kernfile"
 )
 
 // unlimited is the threshold from which a cgroup v1 memory limit means "no limit". The kernel shows the
@@ -22,7 +22,7 @@ func isNoDevice(err error) bool { return errors.Is(err, syscall.ENODEV) }
 
 // readValue returns the first line of a control file without its newline.
 func readValue(name string) (string, error) {
-	b, err := os.ReadFile(name)
+	b, err := kernfile.Read(name)
 	if err != nil {
 		return "", err
 	}
@@ -162,40 +162,38 @@ func readInt(name string) (int64, error) {
 
 // readKeys reads a flat file of "key value" lines, such as memory.stat.
 func readKeys(name string) (map[string]int64, error) {
-	f, err := os.Open(name)
+	data, err := kernfile.Read(name)
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
-	keys, err := parseKeys(f)
+	keys, err := parseKeys(string(data))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	return keys, nil
 }
 
-func parseKeys(r io.Reader) (map[string]int64, error) {
-	keys := make(map[string]int64)
-	lines := bufio.NewScanner(r)
-	for lines.Scan() {
-		key, value, ok := strings.Cut(lines.Text(), " ")
+func parseKeys(text string) (map[string]int64, error) {
+	keys := make(map[string]int64, strings.Count(text, "\n"))
+	for line := range strings.Lines(text) {
+		line = strings.TrimSuffix(line, "\n")
+		key, value, ok := strings.Cut(line, " ")
 		n, err := strconv.ParseUint(value, 10, 64)
 		if !ok || err != nil {
-			return nil, fmt.Errorf("line %q is not a key and a number", lines.Text())
+			return nil, fmt.Errorf("line %q is not a key and a number", line)
 		}
 		keys[key] = int64(min(n, math.MaxInt64))
 	}
-	return keys, lines.Err()
+	return keys, nil
 }
 
 // parseNodeStat sums the named lines of memory.numa_stat by node, and multiplies the sums by unit. Lines
 // look like "anon N0=1 N1=2" on cgroup v2 and "total=3 N0=1 N1=2" on v1. It returns nil if no line
 // matches.
-func parseNodeStat(r io.Reader, unit int64, names ...string) (map[int]int64, error) {
+func parseNodeStat(text string, unit int64, names ...string) (map[int]int64, error) {
 	var nodes map[int]int64
-	lines := bufio.NewScanner(r)
-	for lines.Scan() {
-		f := strings.Fields(lines.Text())
+	for line := range strings.Lines(text) {
+		f := strings.Fields(line)
 		if len(f) == 0 {
 			continue
 		}
@@ -217,7 +215,7 @@ func parseNodeStat(r io.Reader, unit int64, names ...string) (map[int]int64, err
 			nodes[node] += value * unit
 		}
 	}
-	return nodes, lines.Err()
+	return nodes, nil
 }
 
 func parseNodeItem(item string) (node int, value int64, err error) {
@@ -238,12 +236,11 @@ func parseNodeItem(item string) (node int, value int64, err error) {
 }
 
 func readNodeStat(name string, unit int64, names ...string) (map[int]int64, error) {
-	f, err := os.Open(name)
+	data, err := kernfile.Read(name)
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
-	nodes, err := parseNodeStat(f, unit, names...)
+	nodes, err := parseNodeStat(string(data), unit, names...)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}

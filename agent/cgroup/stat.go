@@ -4,10 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
 	"time"
-
-	"github.com/containerd/cgroups/v3/cgroup2"
 )
 
 // Stat contains a cgroup's limits and usage.
@@ -103,19 +102,17 @@ func (g *Group) goneOr(err error) error {
 
 func (g *Group) stat2(s *Stat) error {
 	dir := g.main().dir
-	m, err := g.manager2()
-	if err != nil {
+	cpu, err := readKeys(filepath.Join(dir, "cpu.stat"))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	metrics, err := m.StatFiltered(cgroup2.StatCPU | cgroup2.StatMemoryEvents)
-	if err != nil {
+	s.CPUUsage = time.Duration(cpu["usage_usec"]) * time.Microsecond
+	s.CPUThrottled = time.Duration(cpu["throttled_usec"]) * time.Microsecond
+	events, err := readKeys(filepath.Join(dir, "memory.events"))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	s.CPUUsage = time.Duration(metrics.CPU.UsageUsec) * time.Microsecond
-	s.CPUThrottled = time.Duration(metrics.CPU.ThrottledUsec) * time.Microsecond
-	if metrics.MemoryEvents != nil {
-		s.OOMKills = int64(metrics.MemoryEvents.OomKill)
-	}
+	s.OOMKills = events["oom_kill"]
 	limit, err := g.fs.containerCPULimit(dir)
 	if err != nil {
 		return err
@@ -154,26 +151,27 @@ func kernelInUse(keys map[string]int64) int64 {
 }
 
 func (g *Group) stat1(s *Stat) error {
-	controllers := []string{"cpu", "memory"}
 	if at, ok := g.locations["cpuacct"]; ok && at.path != "/" {
-		controllers = append(controllers, "cpuacct")
+		used, err := readInt(filepath.Join(at.dir, "cpuacct.usage"))
+		if err != nil {
+			return err
+		}
+		s.CPUUsage = time.Duration(used)
 	}
-	m, err := g.manager1(controllers...)
+	cpu, err := readKeys(filepath.Join(g.locations["cpu"].dir, "cpu.stat"))
 	if err != nil {
 		return err
 	}
-	metrics, err := m.Stat()
+	dir := g.locations["memory"].dir
+	oom, err := readKeys(filepath.Join(dir, "memory.oom_control"))
 	if err != nil {
 		return err
 	}
-	if metrics.Memory == nil || metrics.MemoryOomControl == nil {
-		return ErrGone
+	s.CPUThrottled, s.OOMKills = time.Duration(cpu["throttled_time"]), oom["oom_kill"]
+	if s.MemoryUsageBytes, err = readInt(filepath.Join(dir, "memory.usage_in_bytes")); err != nil {
+		return err
 	}
-	s.CPUUsage = time.Duration(metrics.CPU.Usage.Total)
-	s.CPUThrottled = time.Duration(metrics.CPU.Throttling.ThrottledTime)
-	s.OOMKills = int64(metrics.MemoryOomControl.OomKill)
-	s.MemoryUsageBytes = int64(metrics.Memory.Usage.Usage)
-	if s.MemoryLimitBytes, err = g.fs.containerMemoryLimit(g.locations["memory"].dir); err != nil {
+	if s.MemoryLimitBytes, err = g.fs.containerMemoryLimit(dir); err != nil {
 		return err
 	}
 	limit, err := g.fs.containerCPULimit(g.locations["cpu"].dir)
@@ -184,8 +182,6 @@ func (g *Group) stat1(s *Stat) error {
 	if s.CPUBurstMillicores, err = g.fs.readBurst(g.locations["cpu"].dir, limit); err != nil {
 		return err
 	}
-
-	dir := g.locations["memory"].dir
 	keys, err := readKeys(filepath.Join(dir, "memory.stat"))
 	if err != nil {
 		return err
@@ -194,7 +190,7 @@ func (g *Group) stat1(s *Stat) error {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	s.MemoryInUseBytes = int64(metrics.Memory.TotalRSS) + keys["total_shmem"] + kernel
+	s.MemoryInUseBytes = keys["total_rss"] + keys["total_shmem"] + kernel
 	s.SwappedBytes = keys["total_swap"]
 	s.NodeBytes, err = g.nodeBytes1(dir)
 	return err
@@ -218,17 +214,16 @@ func (g *Group) readCPUSet(s *Stat) error {
 	if !ok {
 		return nil
 	}
-	above, err := g.ancestors("cpuset", at)
-	if err != nil {
-		return err
-	}
-	for _, p := range append([]location{at}, above...) {
-		s.CPUs, s.MemoryNodes, err = g.fs.effective(p.dir)
+	for p := at.path; ; p = path.Dir(p) {
+		var err error
+		s.CPUs, s.MemoryNodes, err = g.fs.effective(filepath.Join(g.fs.hierarchy("cpuset"), p))
 		if !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
+		if p == "/" {
+			return nil
+		}
 	}
-	return nil
 }
 
 // effective returns the CPUs and memory nodes that processes in dir may use.

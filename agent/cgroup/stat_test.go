@@ -153,7 +153,7 @@ func FuzzParseKeys(f *testing.F) {
 	f.Add("anon 18446744073709551615\n")
 	f.Add("anon\n")
 	f.Fuzz(func(t *testing.T, s string) {
-		keys, err := parseKeys(strings.NewReader(s))
+		keys, err := parseKeys(s)
 		if err != nil {
 			return
 		}
@@ -168,7 +168,7 @@ func FuzzParseNodeStat(f *testing.F) {
 	f.Add("anon=3 N0=9223372036854775807 N0=1\n")
 	f.Add("anon N-1=2\n")
 	f.Fuzz(func(t *testing.T, s string) {
-		nodes, err := parseNodeStat(strings.NewReader(s), 4096, "anon", "file")
+		nodes, err := parseNodeStat(s, 4096, "anon", "file")
 		if err != nil {
 			return
 		}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/mooring-dev/mooring/agent/internal/kernfile"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -68,7 +69,7 @@ type hierarchy struct {
 // hybrid node version 2 is mounted without controllers, for systemd's own use.
 func readHierarchy(root string) (hierarchy, error) {
 	for _, dir := range []string{root, filepath.Join(root, "unified")} {
-		data, err := os.ReadFile(filepath.Join(dir, "cgroup.controllers"))
+		data, err := kernfile.Read(filepath.Join(dir, "cgroup.controllers"))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -154,7 +155,7 @@ func (h hierarchy) members(controller, path string) ([]int, error) {
 
 // readGroup returns the processes in one cgroup and the directories below it.
 func readGroup(dir string) (pids []int, below []string, err error) {
-	data, err := os.ReadFile(dir + "/cgroup.procs")
+	data, err := kernfile.Read(dir + "/cgroup.procs")
 	if err != nil {
 		return nil, nil, err
 	}
@@ -164,6 +165,11 @@ func readGroup(dir string) (pids []int, below []string, err error) {
 			return nil, nil, fmt.Errorf("invalid process ID %q in %q", field, dir)
 		}
 		pids = append(pids, pid)
+	}
+	// Each subdirectory adds a link (kernfs_refresh_inode in fs/kernfs/inode.c). That saves listing the control files.
+	var st syscall.Stat_t
+	if syscall.Stat(dir, &st) == nil && st.Nlink == 2 {
+		return pids, nil, nil
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {

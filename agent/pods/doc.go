@@ -38,10 +38,10 @@
 //
 // # Cost
 //
-// A scan reads the executable link of every process. For processes of a known engine, it also reads the
-// stat file. It reads their file descriptors only if the parent does not run the same engine, and
-// rereads them only if the listening sockets of the network namespace have changed. Socket tables are
-// read once per network namespace, and only up to the last listening socket.
+// A scan reads the executable link of every process, except the known workers of servers. For processes
+// of a known engine, it also reads the stat file. It reads their file descriptors only if the parent does
+// not run the same engine, and rereads them only if the listening sockets of the network namespace have
+// changed. Socket tables are read once per network namespace, and only up to the last listening socket.
 //
 // Each scan has a fixed budget of file descriptors. Declared pods go first. A known server stays listed
 // until it is inspected again. Result.Unresolved reports how many processes are still waiting. The

@@ -17,6 +17,7 @@ import (
 	"github.com/shirou/gopsutil/v3/process"
 	"golang.org/x/sys/unix"
 
+	"github.com/mooring-dev/mooring/agent/internal/kernfile"
 	"github.com/mooring-dev/mooring/agent/peek"
 	"github.com/mooring-dev/mooring/agent/state"
 )
@@ -127,7 +128,7 @@ type procStat struct {
 // stat reads /proc/PID/stat directly. gopsutil would also read the boot time and priority for every
 // process.
 func (p procFS) stat(pid int) (procStat, error) {
-	data, err := os.ReadFile(p.path(pid, "stat"))
+	data, err := kernfile.Read(p.path(pid, "stat"))
 	if err != nil {
 		return procStat{}, err
 	}
@@ -196,7 +197,7 @@ func inodeIn(link, prefix string) (uint64, bool) {
 
 // fdTableSize returns the size of a process's file descriptor table.
 func (p procFS) fdTableSize(pid int) (int, error) {
-	data, err := os.ReadFile(p.path(pid, "status"))
+	data, err := kernfile.Read(p.path(pid, "status"))
 	if err != nil {
 		return 0, err
 	}

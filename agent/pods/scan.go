@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"sync"
 
 	"github.com/mooring-dev/mooring/agent/state"
@@ -29,6 +30,8 @@ type scanner struct {
 	// subsequent scans.
 	budget, laterBudget int
 	sweep               sweep
+	// workers is by PID.
+	workers map[int]worker
 	// identities is replaced, never modified.
 	identities []Identity
 }
@@ -85,9 +88,21 @@ func newScanner(o Options) *scanner {
 	return s
 }
 
+type sharedScanKey struct{}
+
+// WithSharedScan returns a context with which a Kubernetes source and its Standalone read the node's processes only
+// once. Use it for one call of each.
+func WithSharedScan(ctx context.Context) context.Context {
+	return context.WithValue(ctx, sharedScanKey{}, new(view))
+}
+
 // scan finds the servers. The caller holds the lock until it is done with the
 // view.
 func (s *scanner) scan(ctx context.Context) (*view, error) {
+	shared, _ := ctx.Value(sharedScanKey{}).(*view)
+	if shared != nil && shared.scanner == s {
+		return shared, nil
+	}
 	v := &view{
 		scanner: s, ctx: s.proc.context(ctx),
 		mains: make(map[int]bool), listening: make(map[uint64]*listeners), local: make(map[uint64][]uint64), stats: make(map[int]procStat), links: make(map[uint64]int),
@@ -106,6 +121,11 @@ func (s *scanner) scan(ctx context.Context) (*view, error) {
 		return nil, err
 	}
 	v.assignIDs()
+	v.rememberWorkers()
+	if shared != nil {
+		*shared = *v
+		shared.problems = slices.Clone(v.problems)
+	}
 	return v, nil
 }
 
@@ -114,10 +134,16 @@ func (v *view) readProcesses() error {
 	if err != nil {
 		return err
 	}
-	denied := 0
+	denied, previous := 0, v.workers
+	v.workers = make(map[int]worker, len(previous))
 	for _, pid := range pids {
 		if err := v.ctx.Err(); err != nil {
 			return err
+		}
+		if w, ok := previous[pid]; ok && v.isUnchanged(pid, w) {
+			v.workers[pid], v.stats[pid] = w, w.stat
+			v.processes = append(v.processes, userProcess{pid: pid, executable: w.executable})
+			continue
 		}
 		name, err := v.proc.executable(v.ctx, pid)
 		if errors.Is(err, fs.ErrPermission) {
@@ -179,11 +205,18 @@ func (v *view) link(srv server) int {
 	if srv.netns == v.hostNetNS {
 		return 0
 	}
+	known := v.known[srv.pid]
+	if known.link != nil {
+		return *known.link
+	}
 	index, ok := v.links[srv.netns]
 	if !ok {
 		var err error
 		index, err = v.opts.PeerLink(srv.pid)
-		if err != nil && !vanished(err) {
+		if err == nil {
+			known.link = &index
+			v.known[srv.pid] = known
+		} else if !vanished(err) {
 			v.problemf("process %d (%s): find its network link: %v", srv.pid, srv.executable, err)
 		}
 		v.links[srv.netns] = index

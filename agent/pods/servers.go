@@ -3,9 +3,9 @@ package pods
 import (
 	"cmp"
 	"maps"
-	"os"
 	"slices"
 
+	"github.com/mooring-dev/mooring/agent/internal/kernfile"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -14,7 +14,7 @@ const (
 	// numbers, because a server opens them before it accepts clients.
 	maxDescriptors = 1 << 16
 	// firstBudget limits the file descriptors that the first scan reads, and laterBudget those of each
-	// later scan. Scans block the agent's main loop, and any pod can run a program with a server's name.
+	// later scan. A long scan delays new instances, and any pod can run a program with a server's name.
 	// Processes with many descriptors are inspected last.
 	firstBudget = 1 << 20
 	laterBudget = 2 * maxDescriptors
@@ -35,6 +35,8 @@ type socketCache struct {
 	truncated bool
 	// inspection is the sequence number of the last inspection, or 0.
 	inspection int
+	// link is the HostLink, or nil if it was not read yet.
+	link *int
 }
 
 func (k *socketCache) listens() bool { return len(k.sockets) > 0 || k.local }
@@ -184,7 +186,7 @@ func (v *view) prioritize(c *candidate) error {
 	if c.known.listens() {
 		c.rank = 2
 	} else if v.hasPriority != nil {
-		cgroup, err := os.ReadFile(v.proc.path(c.pid, "cgroup"))
+		cgroup, err := kernfile.Read(v.proc.path(c.pid, "cgroup"))
 		if err != nil {
 			return err
 		}
@@ -256,7 +258,7 @@ func (v *view) accept(c *candidate) {
 }
 
 func (v *view) cgroupOf(pid int) (state.Cgroup, error) {
-	data, err := os.ReadFile(v.proc.path(pid, "cgroup"))
+	data, err := kernfile.Read(v.proc.path(pid, "cgroup"))
 	if err != nil {
 		return state.Cgroup{}, err
 	}

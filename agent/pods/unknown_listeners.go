@@ -37,11 +37,14 @@ func (v *view) unknownListeners() int {
 	return len(owners)
 }
 
-// networkNamespaces returns the namespace of each process and reads the
+// networkNamespaces returns the namespace of each process except workers, and reads the
 // listening sockets of each namespace.
 func (v *view) networkNamespaces() map[int]uint64 {
 	out := make(map[int]uint64, len(v.processes))
 	for _, p := range v.processes {
+		if _, ok := v.workers[p.pid]; ok {
+			continue
+		}
 		id, err := v.proc.netns(p.pid)
 		if err != nil {
 			continue

@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/internal/kernfile"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -120,9 +120,9 @@ func (r *Reader) blkio1(dir string, g *state.GroupUsage) error {
 		{"blkio.throttle.io_serviced", func(d *state.DiskUsage) (*int64, *int64) { return &d.Reads, &d.Writes }},
 	} {
 		// The _recursive files include child cgroups and require Linux 5.3.
-		data, err := os.ReadFile(filepath.Join(dir, file.name+"_recursive"))
+		data, err := kernfile.Read(filepath.Join(dir, file.name+"_recursive"))
 		if absent(err) {
-			data, err = os.ReadFile(filepath.Join(dir, file.name))
+			data, err = kernfile.Read(filepath.Join(dir, file.name))
 		}
 		if err != nil {
 			return err

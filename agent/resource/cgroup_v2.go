@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
+	"github.com/mooring-dev/mooring/agent/internal/kernfile"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -36,7 +36,7 @@ func (r *Reader) group2(dir string) (*state.GroupUsage, error) {
 	var err error
 	g.Pressure, err = readPressure(dir+"/", ".pressure")
 	note(err)
-	data, err := os.ReadFile(filepath.Join(dir, "io.stat"))
+	data, err := kernfile.Read(filepath.Join(dir, "io.stat"))
 	note(err)
 	g.Disks, err = parseIOStat(data, r.device)
 	note(err)

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
-	"os"
 	"strconv"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/mooring-dev/mooring/agent/internal/kernfile"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -69,7 +69,7 @@ func parseFlat(data []byte, visit func(key []byte, value int64)) error {
 
 // readFlat calls parseFlat on the contents of a file.
 func readFlat(name string, visit func(key []byte, value int64)) error {
-	data, err := os.ReadFile(name)
+	data, err := kernfile.Read(name)
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func readFlat(name string, visit func(key []byte, value int64)) error {
 
 // readNumber reads a file that contains one number. It returns 0 for "max".
 func readNumber(name string) (int64, error) {
-	data, err := os.ReadFile(name)
+	data, err := kernfile.Read(name)
 	if err != nil {
 		return 0, err
 	}
@@ -137,7 +137,7 @@ func readPressure(prefix, suffix string) (*state.Pressure, error) {
 		into *state.Stall
 	}{{"cpu", &p.CPU}, {"memory", &p.Memory}, {"io", &p.IO}} {
 		name := prefix + r.name + suffix
-		data, err := os.ReadFile(name)
+		data, err := kernfile.Read(name)
 		if absent(err) {
 			return nil, nil
 		}

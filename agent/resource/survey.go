@@ -15,6 +15,11 @@ import (
 const (
 	// surveyEvery is the minimum interval between two surveys of an instance.
 	surveyEvery = 15 * time.Second
+	// Descriptors and connections cost time even if they are idle, so they are listed less often on a node that has
+	// many: timePerDescriptor for each. Network guards need a list of connections from the last minute.
+	timePerDescriptor = 5 * time.Millisecond
+	maxDescriptorsAge = 5 * time.Minute
+	maxConnectionsAge = 40 * time.Second
 	// maxConcurrentSurveys limits the number of concurrent surveys. A survey loses its slot after surveySlotTimeout,
 	// so that it does not block others.
 	maxConcurrentSurveys = 4
@@ -41,7 +46,7 @@ type Surveyor struct {
 }
 
 // surveyed is the state of one instance between surveys. A running survey has exclusive access to the
-// retransmission counters and the background reader.
+// retransmission counters, the read times and the background reader.
 type surveyed struct {
 	last  *state.Survey
 	began time.Time
@@ -53,6 +58,9 @@ type surveyed struct {
 	retransmitted map[uint64]uint32
 	total         int64
 	background    backgroundReader
+	// descriptorsRead and connectionsRead are when these parts of last were read without an error, for process pid.
+	descriptorsRead, connectionsRead time.Time
+	pid                              int
 	// contents contains the scan state of each directory, by path.
 	contents map[string]*contents
 }
@@ -148,18 +156,23 @@ func (s *Surveyor) acquireSlot() (leave func()) {
 
 // survey collects all statistics of an instance. It blocks if a file system hangs.
 func (s *Surveyor) survey(in *state.Instance, k *surveyed) *state.Survey {
-	out := &state.Survey{}
-	var errs []error
-	found, err := readDescriptors(s.root, in.PIDs)
-	errs = append(errs, err)
-	out.DeletedOpenBytes, out.Descriptors, out.Complete = found.deleted, found.open, found.complete
-	out.Fullest.Open = found.maxOpen
-	if found.maxOpenPID != 0 {
-		out.Fullest.Limit, err = s.descriptorLimit(found.maxOpenPID)
-		errs = append(errs, err)
+	out, pause := s.previous(k)
+	if k.pid != in.MainPID {
+		k.pid, k.descriptorsRead, k.connectionsRead = in.MainPID, time.Time{}, time.Time{}
 	}
-	out.Connections, err = s.connections(in, k)
-	errs = append(errs, err)
+	var errs []error
+	refresh := func(read *time.Time, maxAge time.Duration, list func() error) {
+		if pause > surveyEvery && s.now().Sub(*read) < min(pause, maxAge) {
+			return
+		}
+		*read = s.now()
+		if err := list(); err != nil {
+			*read, errs = time.Time{}, append(errs, err)
+		}
+	}
+	refresh(&k.descriptorsRead, maxDescriptorsAge, func() error { return s.descriptors(in, out) })
+	refresh(&k.connectionsRead, maxConnectionsAge, func() (err error) { out.Connections, err = s.connections(in, k); return err })
+	var err error
 	out.Directories, err = readDirectories(s.root, in)
 	errs = append(errs, err)
 	if len(declaredOf(in)) > 0 {
@@ -171,6 +184,35 @@ func (s *Surveyor) survey(in *state.Instance, k *surveyed) *state.Survey {
 	}
 	out.Time = s.now()
 	return out
+}
+
+// previous returns a copy of an instance's last survey, and the pause that the node's descriptors call for.
+func (s *Surveyor) previous(k *surveyed) (last *state.Survey, pause time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if k.last == nil {
+		return &state.Survey{}, 0
+	}
+	for _, other := range s.kept {
+		if other.last != nil {
+			pause += time.Duration(other.last.Descriptors) * timePerDescriptor
+		}
+	}
+	last = new(*k.last)
+	last.Err = ""
+	return last, pause
+}
+
+// descriptors sets the fields of out that describe open files.
+func (s *Surveyor) descriptors(in *state.Instance, out *state.Survey) error {
+	found, err := readDescriptors(s.root, in.PIDs)
+	out.DeletedOpenBytes, out.Descriptors, out.Complete = found.deleted, found.open, found.complete
+	out.Fullest.Open, out.Fullest.Limit = found.maxOpen, 0
+	var limitErr error
+	if found.maxOpenPID != 0 {
+		out.Fullest.Limit, limitErr = s.descriptorLimit(found.maxOpenPID)
+	}
+	return errors.Join(err, limitErr)
 }
 
 // descriptorLimit returns the open file limit of a process, or 0 if it is unlimited.

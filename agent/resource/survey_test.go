@@ -359,3 +359,19 @@ func TestSurveyOfThisProcess(t *testing.T) {
 	require.Positive(t, got.Fullest.Limit)
 	require.Len(t, got.Directories, 1)
 }
+
+func TestManyDescriptorsAreListedLessOften(t *testing.T) {
+	for neighbors, interval := range map[int]time.Duration{100: surveyEvery, 20_000: 105 * time.Second, 1e6: maxDescriptorsAge} {
+		proc, start := t.TempDir(), time.Now()
+		now, in, k := start, &state.Instance{PIDs: []int{7}}, &surveyed{}
+		s := NewSurveyor(proc, WithClock(func() time.Time { return now }))
+		s.kept["neighbor"] = &surveyed{last: &state.Survey{Descriptors: neighbors}}
+		k.last = s.survey(in, k)
+		require.NoError(t, os.MkdirAll(filepath.Join(proc, "7/fd/0"), 0o700))
+		for k.last.Descriptors == 0 && now.Sub(start) < time.Hour {
+			now = now.Add(surveyEvery)
+			k.last = s.survey(in, k)
+		}
+		require.Equal(t, interval, now.Sub(start))
+	}
+}

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/mooring-dev/mooring/agent/internal/kernfile"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -93,8 +94,7 @@ func (r *Reader) sampleThread(t *tasks, id int) error {
 	// /proc/TID/stat covers the whole process, so the thread's state is read from
 	// /proc/TID/task/TID/stat.
 	at := r.root + "/" + strconv.Itoa(id)
-	var buf [512]byte
-	data, err := readSmall(at+"/schedstat", buf[:])
+	data, err := kernfile.Read(at + "/schedstat")
 	if ended(err) {
 		return nil
 	}
@@ -114,7 +114,7 @@ func (r *Reader) sampleThread(t *tasks, id int) error {
 		t.runDelay += time.Duration(delay)
 	}
 	th.runDelay, th.old = delay, false
-	data, err = readSmall(at+"/task/"+strconv.Itoa(id)+"/stat", buf[:])
+	data, err = kernfile.Read(at + "/task/" + strconv.Itoa(id) + "/stat")
 	if ended(err) {
 		return nil
 	}
@@ -154,7 +154,7 @@ func parseState(data []byte) (byte, error) {
 // directly in it, it lists the threads of each process instead.
 func (r *Reader) threads(in *state.Instance, list string) ([]int, error) {
 	if list != "" {
-		data, err := os.ReadFile(list)
+		data, err := kernfile.Read(list)
 		if err != nil && !absent(err) {
 			return nil, fmt.Errorf("list threads: %w", err)
 		}
@@ -206,21 +206,6 @@ func readNames(dir string) ([]string, error) {
 	}
 	defer f.Close()
 	return f.Readdirnames(-1)
-}
-
-// readSmall reads up to len(buf) bytes of a file with three system calls. Package os would make more
-// calls to register the file with the poller.
-func readSmall(name string, buf []byte) ([]byte, error) {
-	fd, err := unix.Open(name, unix.O_RDONLY|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return nil, err
-	}
-	n, err := unix.Read(fd, buf)
-	unix.Close(fd) // read-only, so errors do not matter
-	if err != nil {
-		return nil, err
-	}
-	return buf[:n], nil
 }
 
 // ended reports whether an error means that the thread or process has exited.
