@@ -281,6 +281,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	wg.Go(func() { a.profiles.Run(ctx, a.log) })
 	wg.Go(func() { a.records.Run(ctx) })
 
+	a.discovery.Detach()
 	a.snapshots.Run(ctx, a.cfg.Tick, a.tick)
 
 	// Stop faults before waiting for goroutines: a memory migration can outlast the termination grace
@@ -290,6 +291,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	if err := errors.Join(a.statements.HandOver(), a.gap.Save(a.Snapshot().Time)); err != nil {
 		a.log.Warn("cannot save all state for the next agent start", "component", "agent", "err", err)
 	}
+	a.discovery.Close()
 	wg.Wait()
 	return nil
 }

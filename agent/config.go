@@ -36,6 +36,8 @@ type Config struct {
 	MetricsAddress string
 	// MetricsTLSDir, if set, contains the certificate for metrics, which then require TLS and a Kubernetes token.
 	MetricsTLSDir string
+	// CompactMetrics selects the compact metric set.
+	CompactMetrics bool
 	// Kubernetes enables instance discovery in this node's pods.
 	Kubernetes bool
 	// Kubeconfig is the path of a kubeconfig file. If empty, the agent uses the in-cluster

@@ -27,7 +27,7 @@ func (s *Server) History(_ context.Context, r *agentpb.HistoryRequest) (*agentpb
 	id := r.GetInstance()
 	var probe *state.Active
 	// An instance that no longer exists, for example after a pod kill, still has a history under its ID.
-	if snap := s.agent.Snapshot(); snap != nil {
+	if snap, err := s.snapshot(); err == nil {
 		if in, err := snap.Find(id); err == nil {
 			id, probe = in.ID, in.Active
 		}

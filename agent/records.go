@@ -39,7 +39,7 @@ func (s *Server) Records(r *agentpb.RecordsRequest, stream grpc.ServerStreamingS
 // checkRecordsRequest returns the ID of the requested instance, or "" for all instances. It rejects a request that
 // could never receive a record.
 func (s *Server) checkRecordsRequest(r *agentpb.RecordsRequest) (id string, err error) {
-	snap, err := s.snapshot()
+	snap, err := s.lastSnapshot()
 	if err != nil {
 		return "", err
 	}

@@ -190,8 +190,16 @@ func (s *Server) applyFault(ctx context.Context, r *agentpb.ApplyRequest, d *age
 	return &agentpb.ApplyReply{Instance: sanitizeUTF8(f.Instance), Changes: sanitizeAllUTF8(changes), Fault: faultToPB(*f)}, nil
 }
 
-// snapshot returns the latest snapshot, or a gRPC error before the first one.
+// snapshot returns the latest snapshot, or a gRPC error if there is none or it is stale.
 func (s *Server) snapshot() (*state.Snapshot, error) {
+	if err := s.agent.Stale(); err != nil {
+		return nil, status.Error(codes.FailedPrecondition, err.Error())
+	}
+	return s.lastSnapshot()
+}
+
+// lastSnapshot is like snapshot, but accepts a stale one.
+func (s *Server) lastSnapshot() (*state.Snapshot, error) {
 	snap := s.agent.Snapshot()
 	if snap == nil {
 		return nil, status.Error(codes.FailedPrecondition, "the agent is still probing the node; retry in a few seconds")
@@ -213,11 +221,15 @@ func instanceFilter(snap *state.Snapshot, ref string) (string, error) {
 
 // Status implements agentpb.AgentServer.
 func (s *Server) Status(context.Context, *agentpb.StatusRequest) (*agentpb.StatusReply, error) {
-	snap, err := s.snapshot()
+	snap, err := s.lastSnapshot()
 	if err != nil {
 		return nil, err
 	}
-	return s.agent.statusToPB(snap), nil
+	reply := s.agent.statusToPB(snap)
+	if err := s.agent.Stale(); err != nil {
+		markStale(reply, err)
+	}
+	return reply, nil
 }
 
 // Capabilities implements agentpb.AgentServer.

@@ -31,9 +31,15 @@ func (a *Agent) tick(ctx context.Context) {
 	if a.policy.TakeChanged() {
 		a.discovery.Invalidate()
 	}
-	timed := func(name string, collector func() error) { collect.Timed(next, name, collector) }
+	timed := func(name string, collector func() error) {
+		a.snapshots.Advance(name)
+		collect.Timed(next, name, collector)
+	}
 
 	timed("instances", func() error { return a.discovery.Refresh(ctx) })
+	if before := a.Snapshot(); before != nil && a.discovery.Outdated() {
+		next.PolicyDigest = before.PolicyDigest // the instances do not have the new declarations yet
+	}
 	found := a.discovery.Result()
 	next.UnknownListeners, next.Missing = found.UnknownListeners, found.Missing
 	next.Unresolved = a.pendingNotes()
@@ -45,6 +51,7 @@ func (a *Agent) tick(ctx context.Context) {
 	timed("topology", func() error { return a.resources.ReportNodes(next) })
 	timed("resources", func() error { return a.resources.ReportInstances(next, found.Instances) })
 	a.specs.Report(next)
+	a.snapshots.Advance("usage")
 	a.usage.Report(a.Snapshot(), next)
 	timed("statements", func() error { return errors.Join(a.statements.Report(next), a.usage.ReportRunTime(next)) })
 	a.records.Report(next)

@@ -28,7 +28,8 @@ func (s *Server) Watch(r *agentpb.WatchRequest, stream grpc.ServerStreamingServe
 	var p pace
 	for {
 		next := s.agent.snapshots.Next()
-		if snap := s.agent.Snapshot(); snap != nil && p.due(snap, interval, time.Now()) {
+		// Readers date a status by its arrival, so one that reconnects must not get a stale snapshot.
+		if snap, err := s.snapshot(); err == nil && p.due(snap, interval, time.Now()) {
 			reply := s.agent.statusToPB(snap)
 			if r.GetBrief() {
 				shorten(reply)

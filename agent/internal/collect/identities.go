@@ -28,7 +28,7 @@ type savedIdentities struct {
 	saved  []pods.Identity
 }
 
-// KeepIdentities returns a source whose IDs survive an agent restart. Only the tick goroutine may use it.
+// KeepIdentities returns a source whose IDs survive an agent restart. It is not safe for concurrent use.
 // Without a readable file, IDs are assigned as on a new node.
 func KeepIdentities(source IdentitySource, stateDir string) pods.Source {
 	s := &savedIdentities{source: source, path: filepath.Join(stateDir, IdentitiesFile)}

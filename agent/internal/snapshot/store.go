@@ -14,6 +14,7 @@ import (
 
 // Store holds the latest snapshot and signals each new one. It is safe for concurrent use.
 type Store struct {
+	health
 	latest    atomic.Pointer[state.Snapshot]
 	refreshes chan chan struct{}
 
@@ -32,6 +33,7 @@ func (st *Store) Latest() *state.Snapshot { return st.latest.Load() }
 // Publish replaces the latest snapshot and wakes all goroutines that wait for it.
 func (st *Store) Publish(next *state.Snapshot) {
 	st.latest.Store(next)
+	st.published()
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	close(st.next)
@@ -47,6 +49,7 @@ func (st *Store) Next() <-chan struct{} {
 
 // Run calls tick immediately, at each interval and for each Refresh, until ctx ends. tick must call Publish.
 func (st *Store) Run(ctx context.Context, interval time.Duration, tick func(context.Context)) {
+	st.start(interval)
 	t := time.NewTicker(interval)
 	defer t.Stop()
 	for tick(ctx); ; {

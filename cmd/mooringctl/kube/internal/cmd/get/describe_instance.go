@@ -108,6 +108,9 @@ func readAgentMetrics(ctx context.Context, c *plugin.Client, s *plugin.Session, 
 	if err != nil {
 		return nil, err
 	}
+	if stale, _ := f.Value("mooring_snapshot_stale"); stale > 0 {
+		return nil, plugin.Failf("the data of agent %s is stale; check its CPU usage and log", agent.Name)
+	}
 	if len(seriesOf(f, "mooring_instance_info", in)) == 0 {
 		return nil, plugin.Failf("agent %s has not discovered this instance", agent.Name)
 	}
