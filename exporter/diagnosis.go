@@ -3,7 +3,6 @@ package exporter
 import (
 	"cmp"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/state"
@@ -86,7 +85,7 @@ func splitAt(all []state.Operation, latency time.Duration) (below, above uint64)
 	position := 8 * math.Log2(latency.Seconds()) // see state.Operation.Native
 	edge := math.Ceil(position)
 	for i := range all {
-		if slices.Contains([]string{"auth", "copy", "ddl", "admin", "fetch"}, all[i].Name) {
+		if operationClass(all[i].Name) != interactive {
 			continue
 		}
 		for bucket, n := range all[i].Native {

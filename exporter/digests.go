@@ -49,6 +49,9 @@ func digests() family {
 				s.set(slow, float64(in.Statements.Slow), labelValues(&in.Instance, engine)...)
 				for j := range in.Statements.Digests {
 					d := &in.Statements.Digests[j]
+					if s.compact != nil && isSpecialDigest(d.ID) && d.Duration.Count == 0 {
+						continue
+					}
 					if s.snap.Time.Sub(d.Since) < initialZeroPeriod {
 						d = &state.Digest{ID: d.ID, Operation: d.Operation, Text: d.Text}
 					}

@@ -2,9 +2,9 @@
 // endpoints.
 //
 // It does not read /proc, cgroup files or kernel maps. It serves the snapshot from the agent's last
-// tick, so a scrape costs only the encoding and all its series are consistent. The only data that it
-// keeps between scrapes are the fault counters, which must not decrease when an ended fault leaves the
-// snapshot.
+// tick, so a scrape costs only the encoding and all its series are consistent. Between scrapes it keeps
+// only what counters need to never decrease or lose an increase: the counts of ended faults, the choice of
+// digests (selection.go) and the series that the compact set hides (compact.go).
 //
 // # Layout
 //
@@ -26,7 +26,7 @@
 // Labels have small, bounded sets of values, such as the node's instances, operations, fault kinds and
 // capabilities. UIDs, PIDs, client addresses and error messages are never labels. Free text appears only
 // in _info metrics, on one line and truncated to 256 bytes: capability details, the I/O timing mode, and
-// the normalized text of each exported digest. Package agent/digest limits the number of digests.
+// the normalized text of each exported digest. selection.go limits the number of digests.
 //
 // # Concurrency
 //

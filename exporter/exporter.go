@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"net/http"
 	"slices"
 	"strings"
@@ -38,6 +39,26 @@ type Option func(*Exporter)
 // default is 5s.
 func WithTick(tick time.Duration) Option { return func(e *Exporter) { e.tick = tick } }
 
+// Health is the state of the loop that publishes snapshots. Its methods must not block.
+type Health interface {
+	// Stale returns an error if the latest snapshot is too old to describe the present.
+	Stale() error
+	// Stuck returns an error if the loop makes no progress.
+	Stuck() error
+}
+
+// WithHealth makes Live depend on progress instead of the snapshot's age, and withholds stale measurements.
+func WithHealth(h Health) Option { return func(e *Exporter) { e.health = h } }
+
+// WithCompact selects whether /metrics serves the compact set, which is described in docs/monitoring.md.
+func WithCompact(on bool) Option {
+	return func(e *Exporter) {
+		if on {
+			e.compact = &compactor{sparse: map[seriesKey]sparseState{}}
+		}
+	}
+}
+
 // WithLogger sets the logger that reports when a family fails or recovers. By default, nothing is
 // logged.
 func WithLogger(log *slog.Logger) Option {
@@ -61,6 +82,9 @@ type Exporter struct {
 	protocol int
 	now      func() time.Time
 	log      *slog.Logger
+	health   Health     // may be nil
+	compact  *compactor // nil for the full set
+	digests  digestSelector
 
 	mu      sync.Mutex
 	failing map[string]bool // by family; guarded by mu
@@ -172,7 +196,7 @@ type familyGatherer struct {
 // Gather returns one snapshot's series of the family.
 func (a familyGatherer) Gather() ([]*dto.MetricFamily, error) {
 	s := newScrape(a.e.src.Snapshot(), a.e.now(), false)
-	if s.snap == nil {
+	if s.snap == nil || a.e.stale() && a.f.expires() {
 		return nil, nil
 	}
 	err := s.run(a.f)
@@ -182,12 +206,23 @@ func (a familyGatherer) Gather() ([]*dto.MetricFamily, error) {
 
 // collect runs all families sequentially on one snapshot, so that the series of a scrape are consistent.
 func (e *Exporter) collect(native bool) ([]*dto.MetricFamily, error) {
-	s := newScrape(e.src.Snapshot(), e.now(), native)
+	limit := math.MaxInt
+	if e.compact != nil {
+		limit = compactDigests
+		defer e.compact.expire(e.now())
+	}
+	stale := e.stale()
+	s := newScrape(e.digests.snapshot(e.src, limit), e.now(), native)
+	s.compact = e.compact
 	s.set(e.self.present, boolean(s.snap != nil))
 	if s.snap == nil {
 		return s.result()
 	}
+	s.set(e.self.stale, boolean(stale))
 	for _, f := range e.families {
+		if stale && f.expires() {
+			continue
+		}
 		err := s.run(f)
 		s.set(e.self.success, boolean(err == nil), f.name)
 		e.report(f.name, err)
@@ -210,16 +245,18 @@ func (e *Exporter) report(name string, err error) {
 }
 
 // selfMetrics are the metrics about the exporter itself.
-type selfMetrics struct{ present, success *metric }
+type selfMetrics struct{ present, stale, success *metric }
 
 func newSelfMetrics() selfMetrics {
 	return selfMetrics{
 		present: gauge("mooring_snapshot_present",
 			"1 after the agent's first tick. While it is 0, no instance metrics are served."),
+		stale: gauge("mooring_snapshot_stale",
+			"1 if the snapshot is older than 30s and three ticks. Measurements are then omitted."),
 		success: gauge("mooring_exporter_success",
 			"1 if this scrape contains every series of the metric family, 0 if some were omitted.",
 			"family"),
 	}
 }
 
-func (s selfMetrics) metrics() []*metric { return []*metric{s.present, s.success} }
+func (s selfMetrics) metrics() []*metric { return []*metric{s.present, s.stale, s.success} }

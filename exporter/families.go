@@ -64,6 +64,8 @@ type metric struct {
 	kind   dto.MetricType
 	// sorted contains the indices of labels, ordered by name as Prometheus expects.
 	sorted []int
+	// omitted and sparse apply to the compact set.
+	omitted, sparse bool
 }
 
 func gauge(name, help string, labels ...string) *metric {
@@ -76,6 +78,7 @@ func counter(name, help string, labels ...string) *metric {
 
 func declare(typ string, kind dto.MetricType, name, help string, labels []string) *metric {
 	m := &metric{name: name, typ: typ, help: help, labels: labels, kind: kind}
+	m.omitted, m.sparse = matchesAny(compactOmitted, name), matchesAny(compactSparse, name)
 	for i := range labels {
 		m.sorted = append(m.sorted, i)
 	}

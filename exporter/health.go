@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/state"
@@ -38,8 +39,8 @@ func (e *Exporter) Ready() error {
 	return nil
 }
 
-// Live returns an error if the last snapshot is older than three ticks. The agent's loop is then stuck
-// and the process should be restarted, which is safe because faults expire by themselves.
+// Live returns an error if the agent's loop is stuck. The process should then be restarted, which is safe because
+// faults expire by themselves. Without WithHealth, a snapshot older than three ticks counts as stuck.
 //
 // Before the first snapshot, the error wraps ErrNoSnapshot. Probing the kernel can take minutes on a
 // busy node, so use a startup probe to allow for it. Live ignores the API server, because restarting the
@@ -50,12 +51,23 @@ func (e *Exporter) Live() error {
 	if snap == nil {
 		return errStarting
 	}
+	if e.health != nil {
+		return e.health.Stuck()
+	}
 	limit := staleTicks * e.tick
 	if age := e.now().Sub(snap.Time); age > limit {
 		return fmt.Errorf("agent loop is stuck: last snapshot is %s old, at most %s (%d ticks) expected",
 			age.Round(time.Millisecond), limit, staleTicks)
 	}
 	return nil
+}
+
+func (e *Exporter) stale() bool { return e.health != nil && e.health.Stale() != nil }
+
+// expires reports whether a family is omitted while the snapshot is stale. Frozen measurements would show idle and
+// healthy databases. The inventory stays, because DBDown fires when an instance disappears.
+func (f family) expires() bool {
+	return !slices.Contains([]string{"agent", "collectors", "capabilities", "instances", "alerting", "faults", "advice"}, f.name)
 }
 
 // health returns a handler that responds with 200, or with 503 and the reason.

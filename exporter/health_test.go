@@ -1,6 +1,7 @@
 package exporter
 
 import (
+	"errors"
 	"net/http"
 	"strings"
 	"testing"
@@ -123,4 +124,25 @@ func TestACapabilitysReasonFitsALabel(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) { require.Equal(t, c.want, labelText(c.text, maxDetailBytes)) })
 	}
+}
+
+type loopHealth struct{ stale, stuck error }
+
+func (h *loopHealth) Stale() error { return h.stale }
+func (h *loopHealth) Stuck() error { return h.stuck }
+
+func TestSlowAgentIsLiveAndOmitsMeasurements(t *testing.T) {
+	h := &loopHealth{}
+	e := New(hold(snapshot()), bounds(), WithHealth(h))
+	require.Contains(t, text(t, gather(t, e)), "\ndb_up{")
+	h.stale = errors.New("stale")
+	check(t, e, "/healthz", e.Live(), "")
+	got := text(t, gather(t, e))
+	require.NotRegexp(t, `\n(db_up|db_server_operation|mooring_instance_finding)`, got)
+	for _, kept := range []string{"snapshot_stale 1", "snapshot_age_seconds", "instance_info", "fault_active", "capability"} {
+		require.Contains(t, got, "\nmooring_"+kept)
+	}
+	require.Empty(t, get(t, e.Handler(), "/metrics/active", "").Body.String())
+	h.stuck = errors.New("stuck")
+	check(t, e, "/healthz", e.Live(), "stuck")
 }

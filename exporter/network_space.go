@@ -55,7 +55,7 @@ func network() family {
 func connectionColumns() []column[*state.Connections] {
 	type open = *state.Connections
 	return []column[open]{
-		singleValue(gauge("mooring_instance_tcp_connections", "Established TCP connections to the instance's ports. Connections are polled every 15s.", instanceLabels()...),
+		singleValue(gauge("mooring_instance_tcp_connections", "Established TCP connections to the instance's ports. Connections are polled every 15s to 1m.", instanceLabels()...),
 			func(c open) float64 { return float64(c.Count) }),
 		{gauge("mooring_instance_tcp_round_trip_seconds", "Smoothed round-trip time of the instance's TCP connections, as mean and max. Absent without connections.", instanceLabels("stat")...),
 			func(c open, put func(float64, ...string)) {
@@ -77,7 +77,7 @@ func space() family {
 	directories, contents := directoryColumns(), contentsColumns()
 	surveyed := surveyColumns()
 	age := gauge("mooring_instance_survey_age_seconds",
-		"Age of the directory, descriptor and connection measurements. It grows if a file system hangs.", instanceLabels()...)
+		"Age of the directory measurements. It grows if a file system hangs. On a node with many descriptors, their counts are up to 5m older.", instanceLabels()...)
 	contentsAge := gauge("mooring_instance_directory_contents_age_seconds", "Age of the last scan of the directory's size and inodes.", instanceLabels("directory")...)
 	return family{
 		name:    "space",

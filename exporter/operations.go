@@ -1,6 +1,10 @@
 package exporter
 
-import "github.com/mooring-dev/mooring/agent/state"
+import (
+	"maps"
+
+	"github.com/mooring-dev/mooring/agent/state"
+)
 
 // mergedOperations merges the traffic counters of failed and successful operations with the same name.
 // It does not modify its input, but the result can share maps and slices with it.
@@ -14,22 +18,34 @@ func mergedOperations(all []state.Operation) []state.Operation {
 			out = append(out, op)
 			continue
 		}
-		m := &out[i]
-		m.FirstByte = addDistributions(m.FirstByte, op.FirstByte)
-		m.Blocked += op.Blocked
-		m.RequestBytes += op.RequestBytes
-		m.ResponseBytes += op.ResponseBytes
-		m.Rows += op.Rows
+		addTraffic(&out[i], &op)
 	}
 	return out
 }
 
+func addTraffic(to, op *state.Operation) {
+	to.FirstByte = addDistributions(to.FirstByte, op.FirstByte)
+	to.Blocked += op.Blocked
+	to.RequestBytes += op.RequestBytes
+	to.ResponseBytes += op.ResponseBytes
+	to.Rows += op.Rows
+}
+
 func addDistributions(a, b state.Distribution) state.Distribution {
-	sum := state.Distribution{Count: a.Count + b.Count, Sum: a.Sum + b.Sum, Native: make(map[int]uint64, len(a.Native))}
-	for _, d := range []state.Distribution{a, b} {
-		for i, n := range d.Native {
-			sum.Native[i] += n
-		}
+	return state.Distribution{Count: a.Count + b.Count, Sum: a.Sum + b.Sum, Native: addBuckets(a.Native, b.Native)}
+}
+
+// addBuckets modifies neither argument, but may return one of them.
+func addBuckets(a, b map[int]uint64) map[int]uint64 {
+	if len(b) == 0 {
+		return a
+	}
+	if len(a) == 0 {
+		return b
+	}
+	sum := maps.Clone(a)
+	for i, n := range b {
+		sum[i] += n
 	}
 	return sum
 }

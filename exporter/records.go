@@ -17,7 +17,7 @@ func records() family {
 		numbers = gauge("mooring_digests",
 			"Digests tracked in the kernel, exported or not. Absent while the statement probe is off.")
 		shown = gauge("mooring_digests_shown",
-			"Digests exported as individual series. Absent while the statement probe is off.")
+			"Digests listed individually by the CLI. A scrape can have fewer. Absent while the statement probe is off.")
 		texts = counter("mooring_digest_texts_total",
 			"New statement texts sent from the kernel to the agent.")
 		overflowed = counter("mooring_digest_overflowed_total",

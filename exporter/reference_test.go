@@ -36,6 +36,9 @@ func TestReferenceDocs(t *testing.T) {
 			b.WriteString(metricRow(m.name, m.typ, m.help, m.labels))
 		}
 	}
+	fmt.Fprintf(&b, "\n## Compact set\n\nThe [compact set](../monitoring.md#compact-metric-set) omits `%s`.\n\n"+
+		"It omits these until they first differ from zero: `%s`.\n",
+		strings.Join(compactOmitted, "`, `"), strings.Join(compactSparse, "`, `"))
 	b.WriteString("\n## Controller metrics\n" + metricsHeader + controllerMetricRows(t))
 
 	if *update {

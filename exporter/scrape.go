@@ -18,8 +18,10 @@ type scrape struct {
 	now  time.Time
 	// native is true if the response format supports native histograms.
 	native bool
-	served map[*metric]*served
-	labels labelCache
+	// compact is nil for the full set.
+	compact *compactor
+	served  map[*metric]*served
+	labels  labelCache
 	// samples is the number of samples added so far, as a text format counts them.
 	samples int
 
@@ -48,7 +50,10 @@ func newScrape(snap *state.Snapshot, now time.Time, native bool) *scrape {
 // result returns the collected metrics, and an error if there was a duplicate series.
 func (s *scrape) result() ([]*dto.MetricFamily, error) {
 	all := make([]*dto.MetricFamily, 0, len(s.served))
-	for _, f := range s.served {
+	for m, f := range s.served {
+		if s.compact != nil && m.kind == dto.MetricType_COUNTER && slices.Contains(m.labels, "cpu") {
+			sumOverCPUs(f.MetricFamily)
+		}
 		all = append(all, f.MetricFamily)
 	}
 	return all, s.duplicateErr
@@ -98,13 +103,16 @@ func (s *scrape) send(m *metric, kind dto.MetricType, series *dto.Metric, values
 		s.omit(fmt.Errorf("%s has %d labels, not %d", m.name, len(m.labels), len(values)))
 		return
 	}
+	var hash uint64
+	series.Label, hash = s.labels.of(m, values)
+	if s.compact != nil && (m.omitted || !s.compact.admit(seriesKey{m, hash}, series, values, s.now)) {
+		return
+	}
 	f := s.served[m]
 	if f == nil {
 		f = &served{&dto.MetricFamily{Name: &m.name, Help: &m.help, Type: &kind}, make(map[uint64]struct{})}
 		s.served[m] = f
 	}
-	var hash uint64
-	series.Label, hash = s.labels.of(m, values)
 	if _, ok := f.seen[hash]; ok {
 		err := fmt.Errorf("%s of %q is there twice", m.name, values)
 		s.omit(err)

@@ -18,8 +18,9 @@ func statements(classicBounds []time.Duration) family {
 		collect: func(s *scrape) {
 			for i := range s.snap.Instances {
 				in := &s.snap.Instances[i]
-				for j := range in.Operations {
-					op := &in.Operations[j]
+				ops := s.operations(in)
+				for j := range ops {
+					op := &ops[j]
 					var errorType string
 					if op.Error {
 						errorType = "error"

@@ -42,7 +42,7 @@ func traffic() family {
 				if d.Statements == nil {
 					continue
 				}
-				for _, op := range mergedOperations(d.Operations) {
+				for _, op := range mergedOperations(s.operations(d)) {
 					l := labelValues(&d.Instance, engine, op.Name)
 					s.nativeHistogram(ttfb, &op.FirstByte, l...)
 					s.set(blocked, op.Blocked.Seconds(), l...)

@@ -6,6 +6,9 @@ import "github.com/mooring-dev/mooring/agent/state"
 // metrics.
 const maxSamples = 30_000 - 150
 
+// minDetailed digests of each instance have their wait classes even if the scrape exceeds maxSamples.
+const minDetailed = 3
+
 // waits exports statement time by wait class, and the counts of abandoned and batched statements.
 func waits() family {
 	const partial = " Omitted while it is zero, and for the lightest digests if the scrape would exceed 30,000 samples."
@@ -57,8 +60,12 @@ func waits() family {
 			}
 			// Digests are sorted by total time. Iterate by rank, so that every instance gets its
 			// heaviest digests first.
+			perDigest := len(state.WaitClasses()) + 4
 			for rank := range longest {
 				for i := range s.snap.Instances {
+					if rank >= minDetailed && s.samples+perDigest > maxSamples {
+						return
+					}
 					if in := &s.snap.Instances[i]; in.Statements != nil && rank < len(in.Statements.Digests) {
 						detail.send(s, &in.Instance, &in.Statements.Digests[rank])
 					}
@@ -68,15 +75,11 @@ func waits() family {
 	}
 }
 
-// digestDetail contains the digest metrics that are exported only while the scrape is below maxSamples.
+// digestDetail contains the digest metrics that maxSamples limits.
 type digestDetail struct{ split, load, read, abandoned, batched *metric }
 
-// send serves all series of a digest or none, so that its wait classes add up.
+// send serves the series of a digest.
 func (m digestDetail) send(s *scrape, in *state.Instance, d *state.Digest) {
-	classes := state.WaitClasses()
-	if s.samples+len(classes)+4 > maxSamples {
-		return
-	}
 	set := func(m *metric, value float64, more ...string) {
 		if s.snap.Time.Sub(d.Since) < initialZeroPeriod {
 			value = 0
@@ -94,7 +97,7 @@ func (m digestDetail) send(s *scrape, in *state.Instance, d *state.Digest) {
 	if d.Time.DiskReadBytes > 0 {
 		set(m.read, float64(d.Time.DiskReadBytes))
 	}
-	for _, class := range classes {
+	for _, class := range state.WaitClasses() {
 		if t := d.Time.Of(class); t != 0 {
 			set(m.split, unsignedSeconds(t), string(class))
 		}

@@ -43,3 +43,9 @@ func TestExemplarsAreInTheFormatsThatCarryThem(t *testing.T) {
 	}
 	require.Equal(t, 3, native)
 }
+
+func TestHeaviestDigestsKeepWaitClassesOnLargeNode(t *testing.T) {
+	body := get(t, New(hold(full(110, 25)), usualBounds()).Handler(), "/metrics", "").Body.String()
+	require.Equal(t, 110*10, strings.Count(body, "\ndb_query_digest_info{"))
+	require.Equal(t, 110*minDetailed*2, strings.Count(body, "\ndb_query_digest_time_seconds_total{"))
+}

@@ -38,7 +38,7 @@ func agentsPage() Dashboard {
 					q("min by ("+byAgent+", collector) ("+each("mooring_collector_success")+")", "collector {{collector}} "+name),
 					q("min by ("+byAgent+", family) ("+each("mooring_exporter_success")+")", "family {{family}} "+name)).upTo(1),
 				lines("Scrape", "s", 12, q(process("scrape_duration_seconds"), name)),
-				lines("Series", "short", 12, q(process("scrape_samples_scraped"), name)).about("Samples per scrape. The agent aims to stay below 30,000."),
+				lines("Series", "short", 12, q(process("scrape_samples_scraped"), name)).about("Samples per scrape. The agent flag --compact-metrics reduces them."),
 				lines("Goroutines and files", "short", 12, q(process("go_goroutines"), "goroutines "+name), q(process("process_open_fds"), "files "+name)),
 			}},
 			{"Version and capabilities", []Panel{

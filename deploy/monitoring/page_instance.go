@@ -58,7 +58,7 @@ func latencyRow() Row {
 		lines("Operations/s", "ops", 8, q(calls, "{{db_operation_name}}")).stacked(),
 		lines("Mean duration by operation", "s", 8, q(share(sumRate(operations, chosen, byOperation, window), calls), "{{db_operation_name}}")),
 		{Title: "Latency", Kind: Heat, Unit: "s", Width: 8, Queries: []Query{q(either(
-			rate(operations+"_bucket", chosen, "le", window),
+			rate(operations+"_bucket", and(chosen, `db_operation_name!="bulk"`), "le", window), // bulk has only +Inf
 			fmt.Sprintf("sum(rate(%s{%s}[%s]))", operations, chosen, window)), "{{le}}")}},
 		lines("Errors by code", "ops", 8, q(rate("db_server_errors_total", chosen, "db_response_status_code", window), "{{db_response_status_code}}")).stacked().about(aboutUnread),
 		lines("Error ratio by operation", "percentunit", 8,

@@ -15,8 +15,8 @@ const statementsOnly = `db_operation_name!="auth"`
 
 // interactiveOnly also excludes operations whose duration depends on the data size or the client: dumps,
 // loads, DDL, maintenance and cursor fetches. Otherwise a quiet database would appear slow during every
-// backup.
-const interactiveOnly = `db_operation_name!~"auth|copy|ddl|admin|fetch"`
+// backup. The compact metric set merges them into "bulk".
+const interactiveOnly = `db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"`
 
 // Names of recorded series that alerts and panels use.
 const (

@@ -65,8 +65,8 @@ groups:
       > 14.4 * (1 - (max by (node, namespace, pod, container, instance, db_system_name)
       (db_server_objective_target_ratio) or 0 * db:slo_latency_good:ratio_rate5m +
       0.999)) and (1 - db:slo_latency_good:ratio_rate1h) * (sum by (node, namespace,
-      pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch"}[1h]))
-      or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_count(rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[1h]))))
+      pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[1h]))
+      or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_count(rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[1h]))))
       * 3600 > 100
     for: 2m
     labels:
@@ -96,8 +96,8 @@ groups:
       > 6 * (1 - (max by (node, namespace, pod, container, instance, db_system_name)
       (db_server_objective_target_ratio) or 0 * db:slo_latency_good:ratio_rate30m
       + 0.999)) and (1 - db:slo_latency_good:ratio_rate6h) * (sum by (node, namespace,
-      pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch"}[6h]))
-      or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_count(rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[6h]))))
+      pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[6h]))
+      or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_count(rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[6h]))))
       * 3600 > 10
     for: 15m
     labels:
@@ -223,8 +223,8 @@ groups:
       summary: '{{ $labels.db_system_name }} {{ $labels.instance }} spends {{ $value
         | humanizePercentage }} of its time waiting for clients'
     expr: instance:db_server_response_blocked_share:ratio5m > 0.5 and (sum by (node,
-      namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_sum{db_operation_name!~"auth|copy|ddl|admin|fetch"}[5m]))
-      or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_sum(rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[5m]))))
+      namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_sum{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m]))
+      or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_sum(rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m]))))
       > 0.05
     for: 10m
     labels:

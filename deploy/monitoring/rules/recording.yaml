@@ -25,21 +25,21 @@ groups:
       or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_sum(rate(db_server_operation_duration_seconds{db_operation_name!="auth"}[5m])))
     record: instance:db_server_load:rate5m
   - expr: histogram_quantile(0.5, sum by (node, namespace, pod, container, instance,
-      db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[5m])))
+      db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m])))
       >= 0 or histogram_quantile(0.5, sum by (node, namespace, pod, container, instance,
-      db_system_name, le) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch"}[5m])))
+      db_system_name, le) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m])))
       >= 0
     record: instance:db_server_operation_duration:p50_5m
   - expr: histogram_quantile(0.95, sum by (node, namespace, pod, container, instance,
-      db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[5m])))
+      db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m])))
       >= 0 or histogram_quantile(0.95, sum by (node, namespace, pod, container, instance,
-      db_system_name, le) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch"}[5m])))
+      db_system_name, le) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m])))
       >= 0
     record: instance:db_server_operation_duration:p95_5m
   - expr: histogram_quantile(0.99, sum by (node, namespace, pod, container, instance,
-      db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[5m])))
+      db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m])))
       >= 0 or histogram_quantile(0.99, sum by (node, namespace, pod, container, instance,
-      db_system_name, le) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch"}[5m])))
+      db_system_name, le) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m])))
       >= 0
     record: instance:db_server_operation_duration:p99_5m
   - expr: (sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_ttfb_seconds_sum{db_operation_name!="auth"}[5m]))
@@ -48,9 +48,9 @@ groups:
       or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_sum(rate(db_server_operation_duration_seconds{db_operation_name!="auth"}[5m]))))
       > 0)
     record: instance:db_server_ttfb_share:ratio5m
-  - expr: (sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_response_blocked_seconds_total{db_operation_name!~"auth|copy|ddl|admin|fetch"}[5m])))
-      / ((sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_sum{db_operation_name!~"auth|copy|ddl|admin|fetch"}[5m]))
-      or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_sum(rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[5m]))))
+  - expr: (sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_response_blocked_seconds_total{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m])))
+      / ((sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_sum{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m]))
+      or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_sum(rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m]))))
       > 0)
     record: instance:db_server_response_blocked_share:ratio5m
   - expr: sum by (node, namespace, pod, container, instance, db_system_name, digest)
@@ -95,37 +95,37 @@ groups:
       and db_server_objective_operations_total) / sum by (node, namespace, pod, container,
       instance, db_system_name) (rate(db_server_objective_operations_total[5m]) and
       db_server_objective_operations_total) or sum by (node, namespace, pod, container,
-      instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[5m]))
-      / sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch"}[5m]))
+      instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk",le="0.1"}[5m]))
+      / sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m]))
       or histogram_fraction(0, 0.1, sum by (node, namespace, pod, container, instance,
-      db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[5m])))
+      db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m])))
     record: db:slo_latency_good:ratio_rate5m
   - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_objective_operations_total{result="met"}[30m])
       and db_server_objective_operations_total) / sum by (node, namespace, pod, container,
       instance, db_system_name) (rate(db_server_objective_operations_total[30m]) and
       db_server_objective_operations_total) or sum by (node, namespace, pod, container,
-      instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[30m]))
-      / sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch"}[30m]))
+      instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk",le="0.1"}[30m]))
+      / sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[30m]))
       or histogram_fraction(0, 0.1, sum by (node, namespace, pod, container, instance,
-      db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[30m])))
+      db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[30m])))
     record: db:slo_latency_good:ratio_rate30m
   - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_objective_operations_total{result="met"}[1h])
       and db_server_objective_operations_total) / sum by (node, namespace, pod, container,
       instance, db_system_name) (rate(db_server_objective_operations_total[1h]) and
       db_server_objective_operations_total) or sum by (node, namespace, pod, container,
-      instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[1h]))
-      / sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch"}[1h]))
+      instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk",le="0.1"}[1h]))
+      / sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[1h]))
       or histogram_fraction(0, 0.1, sum by (node, namespace, pod, container, instance,
-      db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[1h])))
+      db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[1h])))
     record: db:slo_latency_good:ratio_rate1h
   - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_objective_operations_total{result="met"}[6h])
       and db_server_objective_operations_total) / sum by (node, namespace, pod, container,
       instance, db_system_name) (rate(db_server_objective_operations_total[6h]) and
       db_server_objective_operations_total) or sum by (node, namespace, pod, container,
-      instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch",le="0.1"}[6h]))
-      / sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch"}[6h]))
+      instance, db_system_name) (rate(db_server_operation_duration_seconds_bucket{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk",le="0.1"}[6h]))
+      / sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_count{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[6h]))
       or histogram_fraction(0, 0.1, sum by (node, namespace, pod, container, instance,
-      db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch"}[6h])))
+      db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[6h])))
     record: db:slo_latency_good:ratio_rate6h
 - interval: 5m
   name: mooring-recording-week
