@@ -11,7 +11,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"runtime/debug"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -31,10 +30,6 @@ import (
 
 // version is set by the linker.
 var version = "dev"
-
-// memoryGoal is the Go runtime's soft memory limit. It is well below the agent's budget of 100 MiB, and
-// above what it needs with many instances.
-const memoryGoal = 72 << 20
 
 // maxClients limits the connections to the metrics port.
 const maxClients = 64
@@ -96,6 +91,7 @@ func configFlags(f *pflag.FlagSet, c *agent.Config) {
 	f.StringVar(&c.TLSDir, "tls-dir", c.TLSDir, "directory with tls.crt, tls.key and ca.crt for --listen; reloaded when they change")
 	f.StringVar(&c.ControllerName, "controller-name", c.ControllerName, "DNS name that a controller's certificate must include")
 	f.StringVar(&c.MetricsAddress, "metrics", c.MetricsAddress, "TCP address for /metrics, /healthz and /readyz")
+	f.BoolVar(&c.CompactMetrics, "compact-metrics", c.CompactMetrics, "serve fewer series at /metrics, for large fleets; the shipped alerts and dashboards still work")
 	f.StringVar(&c.MetricsTLSDir, "metrics-tls-dir", c.MetricsTLSDir, metricsauth.Usage)
 	f.BoolVar(&c.Kubernetes, "kubernetes", c.Kubernetes, "also discover instances in this node's pods")
 	f.StringVar(&c.Kubeconfig, "kubeconfig", c.Kubeconfig, "path to a kubeconfig file (default: in-cluster configuration)")
@@ -162,12 +158,10 @@ func loadCommand() *cobra.Command {
 // serve starts the agent. It rolls back what the previous agent left, opens the socket and /metrics, and
 // then probes and monitors the node.
 func serve(ctx context.Context, cfg agent.Config, log *slog.Logger) error {
-	debug.SetMemoryLimit(memoryGoal)
-	// Collect garbage early. That is cheap, because the heap is small and changes slowly.
-	debug.SetGCPercent(50)
 	if os.Geteuid() != 0 {
 		return errors.New("must run as root to load BPF programs and write cgroup files")
 	}
+	go tuneRuntime(ctx, cfg.CgroupRoot, log)
 	if err := keeper.Spare(); err != nil {
 		log.Warn("cannot lower the OOM score; the kernel might kill the agent first when the node runs out of memory", "component", "agent", "err", err)
 	}
@@ -188,7 +182,8 @@ func serve(ctx context.Context, cfg agent.Config, log *slog.Logger) error {
 		return fmt.Errorf("listen for metrics: %w; choose another --metrics address", err)
 	}
 	defer l.Close()
-	e := exporter.New(a, a.ClassicBounds(), exporter.WithTick(cfg.Tick), exporter.WithProtocol(a.Protocol()), exporter.WithLogger(log))
+	e := exporter.New(a, a.ClassicBounds(), exporter.WithHealth(a), exporter.WithCompact(cfg.CompactMetrics),
+		exporter.WithProtocol(a.Protocol()), exporter.WithLogger(log))
 	log.Info("agent started", "component", "agent", "node", cfg.NodeName, "version", cfg.Version, "socket", cfg.Socket, "metrics", l.Addr().String(), "listen", cfg.Listen)
 	server := agent.NewServer(a, log)
 	return agent.Group(ctx,
