@@ -49,6 +49,7 @@ type Agent struct {
 	host        *host.Host
 	journal     *journal.Journal
 	snapshots   *snapshot.Store
+	intervals   trend.Intervals
 	trends      *trend.Book
 	sources     sources
 	runtime     *cri.Runtime
@@ -231,6 +232,7 @@ func (a *Agent) wire(systemd resize.Systemd, history resize.History) {
 	a.resources = collect.NewResources(h, a.kubelet, a.placement, cfg.Discover)
 	a.usage = collect.NewUsage(h, cfg.Discover)
 	a.gap = collect.NewGap(cfg.StateDir)
+	a.intervals = trend.Intervals{Resizing: a.resizes.Resizing, CPUCapped: a.isolation.CPUCapped}
 	a.findings = findings.NewMonitor(a.trends)
 	a.specs = collect.NewSpecs(h, a.runtime, restrictions)
 	if a.sources.useSpecs != nil {

@@ -30,7 +30,7 @@ func TestEveryFieldChangesTheOutline(t *testing.T) {
 		"Instances.Autoscale.Memory": "Reason Evidence",
 
 		"Faults": "Kind Instance Params Started Deadline Ended LeaseUntil",
-		"Instances": "Operations Statements Sessions Active Usage UsageBefore PeerTraffic Gateway Advice Diagnosis OwnCPUs Moving LastMove Disk " +
+		"Instances": "Operations Statements Sessions Active Usage UsageBefore Interval Changes PeerTraffic Gateway Advice Diagnosis OwnCPUs Moving LastMove Disk " +
 			"DiskNodes RuntimeSpec WeeklyMillicores",
 		"Instances.Isolation.Limits": "AtLimit",
 		"Instances.Instance": "Name Namespace Pod Container Source MainPID MainStarted PIDs Ports DataDir DataDevice NetNS " +

@@ -19,19 +19,19 @@ func recentToPB(in *state.InstanceStatus, steps []trend.Summary) *agentpb.Recent
 		return nil
 	}
 	r := &agentpb.Recent{}
-	var length, throttled, demand, oldest time.Duration
+	var length, oldest time.Duration
+	var sum state.Interval
 	var unread state.Unread
 	for i := range steps {
 		s := &steps[i]
 		length, oldest = length+s.Length, max(oldest, s.OldestTransaction)
-		throttled += s.Waits[trend.Throttled].Total
-		demand += s.Waits[trend.Throttled].Total + s.CPU.Total
+		sum = sum.Plus(s.Interval())
 		r.Requests, unread = r.Requests+s.Total.Calls, unread.Plus(s.Unread)
 	}
 	r.Length = durationpb.New(length)
 	last := &steps[len(steps)-1]
 	if last.CPU.Known && last.Waits[trend.Throttled].Known {
-		r.ThrottledShare = new(float64(throttled) / float64(max(1, demand)))
+		r.ThrottledShare = new(sum.ThrottledShare())
 	}
 	if last.Statements {
 		r.Unread = unreadToPB(unread)

@@ -65,6 +65,7 @@ func (a *Agent) tick(ctx context.Context) {
 
 	next.Time = time.Now()
 	timed("trend", func() error {
+		a.intervals.Report(next)
 		a.trends.Add(next)
 		a.placement.ReportImpact(next)
 		return nil

@@ -202,6 +202,8 @@ const maxReply = 1 << 20
 type limitedConn struct {
 	net.Conn
 	left atomic.Int64
+	// onWrite, if set, sees each request before it is sent.
+	onWrite func([]byte)
 }
 
 func newLimitedConn(c net.Conn) *limitedConn {

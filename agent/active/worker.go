@@ -192,6 +192,11 @@ func (w *worker) login(ctx context.Context) time.Duration {
 	w.conn = conn
 	loggedIn := &atomic.Bool{}
 	w.loggedIn = loggedIn
+	conn.onWrite = func(request []byte) {
+		if loggedIn.Load() && t.Spec.TLS != state.TLSVerifyCA {
+			w.recordDigest(t.Engine.Wire(), request)
+		}
+	}
 	w.begin(state.ProbeRead, func() outcome {
 		defer l.wipe()
 		s, err := e.login(conn, t, l)

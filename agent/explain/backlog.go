@@ -3,26 +3,18 @@ package explain
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/agent/trend"
 )
 
-// queuedAsCPUWait counts the queued time of a throttled instance as waiting for a CPU, because its threads cannot
-// run to read their requests. Under CPU contention, it does so up to the threads' measured run-queue delay.
+// queuedAsCPUWait applies state.Interval.QueuedForCPU to all time splits of a point.
 func queuedAsCPUWait(p trend.Summary) trend.Summary {
-	share := 1.0
-	if isQueued(&p) {
-		delay := max(0, p.Waits[trend.RunQueue].Total-p.Total.Time.RunQueue)
-		share = min(1, ratio(delay.Seconds(), p.Total.Time.Queued.Seconds()))
-	} else if !isThrottled(&p) {
+	share := p.Interval().QueuedForCPU()
+	if share == 0 {
 		return p
 	}
-	move := func(t *state.TimeSplit) {
-		part := time.Duration(share * float64(t.Queued))
-		t.RunQueue, t.Queued = t.RunQueue+part, t.Queued-part
-	}
+	move := func(t *state.TimeSplit) { *t = t.WithQueuedForCPU(share) }
 	move(&p.Total.Time)
 	move(&p.LoadSplit)
 	p.Digests = slices.Clone(p.Digests)

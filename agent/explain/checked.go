@@ -25,6 +25,7 @@ func (v *view) checked() []string {
 		duration(s.OldestInFlight), openTransactionsText(s))
 	add(s.PoolSize > 0, "pool: up to %d server connections", s.PoolSize)
 	add(s.Total.Time.Total() > 0, "statement time: %s", splitText(s.Total.Time))
+	add(s.Interval().Estimated(), "statement time, %s: %s", state.EstimatedNote, splitText(s.Interval().Waits()))
 	add(len(s.Running) > 0 && s.LoadSplit.Total() > 0, "load, including running statements: %s", splitText(s.LoadSplit))
 	for _, r := range v.running() {
 		add(true, "%s", v.runningText(r))
@@ -33,7 +34,7 @@ func (v *view) checked() []string {
 	if m := s.Limits.CPUMillicores; m > 0 {
 		limit = "limit " + cores(float64(m)/1000)
 	}
-	add(s.CPU.Known, "CPU: %s used, %s, %s of demand throttled", cores(s.Load(s.CPU.Total)), limit, percent(throttled(s)))
+	add(s.CPU.Known, "CPU: %s used, %s, %s of demand throttled", cores(s.Load(s.CPU.Total)), limit, percent(s.Interval().ThrottledShare()))
 	limit = "no limit"
 	if s.Limits.MemoryBytes > 0 {
 		limit = fmt.Sprintf("%s of the limit of %s", percent(memoryUse(s)), bytes(s.Limits.MemoryBytes))

@@ -3,6 +3,8 @@ package explain
 import (
 	"fmt"
 	"time"
+
+	"github.com/mooring-dev/mooring/agent/state"
 )
 
 // limit names one threshold.
@@ -95,17 +97,17 @@ var limits = [limitCount]Limit{
 	clientLoad:  {"blocked clients: minimum blocked sessions", 0.05, "", "less is network noise"},
 	clientHung:  {"hung client: time without reading", 5, "s", "longer than several TCP retransmissions"},
 
-	throttledShare:    {"CPU throttling: share of CPU demand", 0.1, "%", "adds 10% latency to CPU-bound work; a cgroup near its quota always shows some"},
+	throttledShare:    {"CPU throttling: share of CPU demand", state.ThrottledAbove, "%", "adds 10% latency to CPU-bound work; a cgroup near its quota always shows some"},
 	throttledCritical: {"CPU throttling, critical", 0.5, "%", "latency at least doubles"},
-	queueShare:        {"CPU contention: share of runnable time spent waiting", 0.3, "%", "threads that wake each other queue briefly even on an idle node"},
-	queueLoad:         {"CPU contention: minimum waiting threads", 0.1, "", "less is wake-up overhead"},
+	queueShare:        {"CPU contention: share of runnable time spent waiting", state.ContendedAbove, "%", "threads that wake each other queue briefly even on an idle node"},
+	queueLoad:         {"CPU contention: minimum waiting threads", state.ContendedThreads, "", "less is wake-up overhead"},
 
 	fsyncSlow:     {"slow fsync: mean", 0.01, "s", "a network volume takes 1-5 ms, a disk with a cache less"},
 	fsyncFactor:   {"slow fsync: or mean relative to baseline", 3, "x", "commit latency rises by the same amount"},
 	fsyncFloor:    {"slow fsync: minimum mean for the relative rule", 0.002, "s", "3x on a fast device is still fast"},
 	fsyncCritical: {"slow fsync, critical: mean", 0.1, "s", "limits each session to 10 commits per second"},
 	blockSlow:     {"slow block I/O: mean", 0.02, "s", "twice a disk seek, so requests are queueing"},
-	ioStall:       {"I/O stalls: share of time", 0.2, "%", "reads always stall a little; 20% dominates latency"},
+	ioStall:       {"I/O stalls: share of time", state.DiskBoundAbove, "%", "reads always stall a little; 20% dominates latency"},
 	ioCritical:    {"I/O stalls, critical", 0.6, "%", "the instance does little other work"},
 
 	memoryStall:         {"memory stalls: share of time", 0.05, "%", "the value is 0 with enough memory"},

@@ -9,16 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/trend"
 )
 
-// throttled returns the share of CPU demand that cpu.max throttled.
-func throttled(p *trend.Summary) float64 {
-	w := p.Waits[trend.Throttled]
-	if !w.Known || !p.CPU.Known {
-		return 0
-	}
-	return ratio(w.Total.Seconds(), (w.Total + p.CPU.Total).Seconds())
-}
-
-func isThrottled(p *trend.Summary) bool { return throttled(p) >= throttledShare.value() }
+func isThrottled(p *trend.Summary) bool { return p.Interval().Throttled() }
 
 func (v *view) throttling() []Finding {
 	r, ok := v.episode(minDuration.time(), isThrottled)
@@ -26,7 +17,7 @@ func (v *view) throttling() []Finding {
 		return nil
 	}
 	s := v.sum(r)
-	share := throttled(s)
+	share := s.Interval().ThrottledShare()
 	f := Finding{
 		Kind: KindThrottled, Severity: Warning, impact: s.Load(s.Waits[trend.Throttled].Total),
 		Title: fmt.Sprintf("throttled by cpu.max: %s of CPU demand is not served", percent(share)),
@@ -62,20 +53,7 @@ func (v *view) resize(flags string) string {
 	return fmt.Sprintf("kubectl mooring resize -n %s --policy %s --pods %s %s", namespace, policy, o.Pod, flags)
 }
 
-// queued returns the share of runnable time that threads spent waiting for a CPU.
-func queued(p *trend.Summary) float64 {
-	w := p.Waits[trend.RunQueue]
-	if !w.Known || !p.CPU.Known {
-		return 0
-	}
-	return ratio(w.Total.Seconds(), (w.Total + p.CPU.Total).Seconds())
-}
-
-// isQueued reports CPU contention. It excludes throttled points, because throttled time also counts as
-// run queue delay.
-func isQueued(p *trend.Summary) bool {
-	return queued(p) >= queueShare.value() && p.Load(p.Waits[trend.RunQueue].Total) >= queueLoad.value() && !isThrottled(p)
-}
+func isQueued(p *trend.Summary) bool { return p.Interval().WaitsForCPU() }
 
 func (v *view) queue() []Finding {
 	r, ok := v.episode(minDuration.time(), isQueued)
@@ -86,7 +64,7 @@ func (v *view) queue() []Finding {
 	wait := s.Load(s.Waits[trend.RunQueue].Total)
 	return []Finding{v.finding(r, Finding{
 		Kind: KindQueue, Severity: Warning, impact: wait,
-		Title: fmt.Sprintf("CPU contention: threads wait for a CPU %s of their runnable time, without throttling", percent(queued(s))),
+		Title: fmt.Sprintf("CPU contention: threads wait for a CPU %s of their runnable time, without throttling", percent(s.Interval().ContendedShare())),
 		Evidence: []string{
 			fmt.Sprintf("%s threads waiting in the run queue on average, %s used, over %s", digits(wait), cores(s.Load(s.CPU.Total)), duration(s.Length)),
 		},
@@ -112,7 +90,9 @@ func slow(q trend.Quick, usual baseline, absolute float64) bool {
 }
 
 func (v *view) isIOSlow(p *trend.Summary) bool {
-	return stalled(p, trend.IO) >= ioStall.value() || slow(p.Fsync, v.fsyncBaseline, fsyncSlow.value()) || slow(p.Block, v.blockBaseline, blockSlow.value())
+	// Without io.pressure, addedWaits reports the disk time of statements, if it exceeds its baseline.
+	return p.Waits[trend.IO].Known && p.Interval().WaitsForDisk() ||
+		slow(p.Fsync, v.fsyncBaseline, fsyncSlow.value()) || slow(p.Block, v.blockBaseline, blockSlow.value())
 }
 
 func (v *view) io() []Finding {

@@ -191,8 +191,8 @@ func read(s *v1alpha1.GuardStatus, m *Measured) (x float64, known, silent bool) 
 		x, known = f[Lag]
 	case v1alpha1.GuardThrottled:
 		x, known = f[Waiting+"throttled"]
-		if used, ok := f[CPU]; ok && x > 0 {
-			x /= x + used // the kernel adds up all CPUs
+		if v := f.Interval(); v.Measured() {
+			x = v.ThrottledShare()
 		}
 	case v1alpha1.GuardMemoryStall:
 		x, known = f[Waiting+"memory"]

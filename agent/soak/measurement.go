@@ -1,6 +1,10 @@
 package soak
 
-import "time"
+import (
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/state"
+)
 
 // Figure identifies a metric. Its value is the JSON key, which includes the unit.
 type Figure string
@@ -44,6 +48,24 @@ const (
 
 // Figures contains the metrics that were measured.
 type Figures map[Figure]float64
+
+// Interval returns an average second of the CPU, wait and load metrics, in the form that has the shared judgments.
+func (f Figures) Interval() state.Interval {
+	of := func(x Figure) time.Duration { return time.Duration(f[x] * float64(time.Second)) }
+	load := func(c state.WaitClass) time.Duration { return of(Load + Figure(c)) }
+	v := state.Interval{
+		Length: time.Second, CPU: of(CPU), ThrottledTime: of(Waiting + "throttled"),
+		RunDelay: of(Waiting + "run-queue"), IOStall: of(Waiting + "io"), IOTime: of(Waiting + "fsync"),
+		Time: state.TimeSplit{
+			CPU: load(state.WaitCPU), RunQueue: load(state.WaitRunQueue), Queued: load(state.WaitQueued),
+			Disk: load(state.WaitDisk), Client: load(state.WaitClient), Asleep: load(state.WaitAsleep),
+			Unattributed: load(state.WaitUnattributed),
+		},
+	}
+	_, v.HasCgroup = f[CPU]
+	_, v.HasPressure = f[Waiting+"io"]
+	return v
+}
 
 // Step contains the measurements of one instance in one interval.
 type Step struct {

@@ -1,10 +1,12 @@
 package soak
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -14,8 +16,6 @@ const MemoryDuration = 2 * time.Minute
 const (
 	// keptPercent is the share of its CPU limit that an instance keeps in one step.
 	keptPercent = 80
-	// maxThrottled matches `mooringctl explain`. A cgroup near its limit is always throttled slightly.
-	maxThrottled = "10%"
 	// maxMemoryStall is between the warning and critical thresholds of `mooringctl explain`.
 	maxMemoryStall = "10%"
 	// cacheWarmup is how long an instance may exceed its limits after a memory decrease.
@@ -47,7 +47,7 @@ func roundedByRunc(millicores int64) int64 { return (millicores + 9) / 10 * 10 }
 // at most twice the worst p99 latency of the baseline. After a memory decrease, the cache has time to warm up.
 func DefaultLimits(before []Measured, cpu, memory bool) (all []v1alpha1.GuardLimit) {
 	if cpu {
-		all = append(all, v1alpha1.GuardLimit{MaxThrottled: maxThrottled})
+		all = append(all, v1alpha1.GuardLimit{MaxThrottled: fmt.Sprintf("%g%%", 100*state.ThrottledAbove)})
 	}
 	var window *v1alpha1.Duration
 	if memory {

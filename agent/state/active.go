@@ -71,6 +71,8 @@ type Active struct {
 	// Probes has one entry for each kind of probe that has run. The write probe is listed only while the
 	// server is eligible for heartbeats.
 	Probes []ActiveProbe `json:"probes,omitempty"`
+	// Digests identifies the probe's own statements, which are not workload.
+	Digests []string `json:"-"`
 	// Stopped is the reason why the agent has stopped logging in, or "".
 	Stopped string `json:"stopped,omitempty"`
 	// Note explains which data is unavailable and how to fix that, or why the server is not replicating.

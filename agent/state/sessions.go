@@ -55,6 +55,9 @@ type Blocking struct {
 // LoadDimensions returns the properties of a session by which load is broken down.
 func LoadDimensions() [4]string { return [4]string{"user", "database", "application", "client"} }
 
+// LoadByWait is the dimension of Session.Wait, which only statements older than a second have.
+const LoadByWait = "wait"
+
 // Names that combine the load of several sessions.
 const (
 	LoadOther   = "other"
@@ -98,6 +101,10 @@ type Sessions struct {
 	// Load covers the last LoadPeriod. Totals are cumulative, and have only the dimensions that the policy exports.
 	Load, Totals []NamedLoad
 	LoadPeriod   time.Duration
+	// Sampled is the load since the previous snapshot. It also has the dimension LoadByWait.
+	Sampled []NamedLoad
+	// NoText is true if the instance's statement texts are hidden.
+	NoText bool
 	// Access has the events since the previous snapshot. AccessTotals is by kind, and nil unless access is checked.
 	Access       []AccessEvent
 	AccessTotals map[string]uint64

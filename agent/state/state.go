@@ -239,6 +239,9 @@ type InstanceStatus struct {
 	Usage *Usage `json:"usage,omitempty"`
 	// UsageBefore is the previous reading of Usage, or nil.
 	UsageBefore *Usage `json:"-"`
+	// Interval and Changes are what happened since the previous snapshot.
+	Interval Interval `json:"-"`
+	Changes  []Change `json:"-"`
 	// PeerTraffic is what was measured since the previous snapshot.
 	PeerTraffic PeerTraffic `json:"-"`
 	// Gateway is nil unless the instance is a gateway whose sockets could be listed.

@@ -3,6 +3,7 @@ package trend
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -11,8 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// A history has ten minutes of fine steps and five hours of coarse steps. Full histories for 50
-// instances use about 19 MB.
+// A history has ten minutes of fine steps and five hours of coarse steps.
 const (
 	Step       = 10 * time.Second
 	finePoints = 60
@@ -23,6 +23,8 @@ const (
 	// MaxGap is the maximum time between the two samples of a step. A longer interval becomes a gap in
 	// the history, because its endpoints do not show what happened in between.
 	MaxGap = 3 * Step
+	// maxClockStep is the largest adjustment of the clock that does not cause a gap.
+	maxClockStep = time.Second
 	// maxInstances and absentRetention limit the number and age of histories, so that deleted pods do not leak
 	// memory.
 	maxInstances    = 256
@@ -34,10 +36,12 @@ var ErrUnknown = errors.New("no history yet")
 
 // ring is one instance's history.
 type ring struct {
-	last  Sample
-	seen  time.Time
-	high  Gauges
-	owner Owner
+	Identity
+	last Sample
+	seen time.Time
+	high Gauges
+	// texts are those of the digests in the fine steps.
+	texts map[string]string
 	// operations and statements come from the latest snapshot.
 	operations []state.Operation
 	statements *state.Statements
@@ -46,6 +50,10 @@ type ring struct {
 	// sessions accumulates in the same way. blocking comes from the latest snapshot.
 	sessions SessionSummary
 	blocking *state.Blocking
+	// load, changes and disturbance accumulate too. A change during a gap is reported by the next step.
+	load        []state.NamedLoad
+	changes     []state.Change
+	disturbance state.Disturbance
 	// replaced and killed count the server restarts and the pod's OOM kills during a gap. The next step
 	// reports them.
 	replaced int
@@ -53,30 +61,47 @@ type ring struct {
 	roles    roles
 	// fine and coarse are in chronological order. merging contains the incomplete coarse step, if any,
 	// and merged counts the fine steps in it.
-	fine, merging, coarse []Summary
-	merged                int
+	fine, merging []Summary
+	coarse        []packedStep
+	merged        int
 }
 
 func (r *ring) push(s Summary) {
 	if len(r.fine) == finePoints {
+		if r.merged > 0 && !r.merging[0].End().Equal(r.fine[0].Start) {
+			r.endCoarse() // a step cannot contain a gap
+		}
 		// Keep extra digests while merging, because one may become heavy in a later step.
 		r.merging = []Summary{Merge(append(r.merging, r.fine[0]), 3*Digests)}
 		r.merged++
 	}
 	r.fine = appendWithin(r.fine, s, finePoints)
 	if r.merged == perCoarse {
-		r.coarse = appendWithin(r.coarse, Merge(r.merging, Digests), coarse)
-		r.merging, r.merged = nil, 0
+		r.endCoarse()
 	}
 }
 
+func (r *ring) endCoarse() {
+	r.coarse = appendWithin(r.coarse, pack(Merge(r.merging, Digests)), coarse)
+	r.merging, r.merged = nil, 0
+}
+
+// forgetAfter keeps the steps in order when the clock is set back to t.
+func (r *ring) forgetAfter(t time.Time) {
+	if r.merged > 0 {
+		r.endCoarse()
+	}
+	r.fine = slices.DeleteFunc(r.fine, func(s Summary) bool { return s.End().After(t) })
+	r.coarse = slices.DeleteFunc(r.coarse, func(p packedStep) bool { return p.step.End().After(t) })
+}
+
 // appendWithin appends a step and keeps the last n. The capacity never exceeds n.
-func appendWithin(steps []Summary, s Summary, n int) []Summary {
+func appendWithin[T any](steps []T, s T, n int) []T {
 	switch len(steps) {
 	case n:
 		steps = slices.Delete(steps, 0, 1)
 	case cap(steps):
-		steps = append(make([]Summary, 0, min(n, 2*len(steps)+1)), steps...)
+		steps = append(make([]T, 0, min(n, 2*len(steps)+1)), steps...)
 	}
 	return append(steps, s)
 }
@@ -84,6 +109,8 @@ func appendWithin(steps []Summary, s Summary, n int) []Summary {
 // History contains the last hours of measurements of one instance.
 type History struct {
 	ID, Name, Engine string
+	// Key is as in Identity.
+	Key string
 	// Owner identifies what manages the instance's limits.
 	Owner Owner
 	// Points are in chronological order and do not overlap. Older points cover longer intervals. There
@@ -95,7 +122,7 @@ type History struct {
 	Blocking *state.Blocking
 	// Roles lists the role changes in chronological order. It is empty without active probe results.
 	Roles []RoleStep
-	// Texts maps the IDs of currently counted or running digests to their texts.
+	// Texts maps the IDs of counted, running and recent digests to their texts.
 	Texts map[string]string
 	// TLSShare is as in the latest Sample.
 	TLSShare float64
@@ -151,28 +178,40 @@ func (b *Book) Add(s *state.Snapshot) {
 }
 
 func (b *Book) add(s *state.Snapshot, in *state.InstanceStatus) {
+	if b.rings[in.ID] == nil {
+		b.inherit(s, in)
+	}
 	r := b.rings[in.ID]
 	if r == nil {
-		r = &ring{last: SampleOf(s, in), seen: s.Time, owner: ownerOf(s, in), sessions: sessionSummaryOf(in.Sessions)}
+		r = &ring{last: SampleOf(s, in), seen: s.Time, sessions: sessionSummaryOf(in.Sessions)}
 		r.roles.observe(in, s.Time)
+		r.update(s, in)
 		b.rings[in.ID] = r
 		return
 	}
-	r.seen, r.owner = s.Time, ownerOf(s, in)
+	// r.seen has a reading of the monotonic clock, and r.Last has none.
+	clockSet := (s.Time.Sub(r.seen) - s.Time.Sub(r.Last)).Abs() > maxClockStep
+	r.seen = s.Time
+	r.update(s, in)
 	r.roles.observe(in, s.Time)
 	r.operations, r.statements = in.Operations, in.Statements
 	r.high = r.high.highest(gaugesOf(in))
 	r.peers = r.peers.Plus(in.PeerTraffic)
 	r.sessions, r.blocking = r.sessions.Plus(sessionSummaryOf(in.Sessions)), nil
 	if in.Sessions != nil {
-		r.blocking = in.Sessions.Blocking
+		r.blocking, r.load = in.Sessions.Blocking, addLoad(r.load, in.Sessions.Sampled)
 	}
+	r.changes = joinChanges(r.changes, in.Changes)
+	r.disturbance |= in.Interval.Disturbance
 	since := s.Time.Sub(r.last.Time)
-	if since >= 0 && since < Step-Step/20 {
+	if !clockSet && since >= 0 && since < Step-Step/20 {
 		return
 	}
 	now := SampleOf(s, in)
-	follows := since > 0 && since <= MaxGap
+	if since < 0 {
+		r.forgetAfter(now.Time)
+	}
+	follows := !clockSet && since > 0 && since <= MaxGap
 	if follows && r.last.knowsMore(&now) {
 		return // retry at the next tick, which makes the step longer
 	}
@@ -183,13 +222,19 @@ func (b *Book) add(s *state.Snapshot, in *state.InstanceStatus) {
 		step.Sessions, r.sessions = r.sessions, SessionSummary{}
 		step.Restarts += r.replaced
 		step.OOMKills += r.killed
-		r.replaced, r.killed = 0, 0
+		step.NamedLoad, step.Changes, step.Disturbance = topLoad(r.load, maxNames), r.changes, r.disturbance
+		if step.Statements {
+			step.Changes = joinChanges(step.Changes, schemaChanges(&r.last, &now))
+		}
+		r.replaced, r.killed, r.changes = 0, 0, nil
 		r.push(step)
+		r.keepTexts(&now)
 	} else if now.MainPID != r.last.MainPID {
+		r.sessions = sessionSummaryOf(in.Sessions) // the others were of the previous server
 		r.replaced++
 		r.killed += podKills(&r.last, &now)
 	}
-	r.last, r.high, r.peers = now, Gauges{}, state.PeerTraffic{}
+	r.last, r.high, r.peers, r.load, r.disturbance = now, Gauges{}, state.PeerTraffic{}, nil, 0
 }
 
 // knowsMore reports whether s has statements or limits that could not be read for the later sample.
@@ -226,7 +271,7 @@ func (b *Book) LastSeenIn(namespace, pod string) (id string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for other, r := range b.rings {
-		if r.owner.Namespace == namespace && r.owner.Pod == pod && (id == "" || r.seen.After(b.rings[id].seen)) {
+		if r.Owner.Namespace == namespace && r.Owner.Pod == pod && (id == "" || r.seen.After(b.rings[id].seen)) {
 			id = other
 		}
 	}
@@ -252,31 +297,37 @@ func (b *Book) History(id string) (History, error) {
 	if r == nil || len(r.fine) == 0 {
 		return History{}, fmt.Errorf("%w of %q: the first measurements are available %v after discovery", ErrUnknown, id, Step)
 	}
-	h := History{ID: id, Name: r.last.Name, Engine: r.last.Engine, Owner: r.owner, Roles: slices.Clone(r.roles.steps), Texts: map[string]string{}}
+	h := History{ID: id, Key: r.Key, Name: r.Name, Engine: r.Engine, Owner: r.Owner, Roles: slices.Clone(r.roles.steps), Texts: map[string]string{}}
 	h.TLSShare = r.last.TLSShare
-	h.Points = append(h.Points, r.coarse...)
+	h.Points = make([]Summary, 0, len(r.coarse)+1+len(r.fine))
+	for i := range r.coarse {
+		h.Points = append(h.Points, r.coarse[i].unpack())
+	}
 	if len(r.merging) > 0 {
 		h.Points = append(h.Points, Merge(r.merging, Digests))
 	}
 	h.Points = append(h.Points, r.fine...)
 	now := r.last
 	if r.statements != nil && r.last.Statements {
-		now = Sample{Histogram: Histogram{Schema: operationSchema}}
+		now = Sample{Histogram: Histogram{Schema: operationSchema}, probeDigests: r.last.probeDigests}
 		now.operations(r.operations)
 		now.statements(r.statements)
+		now.distributions(r.operations, r.statements)
 		h.Current = Summary{Start: r.last.Time, Length: r.seen.Sub(r.last.Time), Statements: true}
 		h.Current.statements(&r.last, &now, Digests)
 		h.Current.Sessions, h.Blocking = r.sessions, r.blocking
 	}
-	for _, d := range now.Digests {
-		if d.Text != "" {
-			h.Texts[d.ID] = d.Text
-		}
-	}
-	for _, s := range now.Running {
-		if s.Text != "" {
-			h.Texts[s.Digest] = s.Text
-		}
-	}
+	maps.Copy(h.Texts, r.texts)
+	now.addTexts(h.Texts)
 	return h, nil
+}
+
+// Texts returns the texts of the digests in the steps of Since. The result is read-only.
+func (b *Book) Texts(id string) map[string]string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if r := b.rings[id]; r != nil {
+		return r.texts
+	}
+	return nil
 }

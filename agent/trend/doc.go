@@ -1,5 +1,7 @@
-// Package trend converts cumulative counters into per-interval values, and keeps five hours of them for
-// each instance. The last ten minutes have ten-second steps, and the rest has five-minute steps.
+// Package trend converts cumulative counters into per-interval values, and keeps five hours of them in
+// memory. The last ten minutes have ten-second steps, and the rest has five-minute steps.
+//
+// Intervals computes the state.Interval of each tick.
 //
 // A Sample contains the counters at one time, a Summary is the difference between two samples, and a
 // Book contains the histories of a node's instances. Role changes have their own timestamps, because a

@@ -41,6 +41,19 @@ func (h Histogram) minus(old Histogram) Histogram {
 	return out
 }
 
+// remove subtracts a part of h that has the same or a coarser schema.
+func (h Histogram) remove(part Histogram) {
+	width := 1 << max(0, h.Schema-part.Schema)
+	for key, n := range part.Buckets {
+		for i := key * width; i > (key-1)*width; i-- {
+			if taken := min(n, h.Buckets[i]); taken > 0 {
+				h.Buckets[i] -= taken
+				n -= taken
+			}
+		}
+	}
+}
+
 // Quantile returns the quantile q (0 to 1), interpolated within its bucket, or 0 for an empty histogram.
 func (h Histogram) Quantile(q float64) time.Duration {
 	var count float64

@@ -237,6 +237,11 @@ type Sample struct {
 	SeenBytes, SocketBytes uint64
 	// Lost covers the whole node.
 	Lost Losses
+
+	activity Activity
+	// ddl counts the successful schema changes. probeDigests is state.Active.Digests.
+	ddl          uint64
+	probeDigests []string
 }
 
 // Sampled reports whether the wait is read less often than once per tick.
@@ -250,15 +255,25 @@ type Lately struct {
 }
 
 func latelyOf(in *state.InstanceStatus) *Lately {
-	var old, now Sample
-	old.usage(in.UsageBefore)
-	now.usage(in.Usage)
-	old.Time, now.Time = old.UsageTime, now.UsageTime
-	if old.Time.IsZero() {
+	if in.UsageBefore == nil || in.Usage == nil {
 		return &Lately{}
 	}
-	s := Between(&old, &now, 0)
+	s := usageBetween(in.UsageBefore, in.Usage)
+	s.Waits[Throttled] = Meter{} // it is not a sampled wait
 	return &Lately{s.Length, s.Waits, s.Fsync.Count}
+}
+
+// usageBetween summarizes the period between two readings of the usage.
+func usageBetween(before, after *state.Usage) Summary {
+	read := func(u *state.Usage) Sample {
+		s := Sample{Time: u.Time}
+		if s.usage(u); u.Group != nil {
+			s.CPU, s.Waits[Throttled] = Meter{true, u.Group.CPU.Usage}, Meter{true, u.Group.CPU.Throttled}
+		}
+		return s
+	}
+	old, now := read(before), read(after)
+	return Between(&old, &now, 0)
 }
 
 // Losses counts the data that the statement probe lost.
@@ -299,8 +314,8 @@ func (l Losses) plus(o Losses) Losses {
 	return Losses{l.Known || o.Known, l.Uncounted + o.Uncounted, l.Partial + o.Partial}
 }
 
-// auth is the operation name of logins, which do not count as statements.
-const auth = "auth"
+// The operation names of logins, which do not count as statements, and of schema changes.
+const auth, ddl = "auth", "ddl"
 
 // operationSchema is the schema of state.Operation.Native.
 const operationSchema = 3
@@ -324,24 +339,39 @@ func gaugesOf(in *state.InstanceStatus) Gauges {
 	}
 }
 
-// SampleOf builds an instance's Sample from a snapshot. The result shares maps with the snapshot.
-func SampleOf(s *state.Snapshot, in *state.InstanceStatus) Sample {
+// totalsOf builds the part of a Sample that is cheap enough for every tick. Its only digests are the active probe's.
+func totalsOf(s *state.Snapshot, in *state.InstanceStatus) Sample {
 	out := Sample{
 		Time: s.Time, ID: in.ID, Name: in.Name, Engine: string(in.Engine), Cgroup: in.Cgroup.ID, MainPID: in.MainPID,
-		Gauges: gaugesOf(in), Histogram: Histogram{Schema: operationSchema}, Lost: LossesOf(s.Probe.Lost),
+		Gauges: gaugesOf(in), Histogram: Histogram{Schema: operationSchema},
+	}
+	if in.Active != nil {
+		out.Replication, out.probeDigests = replicationOf(in.Active), in.Active.Digests
 	}
 	// If reading the statements failed, in.Operations may be incomplete, so ignore it.
 	if in.Statements != nil {
 		out.operations(in.Operations)
 		out.statements(in.Statements)
 	}
-	out.usage(in.Usage)
-	out.Lately = latelyOf(in)
-	if in.Active != nil {
-		out.Replication = replicationOf(in.Active)
-	}
 	if in.Err == "" && in.Cgroup.Shared == "" {
 		out.resources(in)
+	}
+	return out
+}
+
+// SampleOf builds an instance's Sample from a snapshot. The result shares maps with the snapshot.
+func SampleOf(s *state.Snapshot, in *state.InstanceStatus) Sample {
+	out := totalsOf(s, in)
+	out.Time = s.Time.Round(0) // steps are stored, so they use only the wall clock
+	out.Lost, out.Lately, out.activity = LossesOf(s.Probe.Lost), latelyOf(in), activityOf(in)
+	if in.Statements != nil {
+		out.distributions(in.Operations, in.Statements)
+	}
+	if in.Usage != nil {
+		out.usage(in.Usage)
+		for _, o := range in.Usage.IO {
+			out.latencyOf(o.Name).Histogram.add(o.Native)
+		}
 	}
 	return out
 }
@@ -374,9 +404,10 @@ func (s *Sample) operations(all []state.Operation) {
 		c := Counts{Calls: o.Count, Rows: o.Rows, Busy: o.Sum}
 		if o.Error {
 			c.Errors = o.Count
+		} else if o.Name == ddl {
+			s.ddl += o.Count
 		}
 		s.Total.add(c)
-		s.Histogram.add(o.Native)
 	}
 }
 
@@ -388,16 +419,35 @@ func (s *Sample) statements(st *state.Statements) {
 		s.TLSShare = x.Share
 	}
 	s.Waits[Client] = Meter{true, st.Traffic.Blocked}
-	s.Digests = make([]Digest, 0, len(st.Digests))
-	for _, d := range st.Digests {
-		s.Digests = append(s.Digests, Digest{
-			ID: d.ID, Operation: d.Operation, Text: d.Text, LoadSplit: d.Load,
-			Counts: Counts{
-				Calls: d.Calls(), Errors: d.Errors, Rows: d.Rows, Busy: d.Duration.Sum,
-				Batched: d.Batched, Abandoned: d.Abandoned, Time: d.Time,
-			},
-			Histogram: Histogram{state.DistributionSchema, d.Duration.Native},
-		})
+	for i := range st.Digests {
+		if d := &st.Digests[i]; slices.Contains(s.probeDigests, d.ID) {
+			s.Digests = append(s.Digests, digestOf(d))
+		}
+	}
+}
+
+// digestOf converts a digest without its histogram.
+func digestOf(d *state.Digest) Digest {
+	return Digest{
+		ID: d.ID, Operation: d.Operation, Text: d.Text, LoadSplit: d.Load,
+		Counts: Counts{
+			Calls: d.Calls(), Errors: d.Errors, Rows: d.Rows, Busy: d.Duration.Sum,
+			Batched: d.Batched, Abandoned: d.Abandoned, Time: d.Time,
+		},
+	}
+}
+
+// distributions breaks the statements down by latency, digest and error code.
+func (s *Sample) distributions(operations []state.Operation, st *state.Statements) {
+	for i := range operations {
+		if o := &operations[i]; o.Name != auth {
+			s.Histogram.add(o.Native)
+		}
+	}
+	s.Digests = make([]Digest, len(st.Digests))
+	for i := range st.Digests {
+		s.Digests[i] = digestOf(&st.Digests[i])
+		s.Digests[i].Histogram = Histogram{state.DistributionSchema, st.Digests[i].Duration.Native}
 	}
 	s.Codes = make(map[string]uint64, len(st.Errors))
 	for _, e := range st.Errors {
@@ -417,9 +467,6 @@ func (s *Sample) resources(in *state.InstanceStatus) {
 
 // usage copies the available wait times and I/O latencies into the sample.
 func (s *Sample) usage(u *state.Usage) {
-	if u == nil {
-		return
-	}
 	s.UsageTime = u.Time
 	s.Waits[RunQueue] = Meter{u.Tasks.Threads > 0, u.Tasks.RunDelay}
 	if g := u.Group; g != nil && g.Pressure != nil {
@@ -427,19 +474,17 @@ func (s *Sample) usage(u *state.Usage) {
 		s.Waits[Memory] = Meter{true, g.Pressure.Memory.Some}
 	}
 	for _, o := range u.IO {
-		l := &s.Block
-		if o.Name == fsync {
-			l = &s.Fsync
-		}
-		l.Known = true
+		l := s.latencyOf(o.Name)
+		l.Known, l.Histogram.Schema = true, operationSchema
 		l.Count += o.Count
 		l.Sum += o.Sum
-		if l.Histogram.Schema == 0 {
-			l.Histogram.Schema = operationSchema
-		}
-		l.Histogram.add(o.Native)
 	}
 }
 
-// fsync is the name of the fsync entry in state.Usage.IO.
-const fsync = "fsync"
+// latencyOf returns the field for an entry of state.Usage.IO.
+func (s *Sample) latencyOf(name string) *Latency {
+	if name == "fsync" {
+		return &s.Fsync
+	}
+	return &s.Block
+}

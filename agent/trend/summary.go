@@ -2,7 +2,6 @@ package trend
 
 import (
 	"cmp"
-	"maps"
 	"math"
 	"slices"
 	"time"
@@ -68,6 +67,11 @@ type Summary struct {
 	PeerTraffic state.PeerTraffic
 	// Sessions is also set only by a Book.
 	Sessions SessionSummary
+	// So are NamedLoad, Changes and Disturbance. NamedLoad identifies users and clients.
+	NamedLoad   []state.NamedLoad
+	Changes     []state.Change
+	Disturbance state.Disturbance
+	Activity    Activity
 	// Codes lists the most frequent error codes, in descending order.
 	Codes []Code
 	// Digests lists the digests with the most total time, in descending order. It can include aggregates
@@ -116,6 +120,7 @@ func Between(old, now *Sample, digests int) Summary {
 		Gauges: now.Gauges, Limits: now.Limits, Replication: now.Replication, Lost: now.Lost.minus(old.Lost),
 		Fsync: latencyBetween(old.Fsync, now.Fsync), Block: latencyBetween(old.Block, now.Block),
 	}
+	out.Activity = now.activity.minus(old.activity, out.Statements)
 	if out.Statements {
 		out.statements(old, now, digests)
 	}
@@ -180,6 +185,7 @@ func (s *Summary) statements(old, now *Sample, digests int) {
 	s.Total, s.Unread = now.Total.minus(old.Total), now.Unread.Since(old.Unread)
 	s.LoadSplit = s.Total.setLoad(old.LoadSplit, now.LoadSplit)
 	took := now.Histogram.minus(old.Histogram)
+	s.withoutProbe(old, now, took)
 	s.P50, s.P99 = took.Quantile(0.5), took.Quantile(0.99)
 	s.SeenBytes, s.SocketBytes = increase(now.SeenBytes, old.SeenBytes), increase(now.SocketBytes, old.SocketBytes)
 	for code, n := range now.Codes {
@@ -192,7 +198,9 @@ func (s *Summary) statements(old, now *Sample, digests int) {
 	for i := range s.Running {
 		s.Running[i].Text = ""
 	}
-	s.Digests = digestsBetween(old, now, digests)
+	if digests > 0 {
+		s.Digests = digestsBetween(old, now, digests)
+	}
 }
 
 // meter returns the increase between two readings. The result is unknown unless both are known.
@@ -226,7 +234,7 @@ func digestsBetween(old, now *Sample, keep int) []DigestSummary {
 		}
 		c := d.Counts.minus(before.Counts)
 		c.setLoad(before.LoadSplit, d.LoadSplit)
-		if c.Calls == 0 && c.Unfinished <= 0 {
+		if c.Calls == 0 && c.Unfinished <= 0 || slices.Contains(now.probeDigests, d.ID) {
 			continue
 		}
 		from[d.ID] = i
@@ -269,15 +277,22 @@ func Merge(all []Summary, digests int) Summary {
 	}
 	out := all[0]
 	out.Digests, out.Codes = slices.Clone(out.Digests), slices.Clone(out.Codes)
-	for i := range all[1:] {
-		out.join(&all[i+1])
+	out.NamedLoad = slices.Clone(out.NamedLoad)
+	at := make(map[string]int, len(out.Digests))
+	for i, d := range out.Digests {
+		at[d.ID] = i
 	}
+	for i := range all[1:] {
+		out.join(&all[i+1], at)
+	}
+	out.NamedLoad = topLoad(out.NamedLoad, maxNames)
 	out.Digests = heaviest(out.Digests, digests)
 	out.Codes = topCodes(out.Codes)
 	return out
 }
 
-func (s *Summary) join(next *Summary) {
+// join adds the next summary. at has the index of each digest of s.
+func (s *Summary) join(next *Summary, at map[string]int) {
 	s.Length += next.Length
 	s.Restarts += next.Restarts
 	s.Statements = s.Statements || next.Statements
@@ -301,22 +316,20 @@ func (s *Summary) join(next *Summary) {
 	s.Lost = s.Lost.plus(next.Lost)
 	s.PeerTraffic = s.PeerTraffic.Plus(next.PeerTraffic).Slowest()
 	s.Sessions = s.Sessions.Plus(next.Sessions)
-	byCode := map[string]uint64{}
-	for _, c := range slices.Concat(s.Codes, next.Codes) {
-		byCode[c.Code] += c.Count
-	}
-	s.Codes = s.Codes[:0]
-	for _, code := range slices.Sorted(maps.Keys(byCode)) {
-		s.Codes = append(s.Codes, Code{code, byCode[code]})
-	}
-	at := make(map[string]int, len(s.Digests))
-	for i, d := range s.Digests {
-		at[d.ID] = i
+	s.NamedLoad, s.Changes = addLoad(s.NamedLoad, next.NamedLoad), joinChanges(s.Changes, next.Changes)
+	s.Disturbance |= next.Disturbance
+	s.Activity = s.Activity.plus(next.Activity)
+	for _, c := range next.Codes {
+		if i := slices.IndexFunc(s.Codes, func(x Code) bool { return x.Code == c.Code }); i >= 0 {
+			s.Codes[i].Count += c.Count
+		} else {
+			s.Codes = append(s.Codes, c)
+		}
 	}
 	for _, d := range next.Digests {
 		i, ok := at[d.ID]
 		if !ok {
-			s.Digests = append(s.Digests, d)
+			at[d.ID], s.Digests = len(s.Digests), append(s.Digests, d)
 			continue
 		}
 		s.Digests[i].Counts.add(d.Counts)

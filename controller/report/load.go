@@ -66,8 +66,9 @@ func (t *Target) explainByLoad(f *Finding) bool {
 	if t.Before[Rate] <= 0 || t.During[Rate] <= 0 {
 		return false
 	}
+	before, during := t.Before.Interval(), t.During.Interval()
 	added := func(class state.WaitClass) float64 {
-		return max(0, t.During[loadOf(class)]/t.During[Rate]-t.Before[loadOf(class)]/t.Before[Rate])
+		return max(0, during.Waits().Of(class).Seconds()/t.During[Rate]-before.Waits().Of(class).Seconds()/t.Before[Rate])
 	}
 	var total float64
 	for _, class := range state.WaitClasses() {
@@ -77,14 +78,18 @@ func (t *Target) explainByLoad(f *Finding) bool {
 	if added(class) <= total/2 {
 		return false
 	}
-	f.Evidence = append(f.Evidence, fmt.Sprintf("%.0f%% of the added time per statement: %s", 100*added(class)/total, class.Label()))
+	evidence := fmt.Sprintf("%.0f%% of the added time per statement: %s", 100*added(class)/total, class.Label())
+	if during.Estimated() && class != state.WaitUnattributed {
+		evidence += " (" + state.EstimatedNote + ")"
+	}
+	f.Evidence = append(f.Evidence, evidence)
 	// Prefer a more specific cause. Sessions also sleep or queue while they wait for a task that lacks a
 	// resource, and run-queue time includes throttling.
 	grew := func(w Figure) bool { return t.During[Waiting+w] > t.Before[Waiting+w]+0.05 }
+	throttled := during.Throttled() && during.ThrottledTime > before.ThrottledTime
 	advice, known := loadAdvice[class]
-	if !known || grew("memory") || class == state.WaitRunQueue && grew("throttled") ||
-		class == state.WaitQueued && grew("run-queue") ||
-		(class == state.WaitAsleep || class == state.WaitQueued) && (grew("throttled") || grew("fsync") || grew("io")) {
+	if !known || grew("memory") || class == state.WaitRunQueue && throttled ||
+		(class == state.WaitAsleep || class == state.WaitQueued) && (throttled || grew("fsync") || grew("io")) {
 		return false
 	}
 	f.Title, f.Next = f.Title+": "+class.Label(), advice

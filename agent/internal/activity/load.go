@@ -87,11 +87,14 @@ type loadSampler struct {
 	last   time.Time
 	steps  []step
 	totals [4]exported
+	// tick and waits are the load of the latest tick.
+	tick  [4]loadByName
+	waits loadByName
 }
 
 func (l *loadSampler) add(now time.Time, sessions []Session, metrics string) {
 	passed := min(now.Sub(cmp.Or(l.last, now)), loadStep*loadSteps)
-	l.last = now
+	l.last, l.tick, l.waits = now, [4]loadByName{}, nil
 	if n := len(l.steps); n == 0 || l.steps[n-1].length >= loadStep {
 		l.steps = append(l.steps[max(0, n+1-loadSteps):], step{})
 	}
@@ -104,9 +107,13 @@ func (l *loadSampler) add(now time.Time, sessions []Session, metrics string) {
 		if passed <= 0 || s.State != state.SessionRunning && (!s.InFlight || s.Age >= WaitingAfter) {
 			continue
 		}
+		if s.Wait != "" {
+			l.waits.add(s.Wait, passed, maxSampled)
+		}
 		for i, name := range [...]string{s.User, s.Database, s.Application, hostOf(s.Client)} {
 			name = cmp.Or(name, state.LoadUnknown)
 			current.load[i].add(name, passed, maxSampled)
+			l.tick[i].add(name, passed, maxSampled)
 			if t := &l.totals[i]; t.seen != nil {
 				t.seen[t.load.add(name, passed, maxExported)] = now
 			}
@@ -115,6 +122,7 @@ func (l *loadSampler) add(now time.Time, sessions []Session, metrics string) {
 }
 
 func (l *loadSampler) report(out *state.Sessions) {
+	out.Sampled = l.waits.top(state.LoadByWait, maxExported)
 	for _, s := range l.steps {
 		out.LoadPeriod += s.length
 	}
@@ -126,6 +134,7 @@ func (l *loadSampler) report(out *state.Sessions) {
 			}
 		}
 		out.Load = append(out.Load, sum.top(dimension, maxReported)...)
+		out.Sampled = append(out.Sampled, l.tick[i].top(dimension, maxExported)...)
 		out.Totals = append(out.Totals, l.totals[i].load.top(dimension, maxExported)...)
 	}
 }

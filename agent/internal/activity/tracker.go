@@ -76,6 +76,7 @@ func (t *Tracker) Update(s Sample, server Server) *state.Sessions {
 	}
 	t.load.add(s.Time, s.Sessions, s.Policy.LoadMetrics)
 	t.load.report(out)
+	out.NoText = s.NoText
 	return out
 }
 

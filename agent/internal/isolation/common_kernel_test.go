@@ -181,8 +181,7 @@ func testEgress(t *testing.T) {
 // tick runs one step in which the database has spent this time. The clock of the snapshots advances by a second.
 func (f *fixture) tick(spent state.TimeSplit) {
 	for i := range f.snap.Instances {
-		s := f.snap.Instances[i].Statements
-		s.Traffic.Requests, s.Time = s.Traffic.Requests+10, s.Time.Plus(spent)
+		f.snap.Instances[i].Interval = state.Interval{Length: time.Second, HasStatements: true, Calls: 10, Time: spent}
 	}
 	f.snap.Time = f.snap.Time.Add(time.Second)
 	f.step(f.t.Context(), &f.snap)

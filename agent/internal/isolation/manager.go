@@ -75,7 +75,6 @@ type Manager struct {
 	mu                      sync.Mutex
 	detector                *neighbor.Detector
 	capper                  *capper
-	sizes                   map[string]sizeHistory
 	stepped, suspendedUntil time.Time
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/cgroup/fakekernel"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
 	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/trend"
 	"github.com/mooring-dev/mooring/bpf"
 	"github.com/mooring-dev/mooring/cmd/test/compat"
 )
@@ -160,15 +161,17 @@ func TestTimeAtALimit(t *testing.T) {
 func TestFaultsAndResizesDisturbAPodForAWhile(t *testing.T) {
 	for name, change := range map[string]func(*fixture){
 		"resize": func(f *fixture) { f.db.Resources.CPUMillicores = 500 },
-		"limit":  func(f *fixture) { f.declared[0].Limits.ReadIOPS = 100 },
+		"limit":  func(f *fixture) { f.db.Declared = &state.Declared{Limits: state.IOLimits{ReadIOPS: 100}} },
 		"fault": func(f *fixture) {
 			f.snap.Faults = []state.Fault{{Instance: "db", Phase: state.FaultEnded, Ended: f.snap.Time}}
 		},
 	} {
 		f := onFakeNode(t, t.TempDir())
 		f.apply()
+		var intervals trend.Intervals
 		disturbedAfter := func(d time.Duration) bool {
 			f.snap.Time = f.snap.Time.Add(d)
+			intervals.Report(&f.snap)
 			return f.observe(&f.snap, &f.rules, f.declared)["db"].Disturbed
 		}
 		require.False(t, disturbedAfter(0), name)

@@ -91,11 +91,11 @@ func (d *Detector) observe(r state.SharedResource, uids []string) (victims []*vi
 			if !p.Database {
 				continue
 			}
-			v = &victim{pod: uid, signal: signal{resource: r, last: p.Counters}}
+			v = &victim{pod: uid, signal: signal{resource: r}}
 			d.victims[Key{uid, r}] = v
 		}
 		if p.Disturbed || d.caps[Key{uid, r}].active() {
-			v.last, v.bad = p.Counters, 0
+			v.pending, v.bad = state.Interval{}, 0
 			d.end(v)
 		} else {
 			v.observe(d.now, p, v.finding != nil)
@@ -162,6 +162,9 @@ func (d *Detector) evidence(v *victim) string {
 		what = "round-trip time"
 	case state.SharedPageCache:
 		what = "the database went " + change(d.rates[v.resource].load(v.pod, Meter{})) + " and disk wait per request"
+	}
+	if v.estimated {
+		what += " (" + state.EstimatedNote + ")"
 	}
 	return fmt.Sprintf("%s rose from %.2f ms to %.2f ms while the neighbor went %s",
 		what, v.baseline.Seconds()*1e3, v.wait.Seconds()*1e3, change(v.cause))

@@ -30,6 +30,8 @@ type simulation struct {
 	extra        state.TimeSplit
 	throttled    time.Duration
 	sharedWrites bool
+	// pooled leaves the statements without wait classes.
+	pooled bool
 
 	random   *rand.Rand
 	clock    time.Time
@@ -120,8 +122,10 @@ func (s *simulation) run(seconds int) {
 		default:
 			spent.Disk += wait
 		}
-		was := db.Counters
-		db.Counters = Counters{was.Requests + 20, was.Time.Plus(spent.Scaled(20 * spent.Total())), was.Throttled + s.throttled}
+		db.Interval = state.Interval{Length: time.Second, Calls: 20, Time: spent.Scaled(20 * spent.Total()), ThrottledTime: s.throttled}
+		if v := &db.Interval; s.pooled {
+			v.RunDelay, v.IOTime, v.Time = v.Time.RunQueue, v.Time.Disk, state.TimeSplit{Unattributed: v.Time.Total()}
+		}
 		s.clock = s.clock.Add(time.Second)
 		s.active = s.Step(s.clock, &s.rules, s.all)
 	}
@@ -291,5 +295,21 @@ func TestWhatReleasesACapImmediately(t *testing.T) {
 		s.run(1)
 		require.Empty(t, s.active, name)
 		require.False(t, s.finding(t).Capped, name)
+	}
+}
+
+func TestStatementsWithoutWaitClassesUseTheCounters(t *testing.T) {
+	for _, r := range []state.SharedResource{state.SharedDisk, state.SharedCPU} {
+		s := simulate(r, 1, func(s *simulation) { s.pooled = true })
+		s.demand["a"], s.extra.Asleep = 500, time.Second
+		s.run(120)
+		require.Empty(t, s.Findings("db"), "a lock wait")
+
+		s = simulate(r, 1, func(s *simulation) { s.pooled = true })
+		s.demand["b"] = 900
+		s.run(10)
+		require.Equal(t, "batch/b", s.finding(t).Pod)
+		require.Contains(t, s.finding(t).Evidence, state.EstimatedNote)
+		require.Len(t, s.active, 1)
 	}
 }

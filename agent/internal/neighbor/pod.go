@@ -24,17 +24,10 @@ type Pod struct {
 	Limits        state.IOLimits
 	AtMemoryLimit bool
 	DataDevice    string
-	Counters      Counters
+	// Interval is that of the latest tick.
+	Interval state.Interval
 	// RoundTrip is 0 unless it was measured since the previous step.
 	RoundTrip time.Duration
-}
-
-// Counters are cumulative.
-type Counters struct {
-	Requests uint64
-	Time     state.TimeSplit
-	// Throttled is the time spent at the pod's own CPU limit.
-	Throttled time.Duration
 }
 
 // Meter is one direction and unit of one block device. The other resources have only the zero Meter.

@@ -16,18 +16,12 @@ const (
 	baselineSamples = 60
 )
 
-// cpuWait returns the time that statements waited for a CPU. Requests also queue behind locks and slow statements, so
-// queued time counts only in the proportion in which running statements waited for one.
-func cpuWait(t state.TimeSplit) time.Duration {
-	queued := t.Queued
-	t.Queued = 0
-	return t.RunQueue + t.Scaled(queued).RunQueue
-}
-
 // signal tracks how long one database waits for one resource.
 type signal struct {
 	resource state.SharedResource
-	last     Counters
+	// pending gathers ticks until they make a sample. estimated is state.Interval.Estimated of the latest sample.
+	pending   state.Interval
+	estimated bool
 	// wait is the latest sample, per request, and sampled is its time.
 	wait    time.Duration
 	sampled time.Time
@@ -61,24 +55,21 @@ func (s *signal) next(p *Pod) (wait, latency time.Duration, ok bool) {
 	if s.resource == state.SharedNetwork {
 		return p.RoundTrip, 0, p.RoundTrip > 0
 	}
-	was, is := s.last, p.Counters
-	if is.Requests < was.Requests { // the server has restarted
-		s.last = is
+	v := s.pending.Plus(p.Interval)
+	if s.pending = v; v.Calls < minRequests {
 		return 0, 0, false
 	}
-	requests := time.Duration(is.Requests - was.Requests)
-	if requests < minRequests {
+	s.pending, s.estimated = state.Interval{}, v.Estimated()
+	if v.Restarted {
 		return 0, 0, false
 	}
-	s.last = is
-	spent := is.Time.Since(was.Time)
+	spent, requests := v.Waits(), time.Duration(v.Calls)
 	wait = spent.Disk
 	if s.resource == state.SharedCPU {
-		wait = cpuWait(spent)
-		// One throttled period delays every running session, so it cannot be subtracted. Such a sample counts as usual.
-		if is.Throttled-was.Throttled > wait/50 {
-			return s.baseline, s.latency, s.samples > 0
+		if v.LimitMayExplainWait() {
+			return s.baseline, s.latency, s.samples > 0 // such a sample counts as usual
 		}
+		wait = spent.RunQueue
 	}
 	return wait / requests, spent.Total() / requests, true
 }

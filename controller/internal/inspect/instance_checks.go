@@ -19,7 +19,7 @@ import (
 const (
 	// These match the findings of package explain.
 	maxLag, maxTransaction = 10 * time.Second, 5 * time.Minute
-	maxThrottled, minLocal = 0.1, 0.8
+	maxThrottled, minLocal = state.ThrottledAbove, 0.8
 	// maxLagBytes is for Redis, which measures no time. It is a quarter of the soft limit of a replica's output buffer.
 	maxLagBytes = 16 << 20
 

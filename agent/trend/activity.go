@@ -1,0 +1,125 @@
+package trend
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+// Activity has the counters of an instance other than those of its statements and its cgroup.
+type Activity struct {
+	// Logins includes FailedLogins. These and the finished transactions are known if statements are.
+	Logins, FailedLogins    uint64
+	Transactions, Rollbacks uint64
+	TransactionTime         time.Duration
+	// Retransmissions counts TCP segments, if HasNetwork is true. Segments is 0 with host networking.
+	Retransmissions, Segments int64
+	// The server reports these to the active probe, if HasEngine is true. Not every engine has all of them.
+	CacheHits, CacheMisses, LogBytes, Checkpoints, Deadlocks uint64
+
+	HasNetwork, HasEngine bool
+}
+
+func activityOf(in *state.InstanceStatus) (a Activity) {
+	for i := range in.Operations {
+		if o := &in.Operations[i]; o.Name == auth {
+			if a.Logins += o.Count; o.Error {
+				a.FailedLogins += o.Count
+			}
+		}
+	}
+	for _, t := range cmp.Or(in.Statements, &state.Statements{}).Transactions {
+		a.TransactionTime += t.Duration.Sum
+		if a.Transactions += t.Duration.Count; t.Outcome == state.TransactionRollback {
+			a.Rollbacks += t.Duration.Count
+		}
+	}
+	switch u := in.Usage; {
+	case u == nil:
+	case u.Network != nil:
+		a.HasNetwork, a.Retransmissions, a.Segments = true, u.Network.RetransmittedSegments, u.Network.SentSegments
+	case in.HostNetwork && u.Survey != nil && u.Survey.Connections != nil:
+		a.HasNetwork, a.Retransmissions = true, u.Survey.Connections.Retransmissions
+	}
+	if in.Active != nil && len(in.Active.Counters) > 0 {
+		c := in.Active.Counters
+		a.HasEngine, a.CacheHits, a.CacheMisses = true, c[state.CacheHits], c[state.CacheMisses]
+		a.LogBytes, a.Checkpoints, a.Deadlocks = c[state.LogBytes], c[state.Checkpoints], c[state.Deadlocks]
+	}
+	return a
+}
+
+func (a Activity) minus(old Activity, statements bool) (d Activity) {
+	if statements {
+		d.Logins, d.FailedLogins = increase(a.Logins, old.Logins), increase(a.FailedLogins, old.FailedLogins)
+		d.Transactions, d.Rollbacks = increase(a.Transactions, old.Transactions), increase(a.Rollbacks, old.Rollbacks)
+		d.TransactionTime = increase(a.TransactionTime, old.TransactionTime)
+	}
+	if d.HasNetwork = a.HasNetwork && old.HasNetwork; d.HasNetwork {
+		d.Retransmissions, d.Segments = increase(a.Retransmissions, old.Retransmissions), increase(a.Segments, old.Segments)
+	}
+	if d.HasEngine = a.HasEngine && old.HasEngine; d.HasEngine {
+		d.CacheHits, d.CacheMisses = increase(a.CacheHits, old.CacheHits), increase(a.CacheMisses, old.CacheMisses)
+		d.LogBytes, d.Checkpoints = increase(a.LogBytes, old.LogBytes), increase(a.Checkpoints, old.Checkpoints)
+		d.Deadlocks = increase(a.Deadlocks, old.Deadlocks)
+	}
+	return d
+}
+
+func (a Activity) plus(o Activity) Activity {
+	return Activity{
+		a.Logins + o.Logins, a.FailedLogins + o.FailedLogins,
+		a.Transactions + o.Transactions, a.Rollbacks + o.Rollbacks, a.TransactionTime + o.TransactionTime,
+		a.Retransmissions + o.Retransmissions, a.Segments + o.Segments,
+		a.CacheHits + o.CacheHits, a.CacheMisses + o.CacheMisses, a.LogBytes + o.LogBytes,
+		a.Checkpoints + o.Checkpoints, a.Deadlocks + o.Deadlocks,
+		a.HasNetwork || o.HasNetwork, a.HasEngine || o.HasEngine,
+	}
+}
+
+const (
+	// maxNames is the number of names in one dimension of a summary's load. The others are combined.
+	maxNames = 5
+	// maxGathered is the number of names of all dimensions from which addLoad drops the lighter ones.
+	maxGathered = 200
+)
+
+// addLoad adds to a list of bounded length, which it modifies.
+func addLoad(sum, more []state.NamedLoad) []state.NamedLoad {
+	for _, l := range more {
+		same := func(s state.NamedLoad) bool { return s.Name == l.Name && s.Dimension == l.Dimension }
+		if i := slices.IndexFunc(sum, same); i >= 0 {
+			sum[i].Time += l.Time
+		} else {
+			sum = append(sum, l)
+		}
+	}
+	if len(sum) > maxGathered {
+		return topLoad(sum, 4*maxNames)
+	}
+	return sum
+}
+
+// topLoad returns the heaviest names of each dimension, followed by the sum of its others. It sorts all.
+func topLoad(all []state.NamedLoad, names int) []state.NamedLoad {
+	slices.SortFunc(all, func(a, b state.NamedLoad) int {
+		return cmp.Or(cmp.Compare(a.Dimension, b.Dimension), cmp.Compare(b.Time, a.Time), cmp.Compare(a.Name, b.Name))
+	})
+	var top []state.NamedLoad
+	for len(all) > 0 {
+		other := state.NamedLoad{Dimension: all[0].Dimension, Name: state.LoadOther}
+		for limit := len(top) + names; len(all) > 0 && all[0].Dimension == other.Dimension; all = all[1:] {
+			if len(top) < limit && all[0].Name != state.LoadOther {
+				top = append(top, all[0])
+			} else {
+				other.Time += all[0].Time
+			}
+		}
+		if other.Time > 0 {
+			top = append(top, other)
+		}
+	}
+	return slices.Clone(top)
+}

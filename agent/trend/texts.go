@@ -1,0 +1,95 @@
+package trend
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+// DigestIDs yields the digests that a summary refers to. It can repeat them.
+func (s *Summary) DigestIDs(yield func(string) bool) {
+	for i := range s.Digests {
+		if !yield(s.Digests[i].ID) {
+			return
+		}
+	}
+	for _, r := range s.Running {
+		if !yield(r.Digest) {
+			return
+		}
+	}
+	for _, c := range s.Changes {
+		if c.Digest != "" && !yield(c.Digest) {
+			return
+		}
+	}
+}
+
+// addTexts adds the texts of the counted and running digests.
+func (s *Sample) addTexts(texts map[string]string) {
+	for i := range s.Digests {
+		if d := &s.Digests[i]; d.Text != "" {
+			texts[d.ID] = d.Text
+		}
+	}
+	for _, r := range s.Running {
+		if r.Text != "" {
+			texts[r.Digest] = r.Text
+		}
+	}
+}
+
+// keepTexts keeps the texts of the fine steps, which the counters lose with a digest or with the server.
+func (r *ring) keepTexts(now *Sample) {
+	live, kept := make(map[string]string, len(now.Digests)), make(map[string]string, len(r.texts))
+	now.addTexts(live)
+	for i := range r.fine {
+		for id := range r.fine[i].DigestIDs {
+			if kept[id] != "" {
+				continue
+			}
+			if text := cmp.Or(live[id], r.texts[id]); text != "" {
+				kept[id] = text
+			}
+		}
+	}
+	r.texts = kept
+}
+
+// WithoutTexts returns a copy of h that has no statement text.
+func (h History) WithoutTexts() History {
+	remove := func(string) string { return "" }
+	h.Texts, h.Points = nil, slices.Clone(h.Points)
+	for i := range h.Points {
+		h.Points[i].Sessions = h.Points[i].Sessions.MapTexts(remove)
+	}
+	h.Current.Sessions = h.Current.Sessions.MapTexts(remove)
+	h.Blocking = SessionSummary{Blocking: h.Blocking}.MapTexts(remove).Blocking
+	return h
+}
+
+// MapTexts returns a copy of s in which f has replaced each statement text. A Summary has no other texts.
+func (s SessionSummary) MapTexts(f func(string) string) SessionSummary {
+	replace := func(x *state.Session) {
+		if x.Text != "" {
+			x.Text = f(x.Text)
+		}
+	}
+	if s.Blocking != nil {
+		s.Blocking = new(*s.Blocking)
+		s.Blocking.Chain = slices.Clone(s.Blocking.Chain)
+		for i := range s.Blocking.Chain {
+			replace(&s.Blocking.Chain[i].Session)
+		}
+	}
+	if s.Oldest != nil {
+		s.Oldest = new(*s.Oldest)
+		replace(s.Oldest)
+	}
+	s.Access = slices.Clone(s.Access)
+	for i := range s.Access {
+		replace(&s.Access[i].Session)
+	}
+	return s
+}
