@@ -14,7 +14,7 @@ func autoscaleToPB(a *state.Autoscale) *agentpb.Autoscale {
 		return nil
 	}
 	demand := func(d state.Demand) *agentpb.Demand {
-		return &agentpb.Demand{Wanted: d.Wanted, Reason: string(d.Reason), Evidence: d.Evidence}
+		return &agentpb.Demand{Wanted: d.Wanted, Reason: string(d.Reason), Evidence: d.Evidence, Need: d.Need}
 	}
 	return &agentpb.Autoscale{
 		Cpu: demand(a.CPU), Memory: demand(a.Memory), Volume: demand(a.Volume),

@@ -26,8 +26,8 @@ func TestEveryFieldChangesTheOutline(t *testing.T) {
 		"": "Time NodeName Version Missing UnknownListeners Epoch CertificateExpires Resizes Collectors Nodes Machine Pool " +
 			"Probe Records DigestTable Gap",
 		"Instances.Autoscale":        "Volume VolumeBytes VolumeFullAt",
-		"Instances.Autoscale.CPU":    "Reason Evidence",
-		"Instances.Autoscale.Memory": "Reason Evidence",
+		"Instances.Autoscale.CPU":    "Reason Evidence Need",
+		"Instances.Autoscale.Memory": "Reason Evidence Need",
 
 		"Faults": "Kind Instance Params Started Deadline Ended LeaseUntil",
 		"Instances": "Operations Statements Sessions Active Usage UsageBefore Interval Changes PeerTraffic Gateway Advice Diagnosis OwnCPUs Moving LastMove Disk " +

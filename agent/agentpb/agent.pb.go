@@ -33,6 +33,67 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type Rejection_Reason int32
+
+const (
+	Rejection_UNSPECIFIED     Rejection_Reason = 0
+	Rejection_ABOVE_RED_LINE  Rejection_Reason = 1
+	Rejection_ABOVE_NODE      Rejection_Reason = 2
+	Rejection_ABOVE_NUMA_NODE Rejection_Reason = 3
+	Rejection_SERVER_BUSY     Rejection_Reason = 4
+	Rejection_WOULD_EVICT     Rejection_Reason = 5
+	Rejection_UNSUPPORTED     Rejection_Reason = 6
+)
+
+// Enum value maps for Rejection_Reason.
+var (
+	Rejection_Reason_name = map[int32]string{
+		0: "UNSPECIFIED",
+		1: "ABOVE_RED_LINE",
+		2: "ABOVE_NODE",
+		3: "ABOVE_NUMA_NODE",
+		4: "SERVER_BUSY",
+		5: "WOULD_EVICT",
+		6: "UNSUPPORTED",
+	}
+	Rejection_Reason_value = map[string]int32{
+		"UNSPECIFIED":     0,
+		"ABOVE_RED_LINE":  1,
+		"ABOVE_NODE":      2,
+		"ABOVE_NUMA_NODE": 3,
+		"SERVER_BUSY":     4,
+		"WOULD_EVICT":     5,
+		"UNSUPPORTED":     6,
+	}
+)
+
+func (x Rejection_Reason) Enum() *Rejection_Reason {
+	p := new(Rejection_Reason)
+	*p = x
+	return p
+}
+
+func (x Rejection_Reason) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Rejection_Reason) Descriptor() protoreflect.EnumDescriptor {
+	return file_agent_proto_enumTypes[0].Descriptor()
+}
+
+func (Rejection_Reason) Type() protoreflect.EnumType {
+	return &file_agent_proto_enumTypes[0]
+}
+
+func (x Rejection_Reason) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Rejection_Reason.Descriptor instead.
+func (Rejection_Reason) EnumDescriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{21, 0}
+}
+
 type ApplyRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// uid names the request; applying the same uid again changes nothing and
@@ -51,6 +112,7 @@ type ApplyRequest struct {
 	//	*ApplyRequest_Resize
 	//	*ApplyRequest_KeepCache
 	//	*ApplyRequest_Burst
+	//	*ApplyRequest_StartSize
 	Desired isApplyRequest_Desired `protobuf_oneof:"desired"`
 	// dry_run plans and checks everything and changes nothing.
 	DryRun bool `protobuf:"varint,6,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
@@ -210,6 +272,15 @@ func (x *ApplyRequest) GetBurst() *Burst {
 	return nil
 }
 
+func (x *ApplyRequest) GetStartSize() *StartSize {
+	if x != nil {
+		if x, ok := x.Desired.(*ApplyRequest_StartSize); ok {
+			return x.StartSize
+		}
+	}
+	return nil
+}
+
 func (x *ApplyRequest) GetDryRun() bool {
 	if x != nil {
 		return x.DryRun
@@ -317,6 +388,10 @@ type ApplyRequest_Burst struct {
 	Burst *Burst `protobuf:"bytes,34,opt,name=burst,proto3,oneof"`
 }
 
+type ApplyRequest_StartSize struct {
+	StartSize *StartSize `protobuf:"bytes,35,opt,name=start_size,json=startSize,proto3,oneof"`
+}
+
 func (*ApplyRequest_Placement) isApplyRequest_Desired() {}
 
 func (*ApplyRequest_Size) isApplyRequest_Desired() {}
@@ -334,6 +409,8 @@ func (*ApplyRequest_Resize) isApplyRequest_Desired() {}
 func (*ApplyRequest_KeepCache) isApplyRequest_Desired() {}
 
 func (*ApplyRequest_Burst) isApplyRequest_Desired() {}
+
+func (*ApplyRequest_StartSize) isApplyRequest_Desired() {}
 
 // Policy declares instances of this node. It replaces the one before as a whole,
 // is kept across restarts, and is followed without the controller. A declaration
@@ -1799,7 +1876,9 @@ type Fit struct {
 	// cache_bytes is the size for the server's own cache (InnoDB's buffer pool, Redis'
 	// maxmemory), which takes a login. Absent, the server is not asked; 0, which only a dry
 	// run may have, reads the size.
-	CacheBytes    *int64 `protobuf:"varint,2,opt,name=cache_bytes,json=cacheBytes,proto3,oneof" json:"cache_bytes,omitempty"`
+	CacheBytes *int64 `protobuf:"varint,2,opt,name=cache_bytes,json=cacheBytes,proto3,oneof" json:"cache_bytes,omitempty"`
+	// keep_keys rejects a cache size at which the server would evict keys.
+	KeepKeys      bool `protobuf:"varint,3,opt,name=keep_keys,json=keepKeys,proto3" json:"keep_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1846,6 +1925,13 @@ func (x *Fit) GetCacheBytes() int64 {
 		return *x.CacheBytes
 	}
 	return 0
+}
+
+func (x *Fit) GetKeepKeys() bool {
+	if x != nil {
+		return x.KeepKeys
+	}
+	return false
 }
 
 // Burst is how much CPU time an instance may save up while it needs less than its limit, and use
@@ -1948,6 +2034,194 @@ func (x *KeepCache) GetToBytes() int64 {
 	return 0
 }
 
+// StartSize prepares a container in which no server runs for larger limits. It requires pod_uid. If the agent writes
+// the limits, the reply's resources are those that it had saved for the container before.
+type StartSize struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The limits in the pod's spec, and the new ones.
+	From *Size `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
+	To   *Size `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	// The limits that the pod's cgroup needs for all containers.
+	Pod           *Size `protobuf:"bytes,3,opt,name=pod,proto3" json:"pod,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StartSize) Reset() {
+	*x = StartSize{}
+	mi := &file_agent_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StartSize) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StartSize) ProtoMessage() {}
+
+func (x *StartSize) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StartSize.ProtoReflect.Descriptor instead.
+func (*StartSize) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *StartSize) GetFrom() *Size {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+func (x *StartSize) GetTo() *Size {
+	if x != nil {
+		return x.To
+	}
+	return nil
+}
+
+func (x *StartSize) GetPod() *Size {
+	if x != nil {
+		return x.Pod
+	}
+	return nil
+}
+
+// IdleVolume is a volume of a declared pod in which no server runs.
+type IdleVolume struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	PodUid string                 `protobuf:"bytes,1,opt,name=pod_uid,json=podUid,proto3" json:"pod_uid,omitempty"`
+	// The name of the PersistentVolume. It is empty for the volume on which the server last had its data directory.
+	Name          string  `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	SizeBytes     int64   `protobuf:"varint,3,opt,name=size_bytes,json=sizeBytes,proto3" json:"size_bytes,omitempty"`
+	Demand        *Demand `protobuf:"bytes,4,opt,name=demand,proto3" json:"demand,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *IdleVolume) Reset() {
+	*x = IdleVolume{}
+	mi := &file_agent_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *IdleVolume) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*IdleVolume) ProtoMessage() {}
+
+func (x *IdleVolume) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use IdleVolume.ProtoReflect.Descriptor instead.
+func (*IdleVolume) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *IdleVolume) GetPodUid() string {
+	if x != nil {
+		return x.PodUid
+	}
+	return ""
+}
+
+func (x *IdleVolume) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *IdleVolume) GetSizeBytes() int64 {
+	if x != nil {
+		return x.SizeBytes
+	}
+	return 0
+}
+
+func (x *IdleVolume) GetDemand() *Demand {
+	if x != nil {
+		return x.Demand
+	}
+	return nil
+}
+
+// Rejection is a detail of a gRPC error.
+type Rejection struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Reason Rejection_Reason       `protobuf:"varint,1,opt,name=reason,proto3,enum=mooring.agent.v1.Rejection_Reason" json:"reason,omitempty"`
+	// The end of the error's message that applies only to mooringctl on the node.
+	CliAdvice     string `protobuf:"bytes,2,opt,name=cli_advice,json=cliAdvice,proto3" json:"cli_advice,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Rejection) Reset() {
+	*x = Rejection{}
+	mi := &file_agent_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Rejection) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Rejection) ProtoMessage() {}
+
+func (x *Rejection) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Rejection.ProtoReflect.Descriptor instead.
+func (*Rejection) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *Rejection) GetReason() Rejection_Reason {
+	if x != nil {
+		return x.Reason
+	}
+	return Rejection_UNSPECIFIED
+}
+
+func (x *Rejection) GetCliAdvice() string {
+	if x != nil {
+		return x.CliAdvice
+	}
+	return ""
+}
+
 // Reserve has an instance count for at least this size against its node's lines, so that
 // nobody else is given what it may come back to. It says nothing of the instance's limits.
 type Reserve struct {
@@ -1965,7 +2239,7 @@ type Reserve struct {
 
 func (x *Reserve) Reset() {
 	*x = Reserve{}
-	mi := &file_agent_proto_msgTypes[19]
+	mi := &file_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1977,7 +2251,7 @@ func (x *Reserve) String() string {
 func (*Reserve) ProtoMessage() {}
 
 func (x *Reserve) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[19]
+	mi := &file_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1990,7 +2264,7 @@ func (x *Reserve) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reserve.ProtoReflect.Descriptor instead.
 func (*Reserve) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{19}
+	return file_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Reserve) GetSize() *Size {
@@ -2023,14 +2297,16 @@ type Fitting struct {
 	// memory_bytes is what is charged to the instance, page cache included.
 	MemoryBytes int64 `protobuf:"varint,3,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"`
 	// cache_bytes is the size of the server's own cache; 0 where it was not asked.
-	CacheBytes    int64 `protobuf:"varint,4,opt,name=cache_bytes,json=cacheBytes,proto3" json:"cache_bytes,omitempty"`
+	CacheBytes int64 `protobuf:"varint,4,opt,name=cache_bytes,json=cacheBytes,proto3" json:"cache_bytes,omitempty"`
+	// keeps_keys is false if the agent is too old to know Fit.keep_keys.
+	KeepsKeys     bool `protobuf:"varint,5,opt,name=keeps_keys,json=keepsKeys,proto3" json:"keeps_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Fitting) Reset() {
 	*x = Fitting{}
-	mi := &file_agent_proto_msgTypes[20]
+	mi := &file_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2042,7 +2318,7 @@ func (x *Fitting) String() string {
 func (*Fitting) ProtoMessage() {}
 
 func (x *Fitting) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[20]
+	mi := &file_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2055,7 +2331,7 @@ func (x *Fitting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fitting.ProtoReflect.Descriptor instead.
 func (*Fitting) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{20}
+	return file_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Fitting) GetDone() bool {
@@ -2086,6 +2362,13 @@ func (x *Fitting) GetCacheBytes() int64 {
 	return 0
 }
 
+func (x *Fitting) GetKeepsKeys() bool {
+	if x != nil {
+		return x.KeepsKeys
+	}
+	return false
+}
+
 type Placement struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// policy is the placement policy; "single-node" when empty. Only "minimal-nodes" chooses
@@ -2108,7 +2391,7 @@ type Placement struct {
 
 func (x *Placement) Reset() {
 	*x = Placement{}
-	mi := &file_agent_proto_msgTypes[21]
+	mi := &file_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2120,7 +2403,7 @@ func (x *Placement) String() string {
 func (*Placement) ProtoMessage() {}
 
 func (x *Placement) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[21]
+	mi := &file_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2133,7 +2416,7 @@ func (x *Placement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Placement.ProtoReflect.Descriptor instead.
 func (*Placement) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{21}
+	return file_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Placement) GetPolicy() string {
@@ -2181,7 +2464,7 @@ type Size struct {
 
 func (x *Size) Reset() {
 	*x = Size{}
-	mi := &file_agent_proto_msgTypes[22]
+	mi := &file_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2193,7 +2476,7 @@ func (x *Size) String() string {
 func (*Size) ProtoMessage() {}
 
 func (x *Size) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[22]
+	mi := &file_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2206,7 +2489,7 @@ func (x *Size) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Size.ProtoReflect.Descriptor instead.
 func (*Size) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{22}
+	return file_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Size) GetCpuMillicores() int64 {
@@ -2236,7 +2519,7 @@ type AutoscalePolicy struct {
 
 func (x *AutoscalePolicy) Reset() {
 	*x = AutoscalePolicy{}
-	mi := &file_agent_proto_msgTypes[23]
+	mi := &file_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2248,7 +2531,7 @@ func (x *AutoscalePolicy) String() string {
 func (*AutoscalePolicy) ProtoMessage() {}
 
 func (x *AutoscalePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[23]
+	mi := &file_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2261,7 +2544,7 @@ func (x *AutoscalePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AutoscalePolicy.ProtoReflect.Descriptor instead.
 func (*AutoscalePolicy) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{23}
+	return file_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AutoscalePolicy) GetShrinkAfter() *durationpb.Duration {
@@ -2294,7 +2577,7 @@ type Autoscale struct {
 
 func (x *Autoscale) Reset() {
 	*x = Autoscale{}
-	mi := &file_agent_proto_msgTypes[24]
+	mi := &file_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2306,7 +2589,7 @@ func (x *Autoscale) String() string {
 func (*Autoscale) ProtoMessage() {}
 
 func (x *Autoscale) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[24]
+	mi := &file_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2319,7 +2602,7 @@ func (x *Autoscale) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Autoscale.ProtoReflect.Descriptor instead.
 func (*Autoscale) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{24}
+	return file_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Autoscale) GetCpu() *Demand {
@@ -2363,15 +2646,17 @@ type Demand struct {
 	// Millicores or bytes. 0 keeps the current size.
 	Wanted int64 `protobuf:"varint,1,opt,name=wanted,proto3" json:"wanted,omitempty"`
 	// A value of state.DemandReason.
-	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
-	Evidence      string `protobuf:"bytes,3,opt,name=evidence,proto3" json:"evidence,omitempty"`
+	Reason   string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	Evidence string `protobuf:"bytes,3,opt,name=evidence,proto3" json:"evidence,omitempty"`
+	// The smallest limit that the current usage tolerates, or 0 if it is unknown.
+	Need          int64 `protobuf:"varint,4,opt,name=need,proto3" json:"need,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Demand) Reset() {
 	*x = Demand{}
-	mi := &file_agent_proto_msgTypes[25]
+	mi := &file_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2383,7 +2668,7 @@ func (x *Demand) String() string {
 func (*Demand) ProtoMessage() {}
 
 func (x *Demand) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[25]
+	mi := &file_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2396,7 +2681,7 @@ func (x *Demand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Demand.ProtoReflect.Descriptor instead.
 func (*Demand) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{25}
+	return file_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Demand) GetWanted() int64 {
@@ -2420,6 +2705,13 @@ func (x *Demand) GetEvidence() string {
 	return ""
 }
 
+func (x *Demand) GetNeed() int64 {
+	if x != nil {
+		return x.Need
+	}
+	return 0
+}
+
 type FaultSpec struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Kind   string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -2438,7 +2730,7 @@ type FaultSpec struct {
 
 func (x *FaultSpec) Reset() {
 	*x = FaultSpec{}
-	mi := &file_agent_proto_msgTypes[26]
+	mi := &file_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2450,7 +2742,7 @@ func (x *FaultSpec) String() string {
 func (*FaultSpec) ProtoMessage() {}
 
 func (x *FaultSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[26]
+	mi := &file_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2463,7 +2755,7 @@ func (x *FaultSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultSpec.ProtoReflect.Descriptor instead.
 func (*FaultSpec) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{26}
+	return file_agent_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *FaultSpec) GetKind() string {
@@ -2509,7 +2801,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_agent_proto_msgTypes[27]
+	mi := &file_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2521,7 +2813,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[27]
+	mi := &file_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2534,7 +2826,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{27}
+	return file_agent_proto_rawDescGZIP(), []int{30}
 }
 
 type WatchRequest struct {
@@ -2550,7 +2842,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_agent_proto_msgTypes[28]
+	mi := &file_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2562,7 +2854,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[28]
+	mi := &file_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2575,7 +2867,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{28}
+	return file_agent_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *WatchRequest) GetInterval() *durationpb.Duration {
@@ -2600,7 +2892,7 @@ type CapabilitiesRequest struct {
 
 func (x *CapabilitiesRequest) Reset() {
 	*x = CapabilitiesRequest{}
-	mi := &file_agent_proto_msgTypes[29]
+	mi := &file_agent_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2612,7 +2904,7 @@ func (x *CapabilitiesRequest) String() string {
 func (*CapabilitiesRequest) ProtoMessage() {}
 
 func (x *CapabilitiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[29]
+	mi := &file_agent_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2625,7 +2917,7 @@ func (x *CapabilitiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CapabilitiesRequest.ProtoReflect.Descriptor instead.
 func (*CapabilitiesRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{29}
+	return file_agent_proto_rawDescGZIP(), []int{32}
 }
 
 type CapabilitiesReply struct {
@@ -2637,7 +2929,7 @@ type CapabilitiesReply struct {
 
 func (x *CapabilitiesReply) Reset() {
 	*x = CapabilitiesReply{}
-	mi := &file_agent_proto_msgTypes[30]
+	mi := &file_agent_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2649,7 +2941,7 @@ func (x *CapabilitiesReply) String() string {
 func (*CapabilitiesReply) ProtoMessage() {}
 
 func (x *CapabilitiesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[30]
+	mi := &file_agent_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2662,7 +2954,7 @@ func (x *CapabilitiesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CapabilitiesReply.ProtoReflect.Descriptor instead.
 func (*CapabilitiesReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{30}
+	return file_agent_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CapabilitiesReply) GetCapabilities() []*Capability {
@@ -2701,13 +2993,16 @@ type StatusReply struct {
 	Pool *Pool `protobuf:"bytes,30,opt,name=pool,proto3" json:"pool,omitempty"`
 	// isolation_pool is the NodePool whose isolation settings the agent has processed.
 	IsolationPool string `protobuf:"bytes,31,opt,name=isolation_pool,json=isolationPool,proto3" json:"isolation_pool,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The resources ("cpu", "memory") that the kubelet's static managers do not let Guaranteed pods resize.
+	FixedResources []string      `protobuf:"bytes,50,rep,name=fixed_resources,json=fixedResources,proto3" json:"fixed_resources,omitempty"`
+	IdleVolumes    []*IdleVolume `protobuf:"bytes,51,rep,name=idle_volumes,json=idleVolumes,proto3" json:"idle_volumes,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_agent_proto_msgTypes[31]
+	mi := &file_agent_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2719,7 +3014,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[31]
+	mi := &file_agent_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2732,7 +3027,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{31}
+	return file_agent_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *StatusReply) GetProtocolVersion() int32 {
@@ -2861,6 +3156,20 @@ func (x *StatusReply) GetIsolationPool() string {
 	return ""
 }
 
+func (x *StatusReply) GetFixedResources() []string {
+	if x != nil {
+		return x.FixedResources
+	}
+	return nil
+}
+
+func (x *StatusReply) GetIdleVolumes() []*IdleVolume {
+	if x != nil {
+		return x.IdleVolumes
+	}
+	return nil
+}
+
 // Pool is what the limits of a node's instances come to, against its lines.
 type Pool struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2881,7 +3190,7 @@ type Pool struct {
 
 func (x *Pool) Reset() {
 	*x = Pool{}
-	mi := &file_agent_proto_msgTypes[32]
+	mi := &file_agent_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2893,7 +3202,7 @@ func (x *Pool) String() string {
 func (*Pool) ProtoMessage() {}
 
 func (x *Pool) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[32]
+	mi := &file_agent_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2906,7 +3215,7 @@ func (x *Pool) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pool.ProtoReflect.Descriptor instead.
 func (*Pool) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{32}
+	return file_agent_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Pool) GetClass() string {
@@ -2976,7 +3285,7 @@ type PoolPlace struct {
 
 func (x *PoolPlace) Reset() {
 	*x = PoolPlace{}
-	mi := &file_agent_proto_msgTypes[33]
+	mi := &file_agent_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2988,7 +3297,7 @@ func (x *PoolPlace) String() string {
 func (*PoolPlace) ProtoMessage() {}
 
 func (x *PoolPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[33]
+	mi := &file_agent_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3001,7 +3310,7 @@ func (x *PoolPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolPlace.ProtoReflect.Descriptor instead.
 func (*PoolPlace) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{33}
+	return file_agent_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PoolPlace) GetNumaNode() int32 {
@@ -3087,7 +3396,7 @@ type PoolMove struct {
 
 func (x *PoolMove) Reset() {
 	*x = PoolMove{}
-	mi := &file_agent_proto_msgTypes[34]
+	mi := &file_agent_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3099,7 +3408,7 @@ func (x *PoolMove) String() string {
 func (*PoolMove) ProtoMessage() {}
 
 func (x *PoolMove) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[34]
+	mi := &file_agent_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3112,7 +3421,7 @@ func (x *PoolMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolMove.ProtoReflect.Descriptor instead.
 func (*PoolMove) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{34}
+	return file_agent_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *PoolMove) GetInstance() string {
@@ -3183,7 +3492,7 @@ type PoolMoved struct {
 
 func (x *PoolMoved) Reset() {
 	*x = PoolMoved{}
-	mi := &file_agent_proto_msgTypes[35]
+	mi := &file_agent_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3195,7 +3504,7 @@ func (x *PoolMoved) String() string {
 func (*PoolMoved) ProtoMessage() {}
 
 func (x *PoolMoved) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[35]
+	mi := &file_agent_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3208,7 +3517,7 @@ func (x *PoolMoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolMoved.ProtoReflect.Descriptor instead.
 func (*PoolMoved) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{35}
+	return file_agent_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PoolMoved) GetInstance() string {
@@ -3280,7 +3589,7 @@ type LastMove struct {
 
 func (x *LastMove) Reset() {
 	*x = LastMove{}
-	mi := &file_agent_proto_msgTypes[36]
+	mi := &file_agent_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3292,7 +3601,7 @@ func (x *LastMove) String() string {
 func (*LastMove) ProtoMessage() {}
 
 func (x *LastMove) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[36]
+	mi := &file_agent_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3305,7 +3614,7 @@ func (x *LastMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LastMove.ProtoReflect.Descriptor instead.
 func (*LastMove) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{36}
+	return file_agent_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *LastMove) GetTo() string {
@@ -3361,7 +3670,7 @@ type StatementTimes struct {
 
 func (x *StatementTimes) Reset() {
 	*x = StatementTimes{}
-	mi := &file_agent_proto_msgTypes[37]
+	mi := &file_agent_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3373,7 +3682,7 @@ func (x *StatementTimes) String() string {
 func (*StatementTimes) ProtoMessage() {}
 
 func (x *StatementTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[37]
+	mi := &file_agent_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3386,7 +3695,7 @@ func (x *StatementTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementTimes.ProtoReflect.Descriptor instead.
 func (*StatementTimes) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{37}
+	return file_agent_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *StatementTimes) GetP50() *durationpb.Duration {
@@ -3498,7 +3807,7 @@ type Instance struct {
 
 func (x *Instance) Reset() {
 	*x = Instance{}
-	mi := &file_agent_proto_msgTypes[38]
+	mi := &file_agent_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3510,7 +3819,7 @@ func (x *Instance) String() string {
 func (*Instance) ProtoMessage() {}
 
 func (x *Instance) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[38]
+	mi := &file_agent_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3523,7 +3832,7 @@ func (x *Instance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Instance.ProtoReflect.Descriptor instead.
 func (*Instance) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{38}
+	return file_agent_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Instance) GetId() string {
@@ -3930,7 +4239,7 @@ type RuntimeSpec struct {
 
 func (x *RuntimeSpec) Reset() {
 	*x = RuntimeSpec{}
-	mi := &file_agent_proto_msgTypes[39]
+	mi := &file_agent_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3942,7 +4251,7 @@ func (x *RuntimeSpec) String() string {
 func (*RuntimeSpec) ProtoMessage() {}
 
 func (x *RuntimeSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[39]
+	mi := &file_agent_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3955,7 +4264,7 @@ func (x *RuntimeSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuntimeSpec.ProtoReflect.Descriptor instead.
 func (*RuntimeSpec) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{39}
+	return file_agent_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RuntimeSpec) GetCgroup() string {
@@ -4020,7 +4329,7 @@ type Drift struct {
 
 func (x *Drift) Reset() {
 	*x = Drift{}
-	mi := &file_agent_proto_msgTypes[40]
+	mi := &file_agent_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4032,7 +4341,7 @@ func (x *Drift) String() string {
 func (*Drift) ProtoMessage() {}
 
 func (x *Drift) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[40]
+	mi := &file_agent_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4045,7 +4354,7 @@ func (x *Drift) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drift.ProtoReflect.Descriptor instead.
 func (*Drift) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{40}
+	return file_agent_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Drift) GetField() string {
@@ -4087,7 +4396,7 @@ type Load struct {
 
 func (x *Load) Reset() {
 	*x = Load{}
-	mi := &file_agent_proto_msgTypes[41]
+	mi := &file_agent_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4099,7 +4408,7 @@ func (x *Load) String() string {
 func (*Load) ProtoMessage() {}
 
 func (x *Load) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[41]
+	mi := &file_agent_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4112,7 +4421,7 @@ func (x *Load) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Load.ProtoReflect.Descriptor instead.
 func (*Load) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{41}
+	return file_agent_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Load) GetStatementsPerSecond() float64 {
@@ -4166,7 +4475,7 @@ type Recent struct {
 
 func (x *Recent) Reset() {
 	*x = Recent{}
-	mi := &file_agent_proto_msgTypes[42]
+	mi := &file_agent_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4178,7 +4487,7 @@ func (x *Recent) String() string {
 func (*Recent) ProtoMessage() {}
 
 func (x *Recent) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[42]
+	mi := &file_agent_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4191,7 +4500,7 @@ func (x *Recent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recent.ProtoReflect.Descriptor instead.
 func (*Recent) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{42}
+	return file_agent_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Recent) GetLength() *durationpb.Duration {
@@ -4246,7 +4555,7 @@ type Volume struct {
 
 func (x *Volume) Reset() {
 	*x = Volume{}
-	mi := &file_agent_proto_msgTypes[43]
+	mi := &file_agent_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4258,7 +4567,7 @@ func (x *Volume) String() string {
 func (*Volume) ProtoMessage() {}
 
 func (x *Volume) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[43]
+	mi := &file_agent_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4271,7 +4580,7 @@ func (x *Volume) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Volume.ProtoReflect.Descriptor instead.
 func (*Volume) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{43}
+	return file_agent_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Volume) GetDirectory() string {
@@ -4324,7 +4633,7 @@ type TLSText struct {
 
 func (x *TLSText) Reset() {
 	*x = TLSText{}
-	mi := &file_agent_proto_msgTypes[44]
+	mi := &file_agent_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4336,7 +4645,7 @@ func (x *TLSText) String() string {
 func (*TLSText) ProtoMessage() {}
 
 func (x *TLSText) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[44]
+	mi := &file_agent_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4349,7 +4658,7 @@ func (x *TLSText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TLSText.ProtoReflect.Descriptor instead.
 func (*TLSText) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{44}
+	return file_agent_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *TLSText) GetState() string {
@@ -4403,7 +4712,7 @@ type Active struct {
 
 func (x *Active) Reset() {
 	*x = Active{}
-	mi := &file_agent_proto_msgTypes[45]
+	mi := &file_agent_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4415,7 +4724,7 @@ func (x *Active) String() string {
 func (*Active) ProtoMessage() {}
 
 func (x *Active) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[45]
+	mi := &file_agent_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4428,7 +4737,7 @@ func (x *Active) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Active.ProtoReflect.Descriptor instead.
 func (*Active) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{45}
+	return file_agent_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Active) GetUp() bool {
@@ -4522,7 +4831,7 @@ type ActiveProbe struct {
 
 func (x *ActiveProbe) Reset() {
 	*x = ActiveProbe{}
-	mi := &file_agent_proto_msgTypes[46]
+	mi := &file_agent_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4534,7 +4843,7 @@ func (x *ActiveProbe) String() string {
 func (*ActiveProbe) ProtoMessage() {}
 
 func (x *ActiveProbe) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[46]
+	mi := &file_agent_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4547,7 +4856,7 @@ func (x *ActiveProbe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveProbe.ProtoReflect.Descriptor instead.
 func (*ActiveProbe) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{46}
+	return file_agent_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ActiveProbe) GetKind() string {
@@ -4613,7 +4922,7 @@ type Traffic struct {
 
 func (x *Traffic) Reset() {
 	*x = Traffic{}
-	mi := &file_agent_proto_msgTypes[47]
+	mi := &file_agent_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4625,7 +4934,7 @@ func (x *Traffic) String() string {
 func (*Traffic) ProtoMessage() {}
 
 func (x *Traffic) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[47]
+	mi := &file_agent_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4638,7 +4947,7 @@ func (x *Traffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Traffic.ProtoReflect.Descriptor instead.
 func (*Traffic) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{47}
+	return file_agent_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Traffic) GetRequests() uint64 {
@@ -4770,7 +5079,7 @@ type TimeSplit struct {
 
 func (x *TimeSplit) Reset() {
 	*x = TimeSplit{}
-	mi := &file_agent_proto_msgTypes[48]
+	mi := &file_agent_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4782,7 +5091,7 @@ func (x *TimeSplit) String() string {
 func (*TimeSplit) ProtoMessage() {}
 
 func (x *TimeSplit) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[48]
+	mi := &file_agent_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4795,7 +5104,7 @@ func (x *TimeSplit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimeSplit.ProtoReflect.Descriptor instead.
 func (*TimeSplit) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{48}
+	return file_agent_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *TimeSplit) GetCpu() *durationpb.Duration {
@@ -4870,7 +5179,7 @@ type RunningStatement struct {
 
 func (x *RunningStatement) Reset() {
 	*x = RunningStatement{}
-	mi := &file_agent_proto_msgTypes[49]
+	mi := &file_agent_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4882,7 +5191,7 @@ func (x *RunningStatement) String() string {
 func (*RunningStatement) ProtoMessage() {}
 
 func (x *RunningStatement) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[49]
+	mi := &file_agent_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4895,7 +5204,7 @@ func (x *RunningStatement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunningStatement.ProtoReflect.Descriptor instead.
 func (*RunningStatement) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{49}
+	return file_agent_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RunningStatement) GetDigest() string {
@@ -4946,7 +5255,7 @@ type Distribution struct {
 
 func (x *Distribution) Reset() {
 	*x = Distribution{}
-	mi := &file_agent_proto_msgTypes[50]
+	mi := &file_agent_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4958,7 +5267,7 @@ func (x *Distribution) String() string {
 func (*Distribution) ProtoMessage() {}
 
 func (x *Distribution) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[50]
+	mi := &file_agent_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4971,7 +5280,7 @@ func (x *Distribution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Distribution.ProtoReflect.Descriptor instead.
 func (*Distribution) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{50}
+	return file_agent_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Distribution) GetCount() uint64 {
@@ -5006,7 +5315,7 @@ type Transactions struct {
 
 func (x *Transactions) Reset() {
 	*x = Transactions{}
-	mi := &file_agent_proto_msgTypes[51]
+	mi := &file_agent_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5018,7 +5327,7 @@ func (x *Transactions) String() string {
 func (*Transactions) ProtoMessage() {}
 
 func (x *Transactions) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[51]
+	mi := &file_agent_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5031,7 +5340,7 @@ func (x *Transactions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transactions.ProtoReflect.Descriptor instead.
 func (*Transactions) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{51}
+	return file_agent_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Transactions) GetOutcome() string {
@@ -5064,7 +5373,7 @@ type OpenWork struct {
 
 func (x *OpenWork) Reset() {
 	*x = OpenWork{}
-	mi := &file_agent_proto_msgTypes[52]
+	mi := &file_agent_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5076,7 +5385,7 @@ func (x *OpenWork) String() string {
 func (*OpenWork) ProtoMessage() {}
 
 func (x *OpenWork) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[52]
+	mi := &file_agent_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5089,7 +5398,7 @@ func (x *OpenWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenWork.ProtoReflect.Descriptor instead.
 func (*OpenWork) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{52}
+	return file_agent_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *OpenWork) GetTransactions() int32 {
@@ -5144,7 +5453,7 @@ type ErrorCount struct {
 
 func (x *ErrorCount) Reset() {
 	*x = ErrorCount{}
-	mi := &file_agent_proto_msgTypes[53]
+	mi := &file_agent_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5156,7 +5465,7 @@ func (x *ErrorCount) String() string {
 func (*ErrorCount) ProtoMessage() {}
 
 func (x *ErrorCount) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[53]
+	mi := &file_agent_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5169,7 +5478,7 @@ func (x *ErrorCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorCount.ProtoReflect.Descriptor instead.
 func (*ErrorCount) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{53}
+	return file_agent_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ErrorCount) GetCode() string {
@@ -5211,7 +5520,7 @@ type Digest struct {
 
 func (x *Digest) Reset() {
 	*x = Digest{}
-	mi := &file_agent_proto_msgTypes[54]
+	mi := &file_agent_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5223,7 +5532,7 @@ func (x *Digest) String() string {
 func (*Digest) ProtoMessage() {}
 
 func (x *Digest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[54]
+	mi := &file_agent_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5236,7 +5545,7 @@ func (x *Digest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Digest.ProtoReflect.Descriptor instead.
 func (*Digest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{54}
+	return file_agent_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Digest) GetId() string {
@@ -5326,7 +5635,7 @@ type SessionsPolicy struct {
 
 func (x *SessionsPolicy) Reset() {
 	*x = SessionsPolicy{}
-	mi := &file_agent_proto_msgTypes[55]
+	mi := &file_agent_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5338,7 +5647,7 @@ func (x *SessionsPolicy) String() string {
 func (*SessionsPolicy) ProtoMessage() {}
 
 func (x *SessionsPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[55]
+	mi := &file_agent_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5351,7 +5660,7 @@ func (x *SessionsPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsPolicy.ProtoReflect.Descriptor instead.
 func (*SessionsPolicy) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{55}
+	return file_agent_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SessionsPolicy) GetLongTransaction() *durationpb.Duration {
@@ -5399,7 +5708,7 @@ type SessionsRequest struct {
 
 func (x *SessionsRequest) Reset() {
 	*x = SessionsRequest{}
-	mi := &file_agent_proto_msgTypes[56]
+	mi := &file_agent_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5411,7 +5720,7 @@ func (x *SessionsRequest) String() string {
 func (*SessionsRequest) ProtoMessage() {}
 
 func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[56]
+	mi := &file_agent_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5424,7 +5733,7 @@ func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsRequest.ProtoReflect.Descriptor instead.
 func (*SessionsRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{56}
+	return file_agent_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *SessionsRequest) GetInstance() string {
@@ -5456,7 +5765,7 @@ type SessionsReply struct {
 
 func (x *SessionsReply) Reset() {
 	*x = SessionsReply{}
-	mi := &file_agent_proto_msgTypes[57]
+	mi := &file_agent_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5468,7 +5777,7 @@ func (x *SessionsReply) String() string {
 func (*SessionsReply) ProtoMessage() {}
 
 func (x *SessionsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[57]
+	mi := &file_agent_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5481,7 +5790,7 @@ func (x *SessionsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsReply.ProtoReflect.Descriptor instead.
 func (*SessionsReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{57}
+	return file_agent_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *SessionsReply) GetInstance() string {
@@ -5582,7 +5891,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_agent_proto_msgTypes[58]
+	mi := &file_agent_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5594,7 +5903,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[58]
+	mi := &file_agent_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5607,7 +5916,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{58}
+	return file_agent_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Session) GetId() uint64 {
@@ -5710,7 +6019,7 @@ type Blocking struct {
 
 func (x *Blocking) Reset() {
 	*x = Blocking{}
-	mi := &file_agent_proto_msgTypes[59]
+	mi := &file_agent_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5722,7 +6031,7 @@ func (x *Blocking) String() string {
 func (*Blocking) ProtoMessage() {}
 
 func (x *Blocking) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[59]
+	mi := &file_agent_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5735,7 +6044,7 @@ func (x *Blocking) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocking.ProtoReflect.Descriptor instead.
 func (*Blocking) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{59}
+	return file_agent_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Blocking) GetTime() *timestamppb.Timestamp {
@@ -5779,7 +6088,7 @@ type ChainLink struct {
 
 func (x *ChainLink) Reset() {
 	*x = ChainLink{}
-	mi := &file_agent_proto_msgTypes[60]
+	mi := &file_agent_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5791,7 +6100,7 @@ func (x *ChainLink) String() string {
 func (*ChainLink) ProtoMessage() {}
 
 func (x *ChainLink) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[60]
+	mi := &file_agent_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5804,7 +6113,7 @@ func (x *ChainLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChainLink.ProtoReflect.Descriptor instead.
 func (*ChainLink) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{60}
+	return file_agent_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ChainLink) GetSession() *Session {
@@ -5845,7 +6154,7 @@ type SessionLoad struct {
 
 func (x *SessionLoad) Reset() {
 	*x = SessionLoad{}
-	mi := &file_agent_proto_msgTypes[61]
+	mi := &file_agent_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5857,7 +6166,7 @@ func (x *SessionLoad) String() string {
 func (*SessionLoad) ProtoMessage() {}
 
 func (x *SessionLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[61]
+	mi := &file_agent_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5870,7 +6179,7 @@ func (x *SessionLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionLoad.ProtoReflect.Descriptor instead.
 func (*SessionLoad) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{61}
+	return file_agent_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SessionLoad) GetDimension() string {
@@ -5919,7 +6228,7 @@ type RecordsRequest struct {
 
 func (x *RecordsRequest) Reset() {
 	*x = RecordsRequest{}
-	mi := &file_agent_proto_msgTypes[62]
+	mi := &file_agent_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5931,7 +6240,7 @@ func (x *RecordsRequest) String() string {
 func (*RecordsRequest) ProtoMessage() {}
 
 func (x *RecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[62]
+	mi := &file_agent_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5944,7 +6253,7 @@ func (x *RecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordsRequest.ProtoReflect.Descriptor instead.
 func (*RecordsRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{62}
+	return file_agent_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RecordsRequest) GetInstance() string {
@@ -6040,7 +6349,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_agent_proto_msgTypes[63]
+	mi := &file_agent_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6052,7 +6361,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[63]
+	mi := &file_agent_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6065,7 +6374,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{63}
+	return file_agent_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Record) GetTime() *timestamppb.Timestamp {
@@ -6325,7 +6634,7 @@ type Resources struct {
 
 func (x *Resources) Reset() {
 	*x = Resources{}
-	mi := &file_agent_proto_msgTypes[64]
+	mi := &file_agent_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6337,7 +6646,7 @@ func (x *Resources) String() string {
 func (*Resources) ProtoMessage() {}
 
 func (x *Resources) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[64]
+	mi := &file_agent_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6350,7 +6659,7 @@ func (x *Resources) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resources.ProtoReflect.Descriptor instead.
 func (*Resources) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{64}
+	return file_agent_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Resources) GetCpuMillicores() int64 {
@@ -6442,7 +6751,7 @@ type Operation struct {
 
 func (x *Operation) Reset() {
 	*x = Operation{}
-	mi := &file_agent_proto_msgTypes[65]
+	mi := &file_agent_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6454,7 +6763,7 @@ func (x *Operation) String() string {
 func (*Operation) ProtoMessage() {}
 
 func (x *Operation) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[65]
+	mi := &file_agent_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6467,7 +6776,7 @@ func (x *Operation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Operation.ProtoReflect.Descriptor instead.
 func (*Operation) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{65}
+	return file_agent_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Operation) GetName() string {
@@ -6524,7 +6833,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_agent_proto_msgTypes[66]
+	mi := &file_agent_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6536,7 +6845,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[66]
+	mi := &file_agent_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6549,7 +6858,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{66}
+	return file_agent_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Fault) GetUid() string {
@@ -6661,7 +6970,7 @@ type Capability struct {
 
 func (x *Capability) Reset() {
 	*x = Capability{}
-	mi := &file_agent_proto_msgTypes[67]
+	mi := &file_agent_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6673,7 +6982,7 @@ func (x *Capability) String() string {
 func (*Capability) ProtoMessage() {}
 
 func (x *Capability) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[67]
+	mi := &file_agent_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6686,7 +6995,7 @@ func (x *Capability) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Capability.ProtoReflect.Descriptor instead.
 func (*Capability) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{67}
+	return file_agent_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Capability) GetName() string {
@@ -6721,7 +7030,7 @@ type Collector struct {
 
 func (x *Collector) Reset() {
 	*x = Collector{}
-	mi := &file_agent_proto_msgTypes[68]
+	mi := &file_agent_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6733,7 +7042,7 @@ func (x *Collector) String() string {
 func (*Collector) ProtoMessage() {}
 
 func (x *Collector) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[68]
+	mi := &file_agent_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6746,7 +7055,7 @@ func (x *Collector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Collector.ProtoReflect.Descriptor instead.
 func (*Collector) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{68}
+	return file_agent_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Collector) GetName() string {
@@ -6797,7 +7106,7 @@ type NumaNode struct {
 
 func (x *NumaNode) Reset() {
 	*x = NumaNode{}
-	mi := &file_agent_proto_msgTypes[69]
+	mi := &file_agent_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6809,7 +7118,7 @@ func (x *NumaNode) String() string {
 func (*NumaNode) ProtoMessage() {}
 
 func (x *NumaNode) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[69]
+	mi := &file_agent_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6822,7 +7131,7 @@ func (x *NumaNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumaNode.ProtoReflect.Descriptor instead.
 func (*NumaNode) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{69}
+	return file_agent_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *NumaNode) GetId() int32 {
@@ -6922,7 +7231,7 @@ type HugePages struct {
 
 func (x *HugePages) Reset() {
 	*x = HugePages{}
-	mi := &file_agent_proto_msgTypes[70]
+	mi := &file_agent_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6934,7 +7243,7 @@ func (x *HugePages) String() string {
 func (*HugePages) ProtoMessage() {}
 
 func (x *HugePages) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[70]
+	mi := &file_agent_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6947,7 +7256,7 @@ func (x *HugePages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HugePages.ProtoReflect.Descriptor instead.
 func (*HugePages) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{70}
+	return file_agent_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *HugePages) GetPageBytes() int64 {
@@ -6983,7 +7292,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_agent_proto_msgTypes[71]
+	mi := &file_agent_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6995,7 +7304,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[71]
+	mi := &file_agent_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7008,7 +7317,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{71}
+	return file_agent_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Probe) GetMode() string {
@@ -7044,7 +7353,7 @@ type CountersRequest struct {
 
 func (x *CountersRequest) Reset() {
 	*x = CountersRequest{}
-	mi := &file_agent_proto_msgTypes[72]
+	mi := &file_agent_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7056,7 +7365,7 @@ func (x *CountersRequest) String() string {
 func (*CountersRequest) ProtoMessage() {}
 
 func (x *CountersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[72]
+	mi := &file_agent_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7069,7 +7378,7 @@ func (x *CountersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersRequest.ProtoReflect.Descriptor instead.
 func (*CountersRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{72}
+	return file_agent_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *CountersRequest) GetInstance() string {
@@ -7100,7 +7409,7 @@ type CountersReply struct {
 
 func (x *CountersReply) Reset() {
 	*x = CountersReply{}
-	mi := &file_agent_proto_msgTypes[73]
+	mi := &file_agent_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7112,7 +7421,7 @@ func (x *CountersReply) String() string {
 func (*CountersReply) ProtoMessage() {}
 
 func (x *CountersReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[73]
+	mi := &file_agent_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7125,7 +7434,7 @@ func (x *CountersReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersReply.ProtoReflect.Descriptor instead.
 func (*CountersReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{73}
+	return file_agent_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *CountersReply) GetTime() *timestamppb.Timestamp {
@@ -7209,7 +7518,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_agent_proto_msgTypes[74]
+	mi := &file_agent_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7221,7 +7530,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[74]
+	mi := &file_agent_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7234,7 +7543,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{74}
+	return file_agent_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Counters) GetId() string {
@@ -7468,7 +7777,7 @@ type CountedLately struct {
 
 func (x *CountedLately) Reset() {
 	*x = CountedLately{}
-	mi := &file_agent_proto_msgTypes[75]
+	mi := &file_agent_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7480,7 +7789,7 @@ func (x *CountedLately) String() string {
 func (*CountedLately) ProtoMessage() {}
 
 func (x *CountedLately) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[75]
+	mi := &file_agent_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7493,7 +7802,7 @@ func (x *CountedLately) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedLately.ProtoReflect.Descriptor instead.
 func (*CountedLately) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{75}
+	return file_agent_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *CountedLately) GetLength() *durationpb.Duration {
@@ -7537,7 +7846,7 @@ type CountedCalls struct {
 
 func (x *CountedCalls) Reset() {
 	*x = CountedCalls{}
-	mi := &file_agent_proto_msgTypes[76]
+	mi := &file_agent_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7549,7 +7858,7 @@ func (x *CountedCalls) String() string {
 func (*CountedCalls) ProtoMessage() {}
 
 func (x *CountedCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[76]
+	mi := &file_agent_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7562,7 +7871,7 @@ func (x *CountedCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedCalls.ProtoReflect.Descriptor instead.
 func (*CountedCalls) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{76}
+	return file_agent_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *CountedCalls) GetCalls() uint64 {
@@ -7639,7 +7948,7 @@ type CountedHistogram struct {
 
 func (x *CountedHistogram) Reset() {
 	*x = CountedHistogram{}
-	mi := &file_agent_proto_msgTypes[77]
+	mi := &file_agent_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7651,7 +7960,7 @@ func (x *CountedHistogram) String() string {
 func (*CountedHistogram) ProtoMessage() {}
 
 func (x *CountedHistogram) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[77]
+	mi := &file_agent_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7664,7 +7973,7 @@ func (x *CountedHistogram) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedHistogram.ProtoReflect.Descriptor instead.
 func (*CountedHistogram) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{77}
+	return file_agent_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *CountedHistogram) GetSchema() int32 {
@@ -7693,7 +8002,7 @@ type CountedDigest struct {
 
 func (x *CountedDigest) Reset() {
 	*x = CountedDigest{}
-	mi := &file_agent_proto_msgTypes[78]
+	mi := &file_agent_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7705,7 +8014,7 @@ func (x *CountedDigest) String() string {
 func (*CountedDigest) ProtoMessage() {}
 
 func (x *CountedDigest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[78]
+	mi := &file_agent_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7718,7 +8027,7 @@ func (x *CountedDigest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedDigest.ProtoReflect.Descriptor instead.
 func (*CountedDigest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{78}
+	return file_agent_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *CountedDigest) GetId() string {
@@ -7760,7 +8069,7 @@ type CountedLatency struct {
 
 func (x *CountedLatency) Reset() {
 	*x = CountedLatency{}
-	mi := &file_agent_proto_msgTypes[79]
+	mi := &file_agent_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7772,7 +8081,7 @@ func (x *CountedLatency) String() string {
 func (*CountedLatency) ProtoMessage() {}
 
 func (x *CountedLatency) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[79]
+	mi := &file_agent_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7785,7 +8094,7 @@ func (x *CountedLatency) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedLatency.ProtoReflect.Descriptor instead.
 func (*CountedLatency) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{79}
+	return file_agent_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *CountedLatency) GetCount() uint64 {
@@ -7819,7 +8128,7 @@ type CountedReplication struct {
 
 func (x *CountedReplication) Reset() {
 	*x = CountedReplication{}
-	mi := &file_agent_proto_msgTypes[80]
+	mi := &file_agent_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7831,7 +8140,7 @@ func (x *CountedReplication) String() string {
 func (*CountedReplication) ProtoMessage() {}
 
 func (x *CountedReplication) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[80]
+	mi := &file_agent_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7844,7 +8153,7 @@ func (x *CountedReplication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedReplication.ProtoReflect.Descriptor instead.
 func (*CountedReplication) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{80}
+	return file_agent_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *CountedReplication) GetDelay() *durationpb.Duration {
@@ -7873,7 +8182,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_agent_proto_msgTypes[81]
+	mi := &file_agent_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7885,7 +8194,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[81]
+	mi := &file_agent_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7898,7 +8207,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{81}
+	return file_agent_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ExplainRequest) GetInstance() string {
@@ -7936,7 +8245,7 @@ type ExplainReply struct {
 
 func (x *ExplainReply) Reset() {
 	*x = ExplainReply{}
-	mi := &file_agent_proto_msgTypes[82]
+	mi := &file_agent_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7948,7 +8257,7 @@ func (x *ExplainReply) String() string {
 func (*ExplainReply) ProtoMessage() {}
 
 func (x *ExplainReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[82]
+	mi := &file_agent_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7961,7 +8270,7 @@ func (x *ExplainReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReply.ProtoReflect.Descriptor instead.
 func (*ExplainReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{82}
+	return file_agent_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ExplainReply) GetInstance() string {
@@ -8046,7 +8355,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_agent_proto_msgTypes[83]
+	mi := &file_agent_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8058,7 +8367,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[83]
+	mi := &file_agent_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8071,7 +8380,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{83}
+	return file_agent_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Finding) GetKind() string {
@@ -8142,7 +8451,7 @@ type Diagnosis struct {
 
 func (x *Diagnosis) Reset() {
 	*x = Diagnosis{}
-	mi := &file_agent_proto_msgTypes[84]
+	mi := &file_agent_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8154,7 +8463,7 @@ func (x *Diagnosis) String() string {
 func (*Diagnosis) ProtoMessage() {}
 
 func (x *Diagnosis) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[84]
+	mi := &file_agent_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8167,7 +8476,7 @@ func (x *Diagnosis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Diagnosis.ProtoReflect.Descriptor instead.
 func (*Diagnosis) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{84}
+	return file_agent_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Diagnosis) GetFindings() []*Finding {
@@ -8190,7 +8499,7 @@ type Alerting struct {
 
 func (x *Alerting) Reset() {
 	*x = Alerting{}
-	mi := &file_agent_proto_msgTypes[85]
+	mi := &file_agent_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8202,7 +8511,7 @@ func (x *Alerting) String() string {
 func (*Alerting) ProtoMessage() {}
 
 func (x *Alerting) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[85]
+	mi := &file_agent_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8215,7 +8524,7 @@ func (x *Alerting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alerting.ProtoReflect.Descriptor instead.
 func (*Alerting) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{85}
+	return file_agent_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Alerting) GetGrade() string {
@@ -8256,7 +8565,7 @@ type DiagnoseRequest struct {
 
 func (x *DiagnoseRequest) Reset() {
 	*x = DiagnoseRequest{}
-	mi := &file_agent_proto_msgTypes[86]
+	mi := &file_agent_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8268,7 +8577,7 @@ func (x *DiagnoseRequest) String() string {
 func (*DiagnoseRequest) ProtoMessage() {}
 
 func (x *DiagnoseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[86]
+	mi := &file_agent_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8281,7 +8590,7 @@ func (x *DiagnoseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiagnoseRequest.ProtoReflect.Descriptor instead.
 func (*DiagnoseRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{86}
+	return file_agent_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *DiagnoseRequest) GetNamespace() string {
@@ -8340,7 +8649,7 @@ type DiagnoseReply struct {
 
 func (x *DiagnoseReply) Reset() {
 	*x = DiagnoseReply{}
-	mi := &file_agent_proto_msgTypes[87]
+	mi := &file_agent_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8352,7 +8661,7 @@ func (x *DiagnoseReply) String() string {
 func (*DiagnoseReply) ProtoMessage() {}
 
 func (x *DiagnoseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[87]
+	mi := &file_agent_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8365,7 +8674,7 @@ func (x *DiagnoseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiagnoseReply.ProtoReflect.Descriptor instead.
 func (*DiagnoseReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{87}
+	return file_agent_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *DiagnoseReply) GetExplain() *ExplainReply {
@@ -8413,7 +8722,7 @@ type DigestLoad struct {
 
 func (x *DigestLoad) Reset() {
 	*x = DigestLoad{}
-	mi := &file_agent_proto_msgTypes[88]
+	mi := &file_agent_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8425,7 +8734,7 @@ func (x *DigestLoad) String() string {
 func (*DigestLoad) ProtoMessage() {}
 
 func (x *DigestLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[88]
+	mi := &file_agent_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8438,7 +8747,7 @@ func (x *DigestLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestLoad.ProtoReflect.Descriptor instead.
 func (*DigestLoad) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{88}
+	return file_agent_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *DigestLoad) GetId() string {
@@ -8493,7 +8802,7 @@ type ProfileRequest struct {
 
 func (x *ProfileRequest) Reset() {
 	*x = ProfileRequest{}
-	mi := &file_agent_proto_msgTypes[89]
+	mi := &file_agent_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8505,7 +8814,7 @@ func (x *ProfileRequest) String() string {
 func (*ProfileRequest) ProtoMessage() {}
 
 func (x *ProfileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[89]
+	mi := &file_agent_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8518,7 +8827,7 @@ func (x *ProfileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileRequest.ProtoReflect.Descriptor instead.
 func (*ProfileRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{89}
+	return file_agent_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ProfileRequest) GetInstance() string {
@@ -8544,7 +8853,7 @@ type ProfileReply struct {
 
 func (x *ProfileReply) Reset() {
 	*x = ProfileReply{}
-	mi := &file_agent_proto_msgTypes[90]
+	mi := &file_agent_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8556,7 +8865,7 @@ func (x *ProfileReply) String() string {
 func (*ProfileReply) ProtoMessage() {}
 
 func (x *ProfileReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[90]
+	mi := &file_agent_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8569,7 +8878,7 @@ func (x *ProfileReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileReply.ProtoReflect.Descriptor instead.
 func (*ProfileReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{90}
+	return file_agent_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *ProfileReply) GetInstance() string {
@@ -8636,7 +8945,7 @@ type ProfiledResource struct {
 
 func (x *ProfiledResource) Reset() {
 	*x = ProfiledResource{}
-	mi := &file_agent_proto_msgTypes[91]
+	mi := &file_agent_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8648,7 +8957,7 @@ func (x *ProfiledResource) String() string {
 func (*ProfiledResource) ProtoMessage() {}
 
 func (x *ProfiledResource) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[91]
+	mi := &file_agent_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8661,7 +8970,7 @@ func (x *ProfiledResource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfiledResource.ProtoReflect.Descriptor instead.
 func (*ProfiledResource) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{91}
+	return file_agent_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *ProfiledResource) GetName() string {
@@ -8701,7 +9010,7 @@ type ProfiledHour struct {
 
 func (x *ProfiledHour) Reset() {
 	*x = ProfiledHour{}
-	mi := &file_agent_proto_msgTypes[92]
+	mi := &file_agent_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8713,7 +9022,7 @@ func (x *ProfiledHour) String() string {
 func (*ProfiledHour) ProtoMessage() {}
 
 func (x *ProfiledHour) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[92]
+	mi := &file_agent_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8726,7 +9035,7 @@ func (x *ProfiledHour) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfiledHour.ProtoReflect.Descriptor instead.
 func (*ProfiledHour) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{92}
+	return file_agent_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *ProfiledHour) GetKnown() bool {
@@ -8772,7 +9081,7 @@ type PlanRequest struct {
 
 func (x *PlanRequest) Reset() {
 	*x = PlanRequest{}
-	mi := &file_agent_proto_msgTypes[93]
+	mi := &file_agent_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8784,7 +9093,7 @@ func (x *PlanRequest) String() string {
 func (*PlanRequest) ProtoMessage() {}
 
 func (x *PlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[93]
+	mi := &file_agent_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8797,7 +9106,7 @@ func (x *PlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRequest.ProtoReflect.Descriptor instead.
 func (*PlanRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{93}
+	return file_agent_proto_rawDescGZIP(), []int{96}
 }
 
 // PlanReply has moves that are to be made in their order, one at a time; whoever has made
@@ -8811,7 +9120,7 @@ type PlanReply struct {
 
 func (x *PlanReply) Reset() {
 	*x = PlanReply{}
-	mi := &file_agent_proto_msgTypes[94]
+	mi := &file_agent_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8823,7 +9132,7 @@ func (x *PlanReply) String() string {
 func (*PlanReply) ProtoMessage() {}
 
 func (x *PlanReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[94]
+	mi := &file_agent_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8836,7 +9145,7 @@ func (x *PlanReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReply.ProtoReflect.Descriptor instead.
 func (*PlanReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{94}
+	return file_agent_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *PlanReply) GetMoves() []*PlannedMove {
@@ -8875,7 +9184,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_agent_proto_msgTypes[95]
+	mi := &file_agent_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8887,7 +9196,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[95]
+	mi := &file_agent_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8900,7 +9209,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{95}
+	return file_agent_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *PlannedMove) GetInstance() string {
@@ -8985,7 +9294,7 @@ type AdviseRequest struct {
 
 func (x *AdviseRequest) Reset() {
 	*x = AdviseRequest{}
-	mi := &file_agent_proto_msgTypes[96]
+	mi := &file_agent_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8997,7 +9306,7 @@ func (x *AdviseRequest) String() string {
 func (*AdviseRequest) ProtoMessage() {}
 
 func (x *AdviseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[96]
+	mi := &file_agent_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9010,7 +9319,7 @@ func (x *AdviseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdviseRequest.ProtoReflect.Descriptor instead.
 func (*AdviseRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{96}
+	return file_agent_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *AdviseRequest) GetInstance() string {
@@ -9042,7 +9351,7 @@ type AdviseReply struct {
 
 func (x *AdviseReply) Reset() {
 	*x = AdviseReply{}
-	mi := &file_agent_proto_msgTypes[97]
+	mi := &file_agent_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9054,7 +9363,7 @@ func (x *AdviseReply) String() string {
 func (*AdviseReply) ProtoMessage() {}
 
 func (x *AdviseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[97]
+	mi := &file_agent_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9067,7 +9376,7 @@ func (x *AdviseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdviseReply.ProtoReflect.Descriptor instead.
 func (*AdviseReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{97}
+	return file_agent_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *AdviseReply) GetNodeName() string {
@@ -9120,7 +9429,7 @@ type NeedTogether struct {
 
 func (x *NeedTogether) Reset() {
 	*x = NeedTogether{}
-	mi := &file_agent_proto_msgTypes[98]
+	mi := &file_agent_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9132,7 +9441,7 @@ func (x *NeedTogether) String() string {
 func (*NeedTogether) ProtoMessage() {}
 
 func (x *NeedTogether) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[98]
+	mi := &file_agent_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9145,7 +9454,7 @@ func (x *NeedTogether) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NeedTogether.ProtoReflect.Descriptor instead.
 func (*NeedTogether) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{98}
+	return file_agent_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *NeedTogether) GetInstances() int32 {
@@ -9186,7 +9495,7 @@ type YoungProfile struct {
 
 func (x *YoungProfile) Reset() {
 	*x = YoungProfile{}
-	mi := &file_agent_proto_msgTypes[99]
+	mi := &file_agent_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9198,7 +9507,7 @@ func (x *YoungProfile) String() string {
 func (*YoungProfile) ProtoMessage() {}
 
 func (x *YoungProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[99]
+	mi := &file_agent_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9211,7 +9520,7 @@ func (x *YoungProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use YoungProfile.ProtoReflect.Descriptor instead.
 func (*YoungProfile) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{99}
+	return file_agent_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *YoungProfile) GetInstance() string {
@@ -9248,7 +9557,7 @@ type Advice struct {
 
 func (x *Advice) Reset() {
 	*x = Advice{}
-	mi := &file_agent_proto_msgTypes[100]
+	mi := &file_agent_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9260,7 +9569,7 @@ func (x *Advice) String() string {
 func (*Advice) ProtoMessage() {}
 
 func (x *Advice) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[100]
+	mi := &file_agent_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9273,7 +9582,7 @@ func (x *Advice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Advice.ProtoReflect.Descriptor instead.
 func (*Advice) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{100}
+	return file_agent_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *Advice) GetInstance() string {
@@ -9342,7 +9651,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_agent_proto_msgTypes[101]
+	mi := &file_agent_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9354,7 +9663,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[101]
+	mi := &file_agent_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9367,7 +9676,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{101}
+	return file_agent_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *ReachRequest) GetAddress() string {
@@ -9388,7 +9697,7 @@ type ReachReply struct {
 
 func (x *ReachReply) Reset() {
 	*x = ReachReply{}
-	mi := &file_agent_proto_msgTypes[102]
+	mi := &file_agent_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9400,7 +9709,7 @@ func (x *ReachReply) String() string {
 func (*ReachReply) ProtoMessage() {}
 
 func (x *ReachReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[102]
+	mi := &file_agent_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9413,7 +9722,7 @@ func (x *ReachReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachReply.ProtoReflect.Descriptor instead.
 func (*ReachReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{102}
+	return file_agent_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ReachReply) GetReached() bool {
@@ -9446,7 +9755,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_agent_proto_msgTypes[103]
+	mi := &file_agent_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9458,7 +9767,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[103]
+	mi := &file_agent_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9471,7 +9780,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{103}
+	return file_agent_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *HistoryRequest) GetInstance() string {
@@ -9522,7 +9831,7 @@ type Workload struct {
 
 func (x *Workload) Reset() {
 	*x = Workload{}
-	mi := &file_agent_proto_msgTypes[104]
+	mi := &file_agent_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9534,7 +9843,7 @@ func (x *Workload) String() string {
 func (*Workload) ProtoMessage() {}
 
 func (x *Workload) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[104]
+	mi := &file_agent_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9547,7 +9856,7 @@ func (x *Workload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Workload.ProtoReflect.Descriptor instead.
 func (*Workload) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{104}
+	return file_agent_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Workload) GetLength() *durationpb.Duration {
@@ -9605,7 +9914,7 @@ type Backend struct {
 
 func (x *Backend) Reset() {
 	*x = Backend{}
-	mi := &file_agent_proto_msgTypes[105]
+	mi := &file_agent_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9617,7 +9926,7 @@ func (x *Backend) String() string {
 func (*Backend) ProtoMessage() {}
 
 func (x *Backend) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[105]
+	mi := &file_agent_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9630,7 +9939,7 @@ func (x *Backend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backend.ProtoReflect.Descriptor instead.
 func (*Backend) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{105}
+	return file_agent_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *Backend) GetAddress() string {
@@ -9673,7 +9982,7 @@ type Layers struct {
 
 func (x *Layers) Reset() {
 	*x = Layers{}
-	mi := &file_agent_proto_msgTypes[106]
+	mi := &file_agent_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9685,7 +9994,7 @@ func (x *Layers) String() string {
 func (*Layers) ProtoMessage() {}
 
 func (x *Layers) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[106]
+	mi := &file_agent_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9698,7 +10007,7 @@ func (x *Layers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Layers.ProtoReflect.Descriptor instead.
 func (*Layers) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{106}
+	return file_agent_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *Layers) GetGateways() []*LayerMember {
@@ -9766,7 +10075,7 @@ type LayerMember struct {
 
 func (x *LayerMember) Reset() {
 	*x = LayerMember{}
-	mi := &file_agent_proto_msgTypes[107]
+	mi := &file_agent_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9778,7 +10087,7 @@ func (x *LayerMember) String() string {
 func (*LayerMember) ProtoMessage() {}
 
 func (x *LayerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[107]
+	mi := &file_agent_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9791,7 +10100,7 @@ func (x *LayerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerMember.ProtoReflect.Descriptor instead.
 func (*LayerMember) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{107}
+	return file_agent_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *LayerMember) GetName() string {
@@ -9853,7 +10162,7 @@ type HistoryReply struct {
 
 func (x *HistoryReply) Reset() {
 	*x = HistoryReply{}
-	mi := &file_agent_proto_msgTypes[108]
+	mi := &file_agent_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9865,7 +10174,7 @@ func (x *HistoryReply) String() string {
 func (*HistoryReply) ProtoMessage() {}
 
 func (x *HistoryReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[108]
+	mi := &file_agent_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9878,7 +10187,7 @@ func (x *HistoryReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryReply.ProtoReflect.Descriptor instead.
 func (*HistoryReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{108}
+	return file_agent_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *HistoryReply) GetInstance() string {
@@ -9954,7 +10263,7 @@ type RoleStep struct {
 
 func (x *RoleStep) Reset() {
 	*x = RoleStep{}
-	mi := &file_agent_proto_msgTypes[109]
+	mi := &file_agent_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9966,7 +10275,7 @@ func (x *RoleStep) String() string {
 func (*RoleStep) ProtoMessage() {}
 
 func (x *RoleStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[109]
+	mi := &file_agent_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9979,7 +10288,7 @@ func (x *RoleStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleStep.ProtoReflect.Descriptor instead.
 func (*RoleStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{109}
+	return file_agent_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *RoleStep) GetSince() *timestamppb.Timestamp {
@@ -10051,7 +10360,7 @@ type HistoryStep struct {
 
 func (x *HistoryStep) Reset() {
 	*x = HistoryStep{}
-	mi := &file_agent_proto_msgTypes[110]
+	mi := &file_agent_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10063,7 +10372,7 @@ func (x *HistoryStep) String() string {
 func (*HistoryStep) ProtoMessage() {}
 
 func (x *HistoryStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[110]
+	mi := &file_agent_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10076,7 +10385,7 @@ func (x *HistoryStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryStep.ProtoReflect.Descriptor instead.
 func (*HistoryStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{110}
+	return file_agent_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *HistoryStep) GetStart() *timestamppb.Timestamp {
@@ -10242,7 +10551,7 @@ type PeerTraffic struct {
 
 func (x *PeerTraffic) Reset() {
 	*x = PeerTraffic{}
-	mi := &file_agent_proto_msgTypes[111]
+	mi := &file_agent_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10254,7 +10563,7 @@ func (x *PeerTraffic) String() string {
 func (*PeerTraffic) ProtoMessage() {}
 
 func (x *PeerTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[111]
+	mi := &file_agent_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10267,7 +10576,7 @@ func (x *PeerTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerTraffic.ProtoReflect.Descriptor instead.
 func (*PeerTraffic) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{111}
+	return file_agent_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *PeerTraffic) GetPolled() *durationpb.Duration {
@@ -10313,7 +10622,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_agent_proto_msgTypes[112]
+	mi := &file_agent_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10325,7 +10634,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[112]
+	mi := &file_agent_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10338,7 +10647,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{112}
+	return file_agent_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *Peer) GetAddress() string {
@@ -10379,7 +10688,7 @@ type WhereRequest struct {
 
 func (x *WhereRequest) Reset() {
 	*x = WhereRequest{}
-	mi := &file_agent_proto_msgTypes[113]
+	mi := &file_agent_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10391,7 +10700,7 @@ func (x *WhereRequest) String() string {
 func (*WhereRequest) ProtoMessage() {}
 
 func (x *WhereRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[113]
+	mi := &file_agent_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10404,7 +10713,7 @@ func (x *WhereRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhereRequest.ProtoReflect.Descriptor instead.
 func (*WhereRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{113}
+	return file_agent_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *WhereRequest) GetInstance() string {
@@ -10431,7 +10740,7 @@ type WhereReply struct {
 
 func (x *WhereReply) Reset() {
 	*x = WhereReply{}
-	mi := &file_agent_proto_msgTypes[114]
+	mi := &file_agent_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10443,7 +10752,7 @@ func (x *WhereReply) String() string {
 func (*WhereReply) ProtoMessage() {}
 
 func (x *WhereReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[114]
+	mi := &file_agent_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10456,7 +10765,7 @@ func (x *WhereReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhereReply.ProtoReflect.Descriptor instead.
 func (*WhereReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{114}
+	return file_agent_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *WhereReply) GetInstance() string {
@@ -10501,7 +10810,7 @@ type Unread struct {
 
 func (x *Unread) Reset() {
 	*x = Unread{}
-	mi := &file_agent_proto_msgTypes[115]
+	mi := &file_agent_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10513,7 +10822,7 @@ func (x *Unread) String() string {
 func (*Unread) ProtoMessage() {}
 
 func (x *Unread) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[115]
+	mi := &file_agent_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10526,7 +10835,7 @@ func (x *Unread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unread.ProtoReflect.Descriptor instead.
 func (*Unread) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{115}
+	return file_agent_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Unread) GetEncrypted() uint64 {
@@ -10554,7 +10863,7 @@ var File_agent_proto protoreflect.FileDescriptor
 
 const file_agent_proto_rawDesc = "" +
 	"\n" +
-	"\vagent.proto\x12\x10mooring.agent.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe8\x05\n" +
+	"\vagent.proto\x12\x10mooring.agent.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa6\x06\n" +
 	"\fApplyRequest\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\tR\x03uid\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12;\n" +
@@ -10567,7 +10876,9 @@ const file_agent_proto_rawDesc = "" +
 	"\x06resize\x18  \x01(\v2\x18.mooring.agent.v1.ResizeH\x00R\x06resize\x12<\n" +
 	"\n" +
 	"keep_cache\x18! \x01(\v2\x1b.mooring.agent.v1.KeepCacheH\x00R\tkeepCache\x12/\n" +
-	"\x05burst\x18\" \x01(\v2\x17.mooring.agent.v1.BurstH\x00R\x05burst\x12\x17\n" +
+	"\x05burst\x18\" \x01(\v2\x17.mooring.agent.v1.BurstH\x00R\x05burst\x12<\n" +
+	"\n" +
+	"start_size\x18# \x01(\v2\x1b.mooring.agent.v1.StartSizeH\x00R\tstartSize\x12\x17\n" +
 	"\adry_run\x18\x06 \x01(\bR\x06dryRun\x12\x14\n" +
 	"\x05force\x18\a \x01(\bR\x05force\x12\x1a\n" +
 	"\bwithdraw\x18\b \x01(\bR\bwithdraw\x12\x14\n" +
@@ -10712,28 +11023,55 @@ const file_agent_proto_rawDesc = "" +
 	"\x04step\x18\x06 \x01(\tR\x04step\x12\x12\n" +
 	"\x04done\x18\a \x03(\tR\x04done\x120\n" +
 	"\x05began\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\x05began\x120\n" +
-	"\x05ended\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\x05ended\"^\n" +
+	"\x05ended\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\x05ended\"{\n" +
 	"\x03Fit\x12!\n" +
 	"\fmemory_bytes\x18\x01 \x01(\x03R\vmemoryBytes\x12$\n" +
 	"\vcache_bytes\x18\x02 \x01(\x03H\x00R\n" +
-	"cacheBytes\x88\x01\x01B\x0e\n" +
+	"cacheBytes\x88\x01\x01\x12\x1b\n" +
+	"\tkeep_keys\x18\x03 \x01(\bR\bkeepKeysB\x0e\n" +
 	"\f_cache_bytes\"!\n" +
 	"\x05Burst\x12\x18\n" +
 	"\apercent\x18\x01 \x01(\x03R\apercent\"E\n" +
 	"\tKeepCache\x12\x1d\n" +
 	"\n" +
 	"from_bytes\x18\x01 \x01(\x03R\tfromBytes\x12\x19\n" +
-	"\bto_bytes\x18\x02 \x01(\x03R\atoBytes\"~\n" +
+	"\bto_bytes\x18\x02 \x01(\x03R\atoBytes\"\x89\x01\n" +
+	"\tStartSize\x12*\n" +
+	"\x04from\x18\x01 \x01(\v2\x16.mooring.agent.v1.SizeR\x04from\x12&\n" +
+	"\x02to\x18\x02 \x01(\v2\x16.mooring.agent.v1.SizeR\x02to\x12(\n" +
+	"\x03pod\x18\x03 \x01(\v2\x16.mooring.agent.v1.SizeR\x03pod\"\x8a\x01\n" +
+	"\n" +
+	"IdleVolume\x12\x17\n" +
+	"\apod_uid\x18\x01 \x01(\tR\x06podUid\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1d\n" +
+	"\n" +
+	"size_bytes\x18\x03 \x01(\x03R\tsizeBytes\x120\n" +
+	"\x06demand\x18\x04 \x01(\v2\x18.mooring.agent.v1.DemandR\x06demand\"\xee\x01\n" +
+	"\tRejection\x12:\n" +
+	"\x06reason\x18\x01 \x01(\x0e2\".mooring.agent.v1.Rejection.ReasonR\x06reason\x12\x1d\n" +
+	"\n" +
+	"cli_advice\x18\x02 \x01(\tR\tcliAdvice\"\x85\x01\n" +
+	"\x06Reason\x12\x0f\n" +
+	"\vUNSPECIFIED\x10\x00\x12\x12\n" +
+	"\x0eABOVE_RED_LINE\x10\x01\x12\x0e\n" +
+	"\n" +
+	"ABOVE_NODE\x10\x02\x12\x13\n" +
+	"\x0fABOVE_NUMA_NODE\x10\x03\x12\x0f\n" +
+	"\vSERVER_BUSY\x10\x04\x12\x0f\n" +
+	"\vWOULD_EVICT\x10\x05\x12\x0f\n" +
+	"\vUNSUPPORTED\x10\x06\"~\n" +
 	"\aReserve\x12*\n" +
 	"\x04size\x18\x01 \x01(\v2\x16.mooring.agent.v1.SizeR\x04size\x121\n" +
 	"\x06period\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x06period\x12\x14\n" +
-	"\x05grows\x18\x03 \x01(\bR\x05grows\"u\n" +
+	"\x05grows\x18\x03 \x01(\bR\x05grows\"\x94\x01\n" +
 	"\aFitting\x12\x12\n" +
 	"\x04done\x18\x01 \x01(\bR\x04done\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\tR\x04step\x12!\n" +
 	"\fmemory_bytes\x18\x03 \x01(\x03R\vmemoryBytes\x12\x1f\n" +
 	"\vcache_bytes\x18\x04 \x01(\x03R\n" +
-	"cacheBytes\"\x96\x01\n" +
+	"cacheBytes\x12\x1d\n" +
+	"\n" +
+	"keeps_keys\x18\x05 \x01(\bR\tkeepsKeys\"\x96\x01\n" +
 	"\tPlacement\x12\x16\n" +
 	"\x06policy\x18\x01 \x01(\tR\x06policy\x12\x17\n" +
 	"\x04node\x18\x02 \x01(\x05H\x00R\x04node\x88\x01\x01\x12\x1b\n" +
@@ -10754,11 +11092,12 @@ const file_agent_proto_rawDesc = "" +
 	"\x06memory\x18\x02 \x01(\v2\x18.mooring.agent.v1.DemandR\x06memory\x120\n" +
 	"\x06volume\x18\x03 \x01(\v2\x18.mooring.agent.v1.DemandR\x06volume\x12!\n" +
 	"\fvolume_bytes\x18\x04 \x01(\x03R\vvolumeBytes\x12@\n" +
-	"\x0evolume_full_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\fvolumeFullAt\"T\n" +
+	"\x0evolume_full_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\fvolumeFullAt\"h\n" +
 	"\x06Demand\x12\x16\n" +
 	"\x06wanted\x18\x01 \x01(\x03R\x06wanted\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bevidence\x18\x03 \x01(\tR\bevidence\"\xbc\x02\n" +
+	"\bevidence\x18\x03 \x01(\tR\bevidence\x12\x12\n" +
+	"\x04need\x18\x04 \x01(\x03R\x04need\"\xbc\x02\n" +
 	"\tFaultSpec\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12?\n" +
 	"\x06params\x18\x02 \x03(\v2'.mooring.agent.v1.FaultSpec.ParamsEntryR\x06params\x125\n" +
@@ -10774,7 +11113,7 @@ const file_agent_proto_rawDesc = "" +
 	"\x05brief\x18\x02 \x01(\bR\x05brief\"\x15\n" +
 	"\x13CapabilitiesRequest\"U\n" +
 	"\x11CapabilitiesReply\x12@\n" +
-	"\fcapabilities\x18\x01 \x03(\v2\x1c.mooring.agent.v1.CapabilityR\fcapabilities\"\x84\x06\n" +
+	"\fcapabilities\x18\x01 \x03(\v2\x1c.mooring.agent.v1.CapabilityR\fcapabilities\"\xee\x06\n" +
 	"\vStatusReply\x12)\n" +
 	"\x10protocol_version\x18\x01 \x01(\x05R\x0fprotocolVersion\x12.\n" +
 	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x1b\n" +
@@ -10798,7 +11137,9 @@ const file_agent_proto_rawDesc = "" +
 	"\x05epoch\x18\x0f \x01(\x04R\x05epoch\x12#\n" +
 	"\rlimits_writer\x18\x10 \x01(\tR\flimitsWriter\x12*\n" +
 	"\x04pool\x18\x1e \x01(\v2\x16.mooring.agent.v1.PoolR\x04pool\x12%\n" +
-	"\x0eisolation_pool\x18\x1f \x01(\tR\risolationPool\"\xef\x01\n" +
+	"\x0eisolation_pool\x18\x1f \x01(\tR\risolationPool\x12'\n" +
+	"\x0ffixed_resources\x182 \x03(\tR\x0efixedResources\x12?\n" +
+	"\fidle_volumes\x183 \x03(\v2\x1c.mooring.agent.v1.IdleVolumeR\vidleVolumes\"\xef\x01\n" +
 	"\x04Pool\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x123\n" +
 	"\x06places\x18\x02 \x03(\v2\x1b.mooring.agent.v1.PoolPlaceR\x06places\x120\n" +
@@ -11590,429 +11931,441 @@ func file_agent_proto_rawDescGZIP() []byte {
 	return file_agent_proto_rawDescData
 }
 
-var file_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 130)
+var file_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 133)
 var file_agent_proto_goTypes = []any{
-	(*ApplyRequest)(nil),          // 0: mooring.agent.v1.ApplyRequest
-	(*Policy)(nil),                // 1: mooring.agent.v1.Policy
-	(*IsolationRules)(nil),        // 2: mooring.agent.v1.IsolationRules
-	(*IOLimits)(nil),              // 3: mooring.agent.v1.IOLimits
-	(*Isolation)(nil),             // 4: mooring.agent.v1.Isolation
-	(*LimitStatus)(nil),           // 5: mooring.agent.v1.LimitStatus
-	(*NoisyNeighbor)(nil),         // 6: mooring.agent.v1.NoisyNeighbor
-	(*Lines)(nil),                 // 7: mooring.agent.v1.Lines
-	(*Declared)(nil),              // 8: mooring.agent.v1.Declared
-	(*Directory)(nil),             // 9: mooring.agent.v1.Directory
-	(*ActiveProbeSpec)(nil),       // 10: mooring.agent.v1.ActiveProbeSpec
-	(*StatementsPolicy)(nil),      // 11: mooring.agent.v1.StatementsPolicy
-	(*ApplyReply)(nil),            // 12: mooring.agent.v1.ApplyReply
-	(*Resize)(nil),                // 13: mooring.agent.v1.Resize
-	(*GuardLimit)(nil),            // 14: mooring.agent.v1.GuardLimit
-	(*Resizing)(nil),              // 15: mooring.agent.v1.Resizing
-	(*Fit)(nil),                   // 16: mooring.agent.v1.Fit
-	(*Burst)(nil),                 // 17: mooring.agent.v1.Burst
-	(*KeepCache)(nil),             // 18: mooring.agent.v1.KeepCache
-	(*Reserve)(nil),               // 19: mooring.agent.v1.Reserve
-	(*Fitting)(nil),               // 20: mooring.agent.v1.Fitting
-	(*Placement)(nil),             // 21: mooring.agent.v1.Placement
-	(*Size)(nil),                  // 22: mooring.agent.v1.Size
-	(*AutoscalePolicy)(nil),       // 23: mooring.agent.v1.AutoscalePolicy
-	(*Autoscale)(nil),             // 24: mooring.agent.v1.Autoscale
-	(*Demand)(nil),                // 25: mooring.agent.v1.Demand
-	(*FaultSpec)(nil),             // 26: mooring.agent.v1.FaultSpec
-	(*StatusRequest)(nil),         // 27: mooring.agent.v1.StatusRequest
-	(*WatchRequest)(nil),          // 28: mooring.agent.v1.WatchRequest
-	(*CapabilitiesRequest)(nil),   // 29: mooring.agent.v1.CapabilitiesRequest
-	(*CapabilitiesReply)(nil),     // 30: mooring.agent.v1.CapabilitiesReply
-	(*StatusReply)(nil),           // 31: mooring.agent.v1.StatusReply
-	(*Pool)(nil),                  // 32: mooring.agent.v1.Pool
-	(*PoolPlace)(nil),             // 33: mooring.agent.v1.PoolPlace
-	(*PoolMove)(nil),              // 34: mooring.agent.v1.PoolMove
-	(*PoolMoved)(nil),             // 35: mooring.agent.v1.PoolMoved
-	(*LastMove)(nil),              // 36: mooring.agent.v1.LastMove
-	(*StatementTimes)(nil),        // 37: mooring.agent.v1.StatementTimes
-	(*Instance)(nil),              // 38: mooring.agent.v1.Instance
-	(*RuntimeSpec)(nil),           // 39: mooring.agent.v1.RuntimeSpec
-	(*Drift)(nil),                 // 40: mooring.agent.v1.Drift
-	(*Load)(nil),                  // 41: mooring.agent.v1.Load
-	(*Recent)(nil),                // 42: mooring.agent.v1.Recent
-	(*Volume)(nil),                // 43: mooring.agent.v1.Volume
-	(*TLSText)(nil),               // 44: mooring.agent.v1.TLSText
-	(*Active)(nil),                // 45: mooring.agent.v1.Active
-	(*ActiveProbe)(nil),           // 46: mooring.agent.v1.ActiveProbe
-	(*Traffic)(nil),               // 47: mooring.agent.v1.Traffic
-	(*TimeSplit)(nil),             // 48: mooring.agent.v1.TimeSplit
-	(*RunningStatement)(nil),      // 49: mooring.agent.v1.RunningStatement
-	(*Distribution)(nil),          // 50: mooring.agent.v1.Distribution
-	(*Transactions)(nil),          // 51: mooring.agent.v1.Transactions
-	(*OpenWork)(nil),              // 52: mooring.agent.v1.OpenWork
-	(*ErrorCount)(nil),            // 53: mooring.agent.v1.ErrorCount
-	(*Digest)(nil),                // 54: mooring.agent.v1.Digest
-	(*SessionsPolicy)(nil),        // 55: mooring.agent.v1.SessionsPolicy
-	(*SessionsRequest)(nil),       // 56: mooring.agent.v1.SessionsRequest
-	(*SessionsReply)(nil),         // 57: mooring.agent.v1.SessionsReply
-	(*Session)(nil),               // 58: mooring.agent.v1.Session
-	(*Blocking)(nil),              // 59: mooring.agent.v1.Blocking
-	(*ChainLink)(nil),             // 60: mooring.agent.v1.ChainLink
-	(*SessionLoad)(nil),           // 61: mooring.agent.v1.SessionLoad
-	(*RecordsRequest)(nil),        // 62: mooring.agent.v1.RecordsRequest
-	(*Record)(nil),                // 63: mooring.agent.v1.Record
-	(*Resources)(nil),             // 64: mooring.agent.v1.Resources
-	(*Operation)(nil),             // 65: mooring.agent.v1.Operation
-	(*Fault)(nil),                 // 66: mooring.agent.v1.Fault
-	(*Capability)(nil),            // 67: mooring.agent.v1.Capability
-	(*Collector)(nil),             // 68: mooring.agent.v1.Collector
-	(*NumaNode)(nil),              // 69: mooring.agent.v1.NumaNode
-	(*HugePages)(nil),             // 70: mooring.agent.v1.HugePages
-	(*Probe)(nil),                 // 71: mooring.agent.v1.Probe
-	(*CountersRequest)(nil),       // 72: mooring.agent.v1.CountersRequest
-	(*CountersReply)(nil),         // 73: mooring.agent.v1.CountersReply
-	(*Counters)(nil),              // 74: mooring.agent.v1.Counters
-	(*CountedLately)(nil),         // 75: mooring.agent.v1.CountedLately
-	(*CountedCalls)(nil),          // 76: mooring.agent.v1.CountedCalls
-	(*CountedHistogram)(nil),      // 77: mooring.agent.v1.CountedHistogram
-	(*CountedDigest)(nil),         // 78: mooring.agent.v1.CountedDigest
-	(*CountedLatency)(nil),        // 79: mooring.agent.v1.CountedLatency
-	(*CountedReplication)(nil),    // 80: mooring.agent.v1.CountedReplication
-	(*ExplainRequest)(nil),        // 81: mooring.agent.v1.ExplainRequest
-	(*ExplainReply)(nil),          // 82: mooring.agent.v1.ExplainReply
-	(*Finding)(nil),               // 83: mooring.agent.v1.Finding
-	(*Diagnosis)(nil),             // 84: mooring.agent.v1.Diagnosis
-	(*Alerting)(nil),              // 85: mooring.agent.v1.Alerting
-	(*DiagnoseRequest)(nil),       // 86: mooring.agent.v1.DiagnoseRequest
-	(*DiagnoseReply)(nil),         // 87: mooring.agent.v1.DiagnoseReply
-	(*DigestLoad)(nil),            // 88: mooring.agent.v1.DigestLoad
-	(*ProfileRequest)(nil),        // 89: mooring.agent.v1.ProfileRequest
-	(*ProfileReply)(nil),          // 90: mooring.agent.v1.ProfileReply
-	(*ProfiledResource)(nil),      // 91: mooring.agent.v1.ProfiledResource
-	(*ProfiledHour)(nil),          // 92: mooring.agent.v1.ProfiledHour
-	(*PlanRequest)(nil),           // 93: mooring.agent.v1.PlanRequest
-	(*PlanReply)(nil),             // 94: mooring.agent.v1.PlanReply
-	(*PlannedMove)(nil),           // 95: mooring.agent.v1.PlannedMove
-	(*AdviseRequest)(nil),         // 96: mooring.agent.v1.AdviseRequest
-	(*AdviseReply)(nil),           // 97: mooring.agent.v1.AdviseReply
-	(*NeedTogether)(nil),          // 98: mooring.agent.v1.NeedTogether
-	(*YoungProfile)(nil),          // 99: mooring.agent.v1.YoungProfile
-	(*Advice)(nil),                // 100: mooring.agent.v1.Advice
-	(*ReachRequest)(nil),          // 101: mooring.agent.v1.ReachRequest
-	(*ReachReply)(nil),            // 102: mooring.agent.v1.ReachReply
-	(*HistoryRequest)(nil),        // 103: mooring.agent.v1.HistoryRequest
-	(*Workload)(nil),              // 104: mooring.agent.v1.Workload
-	(*Backend)(nil),               // 105: mooring.agent.v1.Backend
-	(*Layers)(nil),                // 106: mooring.agent.v1.Layers
-	(*LayerMember)(nil),           // 107: mooring.agent.v1.LayerMember
-	(*HistoryReply)(nil),          // 108: mooring.agent.v1.HistoryReply
-	(*RoleStep)(nil),              // 109: mooring.agent.v1.RoleStep
-	(*HistoryStep)(nil),           // 110: mooring.agent.v1.HistoryStep
-	(*PeerTraffic)(nil),           // 111: mooring.agent.v1.PeerTraffic
-	(*Peer)(nil),                  // 112: mooring.agent.v1.Peer
-	(*WhereRequest)(nil),          // 113: mooring.agent.v1.WhereRequest
-	(*WhereReply)(nil),            // 114: mooring.agent.v1.WhereReply
-	(*Unread)(nil),                // 115: mooring.agent.v1.Unread
-	nil,                           // 116: mooring.agent.v1.IsolationRules.GradesEntry
-	nil,                           // 117: mooring.agent.v1.FaultSpec.ParamsEntry
-	nil,                           // 118: mooring.agent.v1.ActiveProbe.FailuresEntry
-	nil,                           // 119: mooring.agent.v1.Distribution.NativeEntry
-	nil,                           // 120: mooring.agent.v1.Resources.NodeBytesEntry
-	nil,                           // 121: mooring.agent.v1.Fault.ParamsEntry
-	nil,                           // 122: mooring.agent.v1.Probe.LostEntry
-	nil,                           // 123: mooring.agent.v1.Counters.ErrorCodesEntry
-	nil,                           // 124: mooring.agent.v1.Counters.WaitsEntry
-	nil,                           // 125: mooring.agent.v1.CountedLately.WaitsEntry
-	nil,                           // 126: mooring.agent.v1.CountedHistogram.BucketsEntry
-	nil,                           // 127: mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	nil,                           // 128: mooring.agent.v1.HistoryStep.WaitsEntry
-	nil,                           // 129: mooring.agent.v1.WhereReply.SharesEntry
-	(*durationpb.Duration)(nil),   // 130: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 131: google.protobuf.Timestamp
+	(Rejection_Reason)(0),         // 0: mooring.agent.v1.Rejection.Reason
+	(*ApplyRequest)(nil),          // 1: mooring.agent.v1.ApplyRequest
+	(*Policy)(nil),                // 2: mooring.agent.v1.Policy
+	(*IsolationRules)(nil),        // 3: mooring.agent.v1.IsolationRules
+	(*IOLimits)(nil),              // 4: mooring.agent.v1.IOLimits
+	(*Isolation)(nil),             // 5: mooring.agent.v1.Isolation
+	(*LimitStatus)(nil),           // 6: mooring.agent.v1.LimitStatus
+	(*NoisyNeighbor)(nil),         // 7: mooring.agent.v1.NoisyNeighbor
+	(*Lines)(nil),                 // 8: mooring.agent.v1.Lines
+	(*Declared)(nil),              // 9: mooring.agent.v1.Declared
+	(*Directory)(nil),             // 10: mooring.agent.v1.Directory
+	(*ActiveProbeSpec)(nil),       // 11: mooring.agent.v1.ActiveProbeSpec
+	(*StatementsPolicy)(nil),      // 12: mooring.agent.v1.StatementsPolicy
+	(*ApplyReply)(nil),            // 13: mooring.agent.v1.ApplyReply
+	(*Resize)(nil),                // 14: mooring.agent.v1.Resize
+	(*GuardLimit)(nil),            // 15: mooring.agent.v1.GuardLimit
+	(*Resizing)(nil),              // 16: mooring.agent.v1.Resizing
+	(*Fit)(nil),                   // 17: mooring.agent.v1.Fit
+	(*Burst)(nil),                 // 18: mooring.agent.v1.Burst
+	(*KeepCache)(nil),             // 19: mooring.agent.v1.KeepCache
+	(*StartSize)(nil),             // 20: mooring.agent.v1.StartSize
+	(*IdleVolume)(nil),            // 21: mooring.agent.v1.IdleVolume
+	(*Rejection)(nil),             // 22: mooring.agent.v1.Rejection
+	(*Reserve)(nil),               // 23: mooring.agent.v1.Reserve
+	(*Fitting)(nil),               // 24: mooring.agent.v1.Fitting
+	(*Placement)(nil),             // 25: mooring.agent.v1.Placement
+	(*Size)(nil),                  // 26: mooring.agent.v1.Size
+	(*AutoscalePolicy)(nil),       // 27: mooring.agent.v1.AutoscalePolicy
+	(*Autoscale)(nil),             // 28: mooring.agent.v1.Autoscale
+	(*Demand)(nil),                // 29: mooring.agent.v1.Demand
+	(*FaultSpec)(nil),             // 30: mooring.agent.v1.FaultSpec
+	(*StatusRequest)(nil),         // 31: mooring.agent.v1.StatusRequest
+	(*WatchRequest)(nil),          // 32: mooring.agent.v1.WatchRequest
+	(*CapabilitiesRequest)(nil),   // 33: mooring.agent.v1.CapabilitiesRequest
+	(*CapabilitiesReply)(nil),     // 34: mooring.agent.v1.CapabilitiesReply
+	(*StatusReply)(nil),           // 35: mooring.agent.v1.StatusReply
+	(*Pool)(nil),                  // 36: mooring.agent.v1.Pool
+	(*PoolPlace)(nil),             // 37: mooring.agent.v1.PoolPlace
+	(*PoolMove)(nil),              // 38: mooring.agent.v1.PoolMove
+	(*PoolMoved)(nil),             // 39: mooring.agent.v1.PoolMoved
+	(*LastMove)(nil),              // 40: mooring.agent.v1.LastMove
+	(*StatementTimes)(nil),        // 41: mooring.agent.v1.StatementTimes
+	(*Instance)(nil),              // 42: mooring.agent.v1.Instance
+	(*RuntimeSpec)(nil),           // 43: mooring.agent.v1.RuntimeSpec
+	(*Drift)(nil),                 // 44: mooring.agent.v1.Drift
+	(*Load)(nil),                  // 45: mooring.agent.v1.Load
+	(*Recent)(nil),                // 46: mooring.agent.v1.Recent
+	(*Volume)(nil),                // 47: mooring.agent.v1.Volume
+	(*TLSText)(nil),               // 48: mooring.agent.v1.TLSText
+	(*Active)(nil),                // 49: mooring.agent.v1.Active
+	(*ActiveProbe)(nil),           // 50: mooring.agent.v1.ActiveProbe
+	(*Traffic)(nil),               // 51: mooring.agent.v1.Traffic
+	(*TimeSplit)(nil),             // 52: mooring.agent.v1.TimeSplit
+	(*RunningStatement)(nil),      // 53: mooring.agent.v1.RunningStatement
+	(*Distribution)(nil),          // 54: mooring.agent.v1.Distribution
+	(*Transactions)(nil),          // 55: mooring.agent.v1.Transactions
+	(*OpenWork)(nil),              // 56: mooring.agent.v1.OpenWork
+	(*ErrorCount)(nil),            // 57: mooring.agent.v1.ErrorCount
+	(*Digest)(nil),                // 58: mooring.agent.v1.Digest
+	(*SessionsPolicy)(nil),        // 59: mooring.agent.v1.SessionsPolicy
+	(*SessionsRequest)(nil),       // 60: mooring.agent.v1.SessionsRequest
+	(*SessionsReply)(nil),         // 61: mooring.agent.v1.SessionsReply
+	(*Session)(nil),               // 62: mooring.agent.v1.Session
+	(*Blocking)(nil),              // 63: mooring.agent.v1.Blocking
+	(*ChainLink)(nil),             // 64: mooring.agent.v1.ChainLink
+	(*SessionLoad)(nil),           // 65: mooring.agent.v1.SessionLoad
+	(*RecordsRequest)(nil),        // 66: mooring.agent.v1.RecordsRequest
+	(*Record)(nil),                // 67: mooring.agent.v1.Record
+	(*Resources)(nil),             // 68: mooring.agent.v1.Resources
+	(*Operation)(nil),             // 69: mooring.agent.v1.Operation
+	(*Fault)(nil),                 // 70: mooring.agent.v1.Fault
+	(*Capability)(nil),            // 71: mooring.agent.v1.Capability
+	(*Collector)(nil),             // 72: mooring.agent.v1.Collector
+	(*NumaNode)(nil),              // 73: mooring.agent.v1.NumaNode
+	(*HugePages)(nil),             // 74: mooring.agent.v1.HugePages
+	(*Probe)(nil),                 // 75: mooring.agent.v1.Probe
+	(*CountersRequest)(nil),       // 76: mooring.agent.v1.CountersRequest
+	(*CountersReply)(nil),         // 77: mooring.agent.v1.CountersReply
+	(*Counters)(nil),              // 78: mooring.agent.v1.Counters
+	(*CountedLately)(nil),         // 79: mooring.agent.v1.CountedLately
+	(*CountedCalls)(nil),          // 80: mooring.agent.v1.CountedCalls
+	(*CountedHistogram)(nil),      // 81: mooring.agent.v1.CountedHistogram
+	(*CountedDigest)(nil),         // 82: mooring.agent.v1.CountedDigest
+	(*CountedLatency)(nil),        // 83: mooring.agent.v1.CountedLatency
+	(*CountedReplication)(nil),    // 84: mooring.agent.v1.CountedReplication
+	(*ExplainRequest)(nil),        // 85: mooring.agent.v1.ExplainRequest
+	(*ExplainReply)(nil),          // 86: mooring.agent.v1.ExplainReply
+	(*Finding)(nil),               // 87: mooring.agent.v1.Finding
+	(*Diagnosis)(nil),             // 88: mooring.agent.v1.Diagnosis
+	(*Alerting)(nil),              // 89: mooring.agent.v1.Alerting
+	(*DiagnoseRequest)(nil),       // 90: mooring.agent.v1.DiagnoseRequest
+	(*DiagnoseReply)(nil),         // 91: mooring.agent.v1.DiagnoseReply
+	(*DigestLoad)(nil),            // 92: mooring.agent.v1.DigestLoad
+	(*ProfileRequest)(nil),        // 93: mooring.agent.v1.ProfileRequest
+	(*ProfileReply)(nil),          // 94: mooring.agent.v1.ProfileReply
+	(*ProfiledResource)(nil),      // 95: mooring.agent.v1.ProfiledResource
+	(*ProfiledHour)(nil),          // 96: mooring.agent.v1.ProfiledHour
+	(*PlanRequest)(nil),           // 97: mooring.agent.v1.PlanRequest
+	(*PlanReply)(nil),             // 98: mooring.agent.v1.PlanReply
+	(*PlannedMove)(nil),           // 99: mooring.agent.v1.PlannedMove
+	(*AdviseRequest)(nil),         // 100: mooring.agent.v1.AdviseRequest
+	(*AdviseReply)(nil),           // 101: mooring.agent.v1.AdviseReply
+	(*NeedTogether)(nil),          // 102: mooring.agent.v1.NeedTogether
+	(*YoungProfile)(nil),          // 103: mooring.agent.v1.YoungProfile
+	(*Advice)(nil),                // 104: mooring.agent.v1.Advice
+	(*ReachRequest)(nil),          // 105: mooring.agent.v1.ReachRequest
+	(*ReachReply)(nil),            // 106: mooring.agent.v1.ReachReply
+	(*HistoryRequest)(nil),        // 107: mooring.agent.v1.HistoryRequest
+	(*Workload)(nil),              // 108: mooring.agent.v1.Workload
+	(*Backend)(nil),               // 109: mooring.agent.v1.Backend
+	(*Layers)(nil),                // 110: mooring.agent.v1.Layers
+	(*LayerMember)(nil),           // 111: mooring.agent.v1.LayerMember
+	(*HistoryReply)(nil),          // 112: mooring.agent.v1.HistoryReply
+	(*RoleStep)(nil),              // 113: mooring.agent.v1.RoleStep
+	(*HistoryStep)(nil),           // 114: mooring.agent.v1.HistoryStep
+	(*PeerTraffic)(nil),           // 115: mooring.agent.v1.PeerTraffic
+	(*Peer)(nil),                  // 116: mooring.agent.v1.Peer
+	(*WhereRequest)(nil),          // 117: mooring.agent.v1.WhereRequest
+	(*WhereReply)(nil),            // 118: mooring.agent.v1.WhereReply
+	(*Unread)(nil),                // 119: mooring.agent.v1.Unread
+	nil,                           // 120: mooring.agent.v1.IsolationRules.GradesEntry
+	nil,                           // 121: mooring.agent.v1.FaultSpec.ParamsEntry
+	nil,                           // 122: mooring.agent.v1.ActiveProbe.FailuresEntry
+	nil,                           // 123: mooring.agent.v1.Distribution.NativeEntry
+	nil,                           // 124: mooring.agent.v1.Resources.NodeBytesEntry
+	nil,                           // 125: mooring.agent.v1.Fault.ParamsEntry
+	nil,                           // 126: mooring.agent.v1.Probe.LostEntry
+	nil,                           // 127: mooring.agent.v1.Counters.ErrorCodesEntry
+	nil,                           // 128: mooring.agent.v1.Counters.WaitsEntry
+	nil,                           // 129: mooring.agent.v1.CountedLately.WaitsEntry
+	nil,                           // 130: mooring.agent.v1.CountedHistogram.BucketsEntry
+	nil,                           // 131: mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	nil,                           // 132: mooring.agent.v1.HistoryStep.WaitsEntry
+	nil,                           // 133: mooring.agent.v1.WhereReply.SharesEntry
+	(*durationpb.Duration)(nil),   // 134: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 135: google.protobuf.Timestamp
 }
 var file_agent_proto_depIdxs = []int32{
-	21,  // 0: mooring.agent.v1.ApplyRequest.placement:type_name -> mooring.agent.v1.Placement
-	22,  // 1: mooring.agent.v1.ApplyRequest.size:type_name -> mooring.agent.v1.Size
-	26,  // 2: mooring.agent.v1.ApplyRequest.fault:type_name -> mooring.agent.v1.FaultSpec
-	1,   // 3: mooring.agent.v1.ApplyRequest.policy:type_name -> mooring.agent.v1.Policy
-	16,  // 4: mooring.agent.v1.ApplyRequest.fit:type_name -> mooring.agent.v1.Fit
-	19,  // 5: mooring.agent.v1.ApplyRequest.reserve:type_name -> mooring.agent.v1.Reserve
-	13,  // 6: mooring.agent.v1.ApplyRequest.resize:type_name -> mooring.agent.v1.Resize
-	18,  // 7: mooring.agent.v1.ApplyRequest.keep_cache:type_name -> mooring.agent.v1.KeepCache
-	17,  // 8: mooring.agent.v1.ApplyRequest.burst:type_name -> mooring.agent.v1.Burst
-	8,   // 9: mooring.agent.v1.Policy.instances:type_name -> mooring.agent.v1.Declared
-	7,   // 10: mooring.agent.v1.Policy.lines:type_name -> mooring.agent.v1.Lines
-	2,   // 11: mooring.agent.v1.Policy.isolation:type_name -> mooring.agent.v1.IsolationRules
-	116, // 12: mooring.agent.v1.IsolationRules.grades:type_name -> mooring.agent.v1.IsolationRules.GradesEntry
-	5,   // 13: mooring.agent.v1.Isolation.limits:type_name -> mooring.agent.v1.LimitStatus
-	6,   // 14: mooring.agent.v1.Isolation.neighbors:type_name -> mooring.agent.v1.NoisyNeighbor
-	130, // 15: mooring.agent.v1.LimitStatus.at_limit:type_name -> google.protobuf.Duration
-	131, // 16: mooring.agent.v1.NoisyNeighbor.since:type_name -> google.protobuf.Timestamp
-	131, // 17: mooring.agent.v1.NoisyNeighbor.until:type_name -> google.protobuf.Timestamp
-	11,  // 18: mooring.agent.v1.Declared.statements:type_name -> mooring.agent.v1.StatementsPolicy
-	55,  // 19: mooring.agent.v1.Declared.sessions:type_name -> mooring.agent.v1.SessionsPolicy
-	10,  // 20: mooring.agent.v1.Declared.probe:type_name -> mooring.agent.v1.ActiveProbeSpec
-	9,   // 21: mooring.agent.v1.Declared.directories:type_name -> mooring.agent.v1.Directory
-	3,   // 22: mooring.agent.v1.Declared.limits:type_name -> mooring.agent.v1.IOLimits
-	85,  // 23: mooring.agent.v1.Declared.alerting:type_name -> mooring.agent.v1.Alerting
-	23,  // 24: mooring.agent.v1.Declared.autoscale:type_name -> mooring.agent.v1.AutoscalePolicy
-	130, // 25: mooring.agent.v1.ActiveProbeSpec.read:type_name -> google.protobuf.Duration
-	130, // 26: mooring.agent.v1.ActiveProbeSpec.write_period:type_name -> google.protobuf.Duration
-	130, // 27: mooring.agent.v1.StatementsPolicy.slow:type_name -> google.protobuf.Duration
-	66,  // 28: mooring.agent.v1.ApplyReply.fault:type_name -> mooring.agent.v1.Fault
-	64,  // 29: mooring.agent.v1.ApplyReply.resources:type_name -> mooring.agent.v1.Resources
-	20,  // 30: mooring.agent.v1.ApplyReply.fitting:type_name -> mooring.agent.v1.Fitting
-	36,  // 31: mooring.agent.v1.ApplyReply.last_move:type_name -> mooring.agent.v1.LastMove
-	15,  // 32: mooring.agent.v1.ApplyReply.resizing:type_name -> mooring.agent.v1.Resizing
-	22,  // 33: mooring.agent.v1.Resize.size:type_name -> mooring.agent.v1.Size
-	130, // 34: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
-	14,  // 35: mooring.agent.v1.Resize.limits:type_name -> mooring.agent.v1.GuardLimit
-	130, // 36: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
-	22,  // 37: mooring.agent.v1.Resizing.from:type_name -> mooring.agent.v1.Size
-	22,  // 38: mooring.agent.v1.Resizing.to:type_name -> mooring.agent.v1.Size
-	131, // 39: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
-	131, // 40: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
-	22,  // 41: mooring.agent.v1.Reserve.size:type_name -> mooring.agent.v1.Size
-	130, // 42: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
-	130, // 43: mooring.agent.v1.AutoscalePolicy.shrink_after:type_name -> google.protobuf.Duration
-	25,  // 44: mooring.agent.v1.Autoscale.cpu:type_name -> mooring.agent.v1.Demand
-	25,  // 45: mooring.agent.v1.Autoscale.memory:type_name -> mooring.agent.v1.Demand
-	25,  // 46: mooring.agent.v1.Autoscale.volume:type_name -> mooring.agent.v1.Demand
-	131, // 47: mooring.agent.v1.Autoscale.volume_full_at:type_name -> google.protobuf.Timestamp
-	117, // 48: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
-	130, // 49: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
-	131, // 50: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
-	130, // 51: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
-	130, // 52: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
-	67,  // 53: mooring.agent.v1.CapabilitiesReply.capabilities:type_name -> mooring.agent.v1.Capability
-	131, // 54: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
-	38,  // 55: mooring.agent.v1.StatusReply.instances:type_name -> mooring.agent.v1.Instance
-	66,  // 56: mooring.agent.v1.StatusReply.faults:type_name -> mooring.agent.v1.Fault
-	67,  // 57: mooring.agent.v1.StatusReply.capabilities:type_name -> mooring.agent.v1.Capability
-	68,  // 58: mooring.agent.v1.StatusReply.collectors:type_name -> mooring.agent.v1.Collector
-	69,  // 59: mooring.agent.v1.StatusReply.nodes:type_name -> mooring.agent.v1.NumaNode
-	71,  // 60: mooring.agent.v1.StatusReply.probe:type_name -> mooring.agent.v1.Probe
-	32,  // 61: mooring.agent.v1.StatusReply.pool:type_name -> mooring.agent.v1.Pool
-	33,  // 62: mooring.agent.v1.Pool.places:type_name -> mooring.agent.v1.PoolPlace
-	34,  // 63: mooring.agent.v1.Pool.moves:type_name -> mooring.agent.v1.PoolMove
-	35,  // 64: mooring.agent.v1.Pool.last:type_name -> mooring.agent.v1.PoolMoved
-	131, // 65: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
-	131, // 66: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
-	36,  // 67: mooring.agent.v1.PoolMoved.clients:type_name -> mooring.agent.v1.LastMove
-	131, // 68: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
-	131, // 69: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
-	37,  // 70: mooring.agent.v1.LastMove.before:type_name -> mooring.agent.v1.StatementTimes
-	37,  // 71: mooring.agent.v1.LastMove.during:type_name -> mooring.agent.v1.StatementTimes
-	37,  // 72: mooring.agent.v1.LastMove.after:type_name -> mooring.agent.v1.StatementTimes
-	130, // 73: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
-	130, // 74: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
-	64,  // 75: mooring.agent.v1.Instance.resources:type_name -> mooring.agent.v1.Resources
-	65,  // 76: mooring.agent.v1.Instance.operations:type_name -> mooring.agent.v1.Operation
-	47,  // 77: mooring.agent.v1.Instance.traffic:type_name -> mooring.agent.v1.Traffic
-	51,  // 78: mooring.agent.v1.Instance.transactions:type_name -> mooring.agent.v1.Transactions
-	52,  // 79: mooring.agent.v1.Instance.open:type_name -> mooring.agent.v1.OpenWork
-	53,  // 80: mooring.agent.v1.Instance.errors:type_name -> mooring.agent.v1.ErrorCount
-	54,  // 81: mooring.agent.v1.Instance.digests:type_name -> mooring.agent.v1.Digest
-	45,  // 82: mooring.agent.v1.Instance.active:type_name -> mooring.agent.v1.Active
-	44,  // 83: mooring.agent.v1.Instance.tls_text:type_name -> mooring.agent.v1.TLSText
-	41,  // 84: mooring.agent.v1.Instance.load:type_name -> mooring.agent.v1.Load
-	42,  // 85: mooring.agent.v1.Instance.recent:type_name -> mooring.agent.v1.Recent
-	43,  // 86: mooring.agent.v1.Instance.volumes:type_name -> mooring.agent.v1.Volume
-	36,  // 87: mooring.agent.v1.Instance.last_move:type_name -> mooring.agent.v1.LastMove
-	15,  // 88: mooring.agent.v1.Instance.resizing:type_name -> mooring.agent.v1.Resizing
-	39,  // 89: mooring.agent.v1.Instance.runtime_spec:type_name -> mooring.agent.v1.RuntimeSpec
-	84,  // 90: mooring.agent.v1.Instance.diagnosis:type_name -> mooring.agent.v1.Diagnosis
-	85,  // 91: mooring.agent.v1.Instance.alerting:type_name -> mooring.agent.v1.Alerting
-	4,   // 92: mooring.agent.v1.Instance.isolation:type_name -> mooring.agent.v1.Isolation
-	24,  // 93: mooring.agent.v1.Instance.autoscale:type_name -> mooring.agent.v1.Autoscale
-	40,  // 94: mooring.agent.v1.RuntimeSpec.drift:type_name -> mooring.agent.v1.Drift
-	130, // 95: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
-	130, // 96: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
-	130, // 97: mooring.agent.v1.Recent.length:type_name -> google.protobuf.Duration
-	115, // 98: mooring.agent.v1.Recent.unread:type_name -> mooring.agent.v1.Unread
-	130, // 99: mooring.agent.v1.Recent.oldest_transaction:type_name -> google.protobuf.Duration
-	130, // 100: mooring.agent.v1.Volume.observed:type_name -> google.protobuf.Duration
-	130, // 101: mooring.agent.v1.Volume.full_in:type_name -> google.protobuf.Duration
-	130, // 102: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
-	130, // 103: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
-	46,  // 104: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
-	131, // 105: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
-	130, // 106: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
-	118, // 107: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
-	130, // 108: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
-	130, // 109: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
-	115, // 110: mooring.agent.v1.Traffic.unread:type_name -> mooring.agent.v1.Unread
-	48,  // 111: mooring.agent.v1.Traffic.time_split:type_name -> mooring.agent.v1.TimeSplit
-	130, // 112: mooring.agent.v1.TimeSplit.cpu:type_name -> google.protobuf.Duration
-	130, // 113: mooring.agent.v1.TimeSplit.run_queue:type_name -> google.protobuf.Duration
-	130, // 114: mooring.agent.v1.TimeSplit.disk:type_name -> google.protobuf.Duration
-	130, // 115: mooring.agent.v1.TimeSplit.client:type_name -> google.protobuf.Duration
-	130, // 116: mooring.agent.v1.TimeSplit.asleep:type_name -> google.protobuf.Duration
-	130, // 117: mooring.agent.v1.TimeSplit.unattributed:type_name -> google.protobuf.Duration
-	130, // 118: mooring.agent.v1.TimeSplit.queued:type_name -> google.protobuf.Duration
-	130, // 119: mooring.agent.v1.RunningStatement.age:type_name -> google.protobuf.Duration
-	130, // 120: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
-	119, // 121: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
-	50,  // 122: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
-	130, // 123: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
-	130, // 124: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
-	49,  // 125: mooring.agent.v1.OpenWork.running:type_name -> mooring.agent.v1.RunningStatement
-	131, // 126: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
-	50,  // 127: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
-	48,  // 128: mooring.agent.v1.Digest.time_split:type_name -> mooring.agent.v1.TimeSplit
-	130, // 129: mooring.agent.v1.SessionsPolicy.long_transaction:type_name -> google.protobuf.Duration
-	131, // 130: mooring.agent.v1.SessionsReply.time:type_name -> google.protobuf.Timestamp
-	58,  // 131: mooring.agent.v1.SessionsReply.sessions:type_name -> mooring.agent.v1.Session
-	59,  // 132: mooring.agent.v1.SessionsReply.blocking:type_name -> mooring.agent.v1.Blocking
-	61,  // 133: mooring.agent.v1.SessionsReply.load:type_name -> mooring.agent.v1.SessionLoad
-	130, // 134: mooring.agent.v1.SessionsReply.load_period:type_name -> google.protobuf.Duration
-	130, // 135: mooring.agent.v1.Session.age:type_name -> google.protobuf.Duration
-	130, // 136: mooring.agent.v1.Session.transaction_age:type_name -> google.protobuf.Duration
-	131, // 137: mooring.agent.v1.Blocking.time:type_name -> google.protobuf.Timestamp
-	60,  // 138: mooring.agent.v1.Blocking.chain:type_name -> mooring.agent.v1.ChainLink
-	58,  // 139: mooring.agent.v1.ChainLink.session:type_name -> mooring.agent.v1.Session
-	131, // 140: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
-	130, // 141: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
-	130, // 142: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
-	130, // 143: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
-	48,  // 144: mooring.agent.v1.Record.time_split:type_name -> mooring.agent.v1.TimeSplit
-	131, // 145: mooring.agent.v1.Record.since:type_name -> google.protobuf.Timestamp
-	130, // 146: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
-	130, // 147: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
-	120, // 148: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
-	130, // 149: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
-	121, // 150: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
-	131, // 151: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
-	131, // 152: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
-	131, // 153: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
-	131, // 154: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
-	130, // 155: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
-	70,  // 156: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
-	122, // 157: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
-	131, // 158: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
-	71,  // 159: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
-	74,  // 160: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
-	76,  // 161: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
-	130, // 162: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
-	130, // 163: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
-	78,  // 164: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
-	123, // 165: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
-	130, // 166: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
-	124, // 167: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
-	79,  // 168: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
-	79,  // 169: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
-	80,  // 170: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
-	75,  // 171: mooring.agent.v1.Counters.lately:type_name -> mooring.agent.v1.CountedLately
-	115, // 172: mooring.agent.v1.Counters.unread:type_name -> mooring.agent.v1.Unread
-	49,  // 173: mooring.agent.v1.Counters.running:type_name -> mooring.agent.v1.RunningStatement
-	130, // 174: mooring.agent.v1.CountedLately.length:type_name -> google.protobuf.Duration
-	125, // 175: mooring.agent.v1.CountedLately.waits:type_name -> mooring.agent.v1.CountedLately.WaitsEntry
-	130, // 176: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
-	77,  // 177: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	48,  // 178: mooring.agent.v1.CountedCalls.time_split:type_name -> mooring.agent.v1.TimeSplit
-	48,  // 179: mooring.agent.v1.CountedCalls.load:type_name -> mooring.agent.v1.TimeSplit
-	126, // 180: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
-	76,  // 181: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
-	130, // 182: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
-	77,  // 183: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	130, // 184: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
-	130, // 185: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
-	131, // 186: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
-	131, // 187: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
-	130, // 188: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
-	83,  // 189: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
-	131, // 190: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
-	131, // 191: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
-	83,  // 192: mooring.agent.v1.Diagnosis.findings:type_name -> mooring.agent.v1.Finding
-	130, // 193: mooring.agent.v1.Alerting.latency:type_name -> google.protobuf.Duration
-	130, // 194: mooring.agent.v1.DiagnoseRequest.since:type_name -> google.protobuf.Duration
-	131, // 195: mooring.agent.v1.DiagnoseRequest.until:type_name -> google.protobuf.Timestamp
-	82,  // 196: mooring.agent.v1.DiagnoseReply.explain:type_name -> mooring.agent.v1.ExplainReply
-	110, // 197: mooring.agent.v1.DiagnoseReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	88,  // 198: mooring.agent.v1.DiagnoseReply.digests:type_name -> mooring.agent.v1.DigestLoad
-	73,  // 199: mooring.agent.v1.DiagnoseReply.counters:type_name -> mooring.agent.v1.CountersReply
-	130, // 200: mooring.agent.v1.DigestLoad.mean:type_name -> google.protobuf.Duration
-	48,  // 201: mooring.agent.v1.DigestLoad.time_split:type_name -> mooring.agent.v1.TimeSplit
-	131, // 202: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
-	91,  // 203: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
-	92,  // 204: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
-	95,  // 205: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
-	130, // 206: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
-	131, // 207: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
-	131, // 208: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
-	100, // 209: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
-	99,  // 210: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
-	98,  // 211: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
-	131, // 212: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	131, // 213: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	130, // 214: mooring.agent.v1.Workload.length:type_name -> google.protobuf.Duration
-	76,  // 215: mooring.agent.v1.Workload.total:type_name -> mooring.agent.v1.CountedCalls
-	78,  // 216: mooring.agent.v1.Workload.digests:type_name -> mooring.agent.v1.CountedDigest
-	105, // 217: mooring.agent.v1.Workload.backends:type_name -> mooring.agent.v1.Backend
-	107, // 218: mooring.agent.v1.Layers.gateways:type_name -> mooring.agent.v1.LayerMember
-	107, // 219: mooring.agent.v1.Layers.data_nodes:type_name -> mooring.agent.v1.LayerMember
-	130, // 220: mooring.agent.v1.Layers.gateway_mean:type_name -> google.protobuf.Duration
-	130, // 221: mooring.agent.v1.Layers.data_mean:type_name -> google.protobuf.Duration
-	83,  // 222: mooring.agent.v1.Layers.findings:type_name -> mooring.agent.v1.Finding
-	130, // 223: mooring.agent.v1.LayerMember.mean:type_name -> google.protobuf.Duration
-	131, // 224: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
-	110, // 225: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	83,  // 226: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
-	109, // 227: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
-	45,  // 228: mooring.agent.v1.HistoryReply.probe:type_name -> mooring.agent.v1.Active
-	104, // 229: mooring.agent.v1.HistoryReply.workload:type_name -> mooring.agent.v1.Workload
-	131, // 230: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
-	131, // 231: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
-	131, // 232: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
-	130, // 233: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
-	130, // 234: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
-	130, // 235: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
-	127, // 236: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	130, // 237: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
-	128, // 238: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
-	80,  // 239: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
-	115, // 240: mooring.agent.v1.HistoryStep.unread:type_name -> mooring.agent.v1.Unread
-	111, // 241: mooring.agent.v1.HistoryStep.peer_traffic:type_name -> mooring.agent.v1.PeerTraffic
-	130, // 242: mooring.agent.v1.HistoryStep.oldest_running:type_name -> google.protobuf.Duration
-	48,  // 243: mooring.agent.v1.HistoryStep.load:type_name -> mooring.agent.v1.TimeSplit
-	48,  // 244: mooring.agent.v1.HistoryStep.time_split:type_name -> mooring.agent.v1.TimeSplit
-	130, // 245: mooring.agent.v1.PeerTraffic.polled:type_name -> google.protobuf.Duration
-	112, // 246: mooring.agent.v1.PeerTraffic.peers:type_name -> mooring.agent.v1.Peer
-	130, // 247: mooring.agent.v1.Peer.round_trip:type_name -> google.protobuf.Duration
-	129, // 248: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
-	130, // 249: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
-	130, // 250: mooring.agent.v1.CountedLately.WaitsEntry.value:type_name -> google.protobuf.Duration
-	130, // 251: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
-	0,   // 252: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
-	27,  // 253: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
-	28,  // 254: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
-	29,  // 255: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
-	72,  // 256: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
-	81,  // 257: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
-	56,  // 258: mooring.agent.v1.Agent.Sessions:input_type -> mooring.agent.v1.SessionsRequest
-	89,  // 259: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
-	93,  // 260: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
-	96,  // 261: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
-	103, // 262: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
-	86,  // 263: mooring.agent.v1.Agent.Diagnose:input_type -> mooring.agent.v1.DiagnoseRequest
-	62,  // 264: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
-	101, // 265: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
-	113, // 266: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
-	12,  // 267: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
-	31,  // 268: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
-	31,  // 269: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
-	30,  // 270: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
-	73,  // 271: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
-	82,  // 272: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
-	57,  // 273: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
-	90,  // 274: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
-	94,  // 275: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
-	97,  // 276: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
-	108, // 277: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
-	87,  // 278: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
-	63,  // 279: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
-	102, // 280: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
-	114, // 281: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
-	267, // [267:282] is the sub-list for method output_type
-	252, // [252:267] is the sub-list for method input_type
-	252, // [252:252] is the sub-list for extension type_name
-	252, // [252:252] is the sub-list for extension extendee
-	0,   // [0:252] is the sub-list for field type_name
+	25,  // 0: mooring.agent.v1.ApplyRequest.placement:type_name -> mooring.agent.v1.Placement
+	26,  // 1: mooring.agent.v1.ApplyRequest.size:type_name -> mooring.agent.v1.Size
+	30,  // 2: mooring.agent.v1.ApplyRequest.fault:type_name -> mooring.agent.v1.FaultSpec
+	2,   // 3: mooring.agent.v1.ApplyRequest.policy:type_name -> mooring.agent.v1.Policy
+	17,  // 4: mooring.agent.v1.ApplyRequest.fit:type_name -> mooring.agent.v1.Fit
+	23,  // 5: mooring.agent.v1.ApplyRequest.reserve:type_name -> mooring.agent.v1.Reserve
+	14,  // 6: mooring.agent.v1.ApplyRequest.resize:type_name -> mooring.agent.v1.Resize
+	19,  // 7: mooring.agent.v1.ApplyRequest.keep_cache:type_name -> mooring.agent.v1.KeepCache
+	18,  // 8: mooring.agent.v1.ApplyRequest.burst:type_name -> mooring.agent.v1.Burst
+	20,  // 9: mooring.agent.v1.ApplyRequest.start_size:type_name -> mooring.agent.v1.StartSize
+	9,   // 10: mooring.agent.v1.Policy.instances:type_name -> mooring.agent.v1.Declared
+	8,   // 11: mooring.agent.v1.Policy.lines:type_name -> mooring.agent.v1.Lines
+	3,   // 12: mooring.agent.v1.Policy.isolation:type_name -> mooring.agent.v1.IsolationRules
+	120, // 13: mooring.agent.v1.IsolationRules.grades:type_name -> mooring.agent.v1.IsolationRules.GradesEntry
+	6,   // 14: mooring.agent.v1.Isolation.limits:type_name -> mooring.agent.v1.LimitStatus
+	7,   // 15: mooring.agent.v1.Isolation.neighbors:type_name -> mooring.agent.v1.NoisyNeighbor
+	134, // 16: mooring.agent.v1.LimitStatus.at_limit:type_name -> google.protobuf.Duration
+	135, // 17: mooring.agent.v1.NoisyNeighbor.since:type_name -> google.protobuf.Timestamp
+	135, // 18: mooring.agent.v1.NoisyNeighbor.until:type_name -> google.protobuf.Timestamp
+	12,  // 19: mooring.agent.v1.Declared.statements:type_name -> mooring.agent.v1.StatementsPolicy
+	59,  // 20: mooring.agent.v1.Declared.sessions:type_name -> mooring.agent.v1.SessionsPolicy
+	11,  // 21: mooring.agent.v1.Declared.probe:type_name -> mooring.agent.v1.ActiveProbeSpec
+	10,  // 22: mooring.agent.v1.Declared.directories:type_name -> mooring.agent.v1.Directory
+	4,   // 23: mooring.agent.v1.Declared.limits:type_name -> mooring.agent.v1.IOLimits
+	89,  // 24: mooring.agent.v1.Declared.alerting:type_name -> mooring.agent.v1.Alerting
+	27,  // 25: mooring.agent.v1.Declared.autoscale:type_name -> mooring.agent.v1.AutoscalePolicy
+	134, // 26: mooring.agent.v1.ActiveProbeSpec.read:type_name -> google.protobuf.Duration
+	134, // 27: mooring.agent.v1.ActiveProbeSpec.write_period:type_name -> google.protobuf.Duration
+	134, // 28: mooring.agent.v1.StatementsPolicy.slow:type_name -> google.protobuf.Duration
+	70,  // 29: mooring.agent.v1.ApplyReply.fault:type_name -> mooring.agent.v1.Fault
+	68,  // 30: mooring.agent.v1.ApplyReply.resources:type_name -> mooring.agent.v1.Resources
+	24,  // 31: mooring.agent.v1.ApplyReply.fitting:type_name -> mooring.agent.v1.Fitting
+	40,  // 32: mooring.agent.v1.ApplyReply.last_move:type_name -> mooring.agent.v1.LastMove
+	16,  // 33: mooring.agent.v1.ApplyReply.resizing:type_name -> mooring.agent.v1.Resizing
+	26,  // 34: mooring.agent.v1.Resize.size:type_name -> mooring.agent.v1.Size
+	134, // 35: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
+	15,  // 36: mooring.agent.v1.Resize.limits:type_name -> mooring.agent.v1.GuardLimit
+	134, // 37: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
+	26,  // 38: mooring.agent.v1.Resizing.from:type_name -> mooring.agent.v1.Size
+	26,  // 39: mooring.agent.v1.Resizing.to:type_name -> mooring.agent.v1.Size
+	135, // 40: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
+	135, // 41: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
+	26,  // 42: mooring.agent.v1.StartSize.from:type_name -> mooring.agent.v1.Size
+	26,  // 43: mooring.agent.v1.StartSize.to:type_name -> mooring.agent.v1.Size
+	26,  // 44: mooring.agent.v1.StartSize.pod:type_name -> mooring.agent.v1.Size
+	29,  // 45: mooring.agent.v1.IdleVolume.demand:type_name -> mooring.agent.v1.Demand
+	0,   // 46: mooring.agent.v1.Rejection.reason:type_name -> mooring.agent.v1.Rejection.Reason
+	26,  // 47: mooring.agent.v1.Reserve.size:type_name -> mooring.agent.v1.Size
+	134, // 48: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
+	134, // 49: mooring.agent.v1.AutoscalePolicy.shrink_after:type_name -> google.protobuf.Duration
+	29,  // 50: mooring.agent.v1.Autoscale.cpu:type_name -> mooring.agent.v1.Demand
+	29,  // 51: mooring.agent.v1.Autoscale.memory:type_name -> mooring.agent.v1.Demand
+	29,  // 52: mooring.agent.v1.Autoscale.volume:type_name -> mooring.agent.v1.Demand
+	135, // 53: mooring.agent.v1.Autoscale.volume_full_at:type_name -> google.protobuf.Timestamp
+	121, // 54: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
+	134, // 55: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
+	135, // 56: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
+	134, // 57: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
+	134, // 58: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
+	71,  // 59: mooring.agent.v1.CapabilitiesReply.capabilities:type_name -> mooring.agent.v1.Capability
+	135, // 60: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
+	42,  // 61: mooring.agent.v1.StatusReply.instances:type_name -> mooring.agent.v1.Instance
+	70,  // 62: mooring.agent.v1.StatusReply.faults:type_name -> mooring.agent.v1.Fault
+	71,  // 63: mooring.agent.v1.StatusReply.capabilities:type_name -> mooring.agent.v1.Capability
+	72,  // 64: mooring.agent.v1.StatusReply.collectors:type_name -> mooring.agent.v1.Collector
+	73,  // 65: mooring.agent.v1.StatusReply.nodes:type_name -> mooring.agent.v1.NumaNode
+	75,  // 66: mooring.agent.v1.StatusReply.probe:type_name -> mooring.agent.v1.Probe
+	36,  // 67: mooring.agent.v1.StatusReply.pool:type_name -> mooring.agent.v1.Pool
+	21,  // 68: mooring.agent.v1.StatusReply.idle_volumes:type_name -> mooring.agent.v1.IdleVolume
+	37,  // 69: mooring.agent.v1.Pool.places:type_name -> mooring.agent.v1.PoolPlace
+	38,  // 70: mooring.agent.v1.Pool.moves:type_name -> mooring.agent.v1.PoolMove
+	39,  // 71: mooring.agent.v1.Pool.last:type_name -> mooring.agent.v1.PoolMoved
+	135, // 72: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
+	135, // 73: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
+	40,  // 74: mooring.agent.v1.PoolMoved.clients:type_name -> mooring.agent.v1.LastMove
+	135, // 75: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
+	135, // 76: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
+	41,  // 77: mooring.agent.v1.LastMove.before:type_name -> mooring.agent.v1.StatementTimes
+	41,  // 78: mooring.agent.v1.LastMove.during:type_name -> mooring.agent.v1.StatementTimes
+	41,  // 79: mooring.agent.v1.LastMove.after:type_name -> mooring.agent.v1.StatementTimes
+	134, // 80: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
+	134, // 81: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
+	68,  // 82: mooring.agent.v1.Instance.resources:type_name -> mooring.agent.v1.Resources
+	69,  // 83: mooring.agent.v1.Instance.operations:type_name -> mooring.agent.v1.Operation
+	51,  // 84: mooring.agent.v1.Instance.traffic:type_name -> mooring.agent.v1.Traffic
+	55,  // 85: mooring.agent.v1.Instance.transactions:type_name -> mooring.agent.v1.Transactions
+	56,  // 86: mooring.agent.v1.Instance.open:type_name -> mooring.agent.v1.OpenWork
+	57,  // 87: mooring.agent.v1.Instance.errors:type_name -> mooring.agent.v1.ErrorCount
+	58,  // 88: mooring.agent.v1.Instance.digests:type_name -> mooring.agent.v1.Digest
+	49,  // 89: mooring.agent.v1.Instance.active:type_name -> mooring.agent.v1.Active
+	48,  // 90: mooring.agent.v1.Instance.tls_text:type_name -> mooring.agent.v1.TLSText
+	45,  // 91: mooring.agent.v1.Instance.load:type_name -> mooring.agent.v1.Load
+	46,  // 92: mooring.agent.v1.Instance.recent:type_name -> mooring.agent.v1.Recent
+	47,  // 93: mooring.agent.v1.Instance.volumes:type_name -> mooring.agent.v1.Volume
+	40,  // 94: mooring.agent.v1.Instance.last_move:type_name -> mooring.agent.v1.LastMove
+	16,  // 95: mooring.agent.v1.Instance.resizing:type_name -> mooring.agent.v1.Resizing
+	43,  // 96: mooring.agent.v1.Instance.runtime_spec:type_name -> mooring.agent.v1.RuntimeSpec
+	88,  // 97: mooring.agent.v1.Instance.diagnosis:type_name -> mooring.agent.v1.Diagnosis
+	89,  // 98: mooring.agent.v1.Instance.alerting:type_name -> mooring.agent.v1.Alerting
+	5,   // 99: mooring.agent.v1.Instance.isolation:type_name -> mooring.agent.v1.Isolation
+	28,  // 100: mooring.agent.v1.Instance.autoscale:type_name -> mooring.agent.v1.Autoscale
+	44,  // 101: mooring.agent.v1.RuntimeSpec.drift:type_name -> mooring.agent.v1.Drift
+	134, // 102: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
+	134, // 103: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
+	134, // 104: mooring.agent.v1.Recent.length:type_name -> google.protobuf.Duration
+	119, // 105: mooring.agent.v1.Recent.unread:type_name -> mooring.agent.v1.Unread
+	134, // 106: mooring.agent.v1.Recent.oldest_transaction:type_name -> google.protobuf.Duration
+	134, // 107: mooring.agent.v1.Volume.observed:type_name -> google.protobuf.Duration
+	134, // 108: mooring.agent.v1.Volume.full_in:type_name -> google.protobuf.Duration
+	134, // 109: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
+	134, // 110: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
+	50,  // 111: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
+	135, // 112: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
+	134, // 113: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
+	122, // 114: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
+	134, // 115: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
+	134, // 116: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
+	119, // 117: mooring.agent.v1.Traffic.unread:type_name -> mooring.agent.v1.Unread
+	52,  // 118: mooring.agent.v1.Traffic.time_split:type_name -> mooring.agent.v1.TimeSplit
+	134, // 119: mooring.agent.v1.TimeSplit.cpu:type_name -> google.protobuf.Duration
+	134, // 120: mooring.agent.v1.TimeSplit.run_queue:type_name -> google.protobuf.Duration
+	134, // 121: mooring.agent.v1.TimeSplit.disk:type_name -> google.protobuf.Duration
+	134, // 122: mooring.agent.v1.TimeSplit.client:type_name -> google.protobuf.Duration
+	134, // 123: mooring.agent.v1.TimeSplit.asleep:type_name -> google.protobuf.Duration
+	134, // 124: mooring.agent.v1.TimeSplit.unattributed:type_name -> google.protobuf.Duration
+	134, // 125: mooring.agent.v1.TimeSplit.queued:type_name -> google.protobuf.Duration
+	134, // 126: mooring.agent.v1.RunningStatement.age:type_name -> google.protobuf.Duration
+	134, // 127: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
+	123, // 128: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
+	54,  // 129: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
+	134, // 130: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
+	134, // 131: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
+	53,  // 132: mooring.agent.v1.OpenWork.running:type_name -> mooring.agent.v1.RunningStatement
+	135, // 133: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
+	54,  // 134: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
+	52,  // 135: mooring.agent.v1.Digest.time_split:type_name -> mooring.agent.v1.TimeSplit
+	134, // 136: mooring.agent.v1.SessionsPolicy.long_transaction:type_name -> google.protobuf.Duration
+	135, // 137: mooring.agent.v1.SessionsReply.time:type_name -> google.protobuf.Timestamp
+	62,  // 138: mooring.agent.v1.SessionsReply.sessions:type_name -> mooring.agent.v1.Session
+	63,  // 139: mooring.agent.v1.SessionsReply.blocking:type_name -> mooring.agent.v1.Blocking
+	65,  // 140: mooring.agent.v1.SessionsReply.load:type_name -> mooring.agent.v1.SessionLoad
+	134, // 141: mooring.agent.v1.SessionsReply.load_period:type_name -> google.protobuf.Duration
+	134, // 142: mooring.agent.v1.Session.age:type_name -> google.protobuf.Duration
+	134, // 143: mooring.agent.v1.Session.transaction_age:type_name -> google.protobuf.Duration
+	135, // 144: mooring.agent.v1.Blocking.time:type_name -> google.protobuf.Timestamp
+	64,  // 145: mooring.agent.v1.Blocking.chain:type_name -> mooring.agent.v1.ChainLink
+	62,  // 146: mooring.agent.v1.ChainLink.session:type_name -> mooring.agent.v1.Session
+	135, // 147: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
+	134, // 148: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
+	134, // 149: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
+	134, // 150: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
+	52,  // 151: mooring.agent.v1.Record.time_split:type_name -> mooring.agent.v1.TimeSplit
+	135, // 152: mooring.agent.v1.Record.since:type_name -> google.protobuf.Timestamp
+	134, // 153: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
+	134, // 154: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
+	124, // 155: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
+	134, // 156: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
+	125, // 157: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
+	135, // 158: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
+	135, // 159: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
+	135, // 160: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
+	135, // 161: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
+	134, // 162: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
+	74,  // 163: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
+	126, // 164: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
+	135, // 165: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
+	75,  // 166: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
+	78,  // 167: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
+	80,  // 168: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
+	134, // 169: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
+	134, // 170: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
+	82,  // 171: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
+	127, // 172: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
+	134, // 173: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
+	128, // 174: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
+	83,  // 175: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
+	83,  // 176: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
+	84,  // 177: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
+	79,  // 178: mooring.agent.v1.Counters.lately:type_name -> mooring.agent.v1.CountedLately
+	119, // 179: mooring.agent.v1.Counters.unread:type_name -> mooring.agent.v1.Unread
+	53,  // 180: mooring.agent.v1.Counters.running:type_name -> mooring.agent.v1.RunningStatement
+	134, // 181: mooring.agent.v1.CountedLately.length:type_name -> google.protobuf.Duration
+	129, // 182: mooring.agent.v1.CountedLately.waits:type_name -> mooring.agent.v1.CountedLately.WaitsEntry
+	134, // 183: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
+	81,  // 184: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	52,  // 185: mooring.agent.v1.CountedCalls.time_split:type_name -> mooring.agent.v1.TimeSplit
+	52,  // 186: mooring.agent.v1.CountedCalls.load:type_name -> mooring.agent.v1.TimeSplit
+	130, // 187: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
+	80,  // 188: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
+	134, // 189: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
+	81,  // 190: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	134, // 191: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
+	134, // 192: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
+	135, // 193: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
+	135, // 194: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
+	134, // 195: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
+	87,  // 196: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
+	135, // 197: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
+	135, // 198: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
+	87,  // 199: mooring.agent.v1.Diagnosis.findings:type_name -> mooring.agent.v1.Finding
+	134, // 200: mooring.agent.v1.Alerting.latency:type_name -> google.protobuf.Duration
+	134, // 201: mooring.agent.v1.DiagnoseRequest.since:type_name -> google.protobuf.Duration
+	135, // 202: mooring.agent.v1.DiagnoseRequest.until:type_name -> google.protobuf.Timestamp
+	86,  // 203: mooring.agent.v1.DiagnoseReply.explain:type_name -> mooring.agent.v1.ExplainReply
+	114, // 204: mooring.agent.v1.DiagnoseReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	92,  // 205: mooring.agent.v1.DiagnoseReply.digests:type_name -> mooring.agent.v1.DigestLoad
+	77,  // 206: mooring.agent.v1.DiagnoseReply.counters:type_name -> mooring.agent.v1.CountersReply
+	134, // 207: mooring.agent.v1.DigestLoad.mean:type_name -> google.protobuf.Duration
+	52,  // 208: mooring.agent.v1.DigestLoad.time_split:type_name -> mooring.agent.v1.TimeSplit
+	135, // 209: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
+	95,  // 210: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
+	96,  // 211: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
+	99,  // 212: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
+	134, // 213: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
+	135, // 214: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
+	135, // 215: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
+	104, // 216: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
+	103, // 217: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
+	102, // 218: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
+	135, // 219: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	135, // 220: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	134, // 221: mooring.agent.v1.Workload.length:type_name -> google.protobuf.Duration
+	80,  // 222: mooring.agent.v1.Workload.total:type_name -> mooring.agent.v1.CountedCalls
+	82,  // 223: mooring.agent.v1.Workload.digests:type_name -> mooring.agent.v1.CountedDigest
+	109, // 224: mooring.agent.v1.Workload.backends:type_name -> mooring.agent.v1.Backend
+	111, // 225: mooring.agent.v1.Layers.gateways:type_name -> mooring.agent.v1.LayerMember
+	111, // 226: mooring.agent.v1.Layers.data_nodes:type_name -> mooring.agent.v1.LayerMember
+	134, // 227: mooring.agent.v1.Layers.gateway_mean:type_name -> google.protobuf.Duration
+	134, // 228: mooring.agent.v1.Layers.data_mean:type_name -> google.protobuf.Duration
+	87,  // 229: mooring.agent.v1.Layers.findings:type_name -> mooring.agent.v1.Finding
+	134, // 230: mooring.agent.v1.LayerMember.mean:type_name -> google.protobuf.Duration
+	135, // 231: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
+	114, // 232: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	87,  // 233: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
+	113, // 234: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
+	49,  // 235: mooring.agent.v1.HistoryReply.probe:type_name -> mooring.agent.v1.Active
+	108, // 236: mooring.agent.v1.HistoryReply.workload:type_name -> mooring.agent.v1.Workload
+	135, // 237: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
+	135, // 238: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
+	135, // 239: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
+	134, // 240: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
+	134, // 241: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
+	134, // 242: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
+	131, // 243: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	134, // 244: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
+	132, // 245: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
+	84,  // 246: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
+	119, // 247: mooring.agent.v1.HistoryStep.unread:type_name -> mooring.agent.v1.Unread
+	115, // 248: mooring.agent.v1.HistoryStep.peer_traffic:type_name -> mooring.agent.v1.PeerTraffic
+	134, // 249: mooring.agent.v1.HistoryStep.oldest_running:type_name -> google.protobuf.Duration
+	52,  // 250: mooring.agent.v1.HistoryStep.load:type_name -> mooring.agent.v1.TimeSplit
+	52,  // 251: mooring.agent.v1.HistoryStep.time_split:type_name -> mooring.agent.v1.TimeSplit
+	134, // 252: mooring.agent.v1.PeerTraffic.polled:type_name -> google.protobuf.Duration
+	116, // 253: mooring.agent.v1.PeerTraffic.peers:type_name -> mooring.agent.v1.Peer
+	134, // 254: mooring.agent.v1.Peer.round_trip:type_name -> google.protobuf.Duration
+	133, // 255: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
+	134, // 256: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
+	134, // 257: mooring.agent.v1.CountedLately.WaitsEntry.value:type_name -> google.protobuf.Duration
+	134, // 258: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
+	1,   // 259: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
+	31,  // 260: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
+	32,  // 261: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
+	33,  // 262: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
+	76,  // 263: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
+	85,  // 264: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
+	60,  // 265: mooring.agent.v1.Agent.Sessions:input_type -> mooring.agent.v1.SessionsRequest
+	93,  // 266: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
+	97,  // 267: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
+	100, // 268: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
+	107, // 269: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
+	90,  // 270: mooring.agent.v1.Agent.Diagnose:input_type -> mooring.agent.v1.DiagnoseRequest
+	66,  // 271: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
+	105, // 272: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
+	117, // 273: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
+	13,  // 274: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
+	35,  // 275: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
+	35,  // 276: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
+	34,  // 277: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
+	77,  // 278: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
+	86,  // 279: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
+	61,  // 280: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
+	94,  // 281: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
+	98,  // 282: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
+	101, // 283: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
+	112, // 284: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
+	91,  // 285: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
+	67,  // 286: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
+	106, // 287: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
+	118, // 288: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
+	274, // [274:289] is the sub-list for method output_type
+	259, // [259:274] is the sub-list for method input_type
+	259, // [259:259] is the sub-list for extension type_name
+	259, // [259:259] is the sub-list for extension extendee
+	0,   // [0:259] is the sub-list for field type_name
 }
 
 func init() { file_agent_proto_init() }
@@ -12030,33 +12383,35 @@ func file_agent_proto_init() {
 		(*ApplyRequest_Resize)(nil),
 		(*ApplyRequest_KeepCache)(nil),
 		(*ApplyRequest_Burst)(nil),
+		(*ApplyRequest_StartSize)(nil),
 	}
 	file_agent_proto_msgTypes[16].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[21].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[22].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[33].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[38].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[24].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[25].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[36].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[41].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[42].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[44].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[45].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[74].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[107].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[109].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[48].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[77].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[110].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[111].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[112].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[113].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[114].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[117].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_proto_rawDesc), len(file_agent_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   130,
+			NumEnums:      1,
+			NumMessages:   133,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
 		GoTypes:           file_agent_proto_goTypes,
 		DependencyIndexes: file_agent_proto_depIdxs,
+		EnumInfos:         file_agent_proto_enumTypes,
 		MessageInfos:      file_agent_proto_msgTypes,
 	}.Build()
 	File_agent_proto = out.File

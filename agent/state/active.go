@@ -79,6 +79,19 @@ type Active struct {
 	Note string `json:"note,omitempty"`
 	// Counters has the counters that the server reports and the account may read.
 	Counters map[EngineCounter]uint64 `json:"counters,omitempty"`
+	// Cache is nil if the size of the server's own cache is unknown.
+	Cache *ServerCache `json:"cache,omitempty"`
+}
+
+// ServerCache describes a server's own cache.
+type ServerCache struct {
+	// Bytes is the configured buffer pool or maxmemory.
+	Bytes int64 `json:"bytes"`
+	// UsedBytes is the size of Redis's data, and ForkBytes is what was copied during its last fork.
+	UsedBytes int64 `json:"usedBytes,omitempty"`
+	ForkBytes int64 `json:"forkBytes,omitempty"`
+	// RejectsWrites is true if a full cache rejects writes instead of evicting.
+	RejectsWrites bool `json:"rejectsWrites,omitempty"`
 }
 
 // Kinds of active probes.

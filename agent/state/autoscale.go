@@ -27,6 +27,8 @@ type Demand struct {
 	Wanted   int64        `json:"wanted,omitempty"`
 	Reason   DemandReason `json:"reason"`
 	Evidence string       `json:"evidence"`
+	// Need is the smallest limit that the current usage tolerates, or 0 if it is unknown.
+	Need int64 `json:"need,omitempty"`
 }
 
 // DemandReason classifies the evidence for a Demand.
@@ -38,6 +40,9 @@ const (
 	DemandNearLimit     DemandReason = "NearLimit"
 	DemandCacheTooSmall DemandReason = "CacheTooSmall"
 	DemandFillingUp     DemandReason = "FillingUp"
+	DemandOOMKilled     DemandReason = "OOMKilled"
+	DemandCacheFull     DemandReason = "CacheFull"
+	DemandReplicaLag    DemandReason = "ReplicaLag"
 )
 
 // Reasons to shrink. DemandCacheIneffective has no size, because only the controller knows whether the growth was
@@ -63,7 +68,8 @@ const (
 
 // Grows reports whether r is a reason to grow.
 func (r DemandReason) Grows() bool {
-	return r == DemandThrottled || r == DemandNearLimit || r == DemandCacheTooSmall || r == DemandFillingUp
+	return r == DemandThrottled || r == DemandNearLimit || r == DemandCacheTooSmall || r == DemandFillingUp ||
+		r == DemandOOMKilled || r == DemandCacheFull || r == DemandReplicaLag
 }
 
 // HidesSize reports whether the cgroup's limit may differ from the instance's size, which prevents every change.

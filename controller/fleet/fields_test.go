@@ -17,10 +17,10 @@ func TestEveryFieldChangesTheFingerprint(t *testing.T) {
 		node, faults := fingerprint(r)
 		return []uint64{node, faults}
 	}, compat.Ignored{
-		"":                           "ProtocolVersion Time NodeName UnknownListeners Collectors Nodes Probe Journal Epoch Pool",
+		"":                           "ProtocolVersion Time NodeName UnknownListeners Collectors Nodes Probe Journal Epoch Pool FixedResources IdleVolumes",
 		"Instances.Autoscale":        "Volume VolumeBytes VolumeFullAt",
-		"Instances.Autoscale.Cpu":    "Reason Evidence",
-		"Instances.Autoscale.Memory": "Reason Evidence",
+		"Instances.Autoscale.Cpu":    "Reason Evidence Need",
+		"Instances.Autoscale.Memory": "Reason Evidence Need",
 
 		"Faults": "Kind Params Started LeaseUntil",
 		"Instances": "Alerting Recent Volumes Name Namespace Pod Engine Source Cgroup CgroupVersion MainPid Processes Ports DataDir DataDevice " +

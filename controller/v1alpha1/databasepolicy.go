@@ -226,6 +226,10 @@ type ResizeDefaults struct {
 	// its owner changes. The controller creates an InstanceResize for one pod at a time, replicas first.
 	// +optional
 	Reapply bool `json:"reapply,omitempty"`
+	// scaleRequests changes a request that is below its limit in proportion to the limit, in manual and automatic
+	// resizes. It requires Kubernetes 1.33.
+	// +optional
+	ScaleRequests bool `json:"scaleRequests,omitempty"`
 	// changeWindows restricts when decreases and manual resizes may start on an instance. A resize overrides it
 	// with ignoreWindows.
 	// +optional
@@ -378,6 +382,12 @@ type DatabasePolicyStatus struct {
 	// +listMapKey=pod
 	// +kubebuilder:validation:MaxItems=128
 	Autoscale []AutoscaleStatus `json:"autoscale,omitempty"`
+	// sizes has the desired size of up to 512 database clusters, if spec.autoscale or spec.volume is set.
+	// +optional
+	// +listType=map
+	// +listMapKey=cluster
+	// +kubebuilder:validation:MaxItems=512
+	Sizes []ClusterSize `json:"sizes,omitempty"`
 	// conditions contains Accepted, Applied and, for databases with a primary, PrimaryKnown. Alive is added after
 	// an instance first appears to be dead.
 	// +optional

@@ -48,6 +48,9 @@ type Autoscale struct {
 	// keeps its size when the limit changes because of unreclaimable memory.
 	// +optional
 	Cache CacheHandling `json:"cache,omitempty"`
+	// evictKeys lets an automatic decrease with cache: Follow evict keys from Redis or Valkey.
+	// +optional
+	EvictKeys bool `json:"evictKeys,omitempty"`
 	// volume expands data volumes before they are full. It requires the installation option volume-expansion.
 	// +optional
 	Volume *VolumeBounds `json:"volume,omitempty"`
@@ -120,17 +123,24 @@ type VolumeBounds struct {
 	// +kubebuilder:validation:MaxLength=16
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9]{1,6}([.][0-9]{1,3})?[MGT]i?$') && self.matches('[1-9]')",message="must be a positive size with a unit, such as 512Mi or 8Gi"
 	Max resource.Quantity `json:"max"`
+	// ignoreOperator expands claims although their operator may fail on a claim that is larger than it specified.
+	// +optional
+	IgnoreOperator bool `json:"ignoreOperator,omitempty"`
 }
 
 // VolumeSpec requests a size for data volumes.
 type VolumeSpec struct {
-	// size expands each smaller PersistentVolumeClaim to this size. A volume never shrinks.
+	// size expands each smaller PersistentVolumeClaim to this size. A volume never shrinks. A size above
+	// autoscale.volume.max is not applied.
 	// +required
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=16
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9]{1,6}([.][0-9]{1,3})?[MGT]i?$') && self.matches('[1-9]')",message="must be a positive size with a unit, such as 512Mi or 8Gi"
 	Size resource.Quantity `json:"size"`
+	// ignoreOperator expands claims although their operator may fail on a claim that is larger than it specified.
+	// +optional
+	IgnoreOperator bool `json:"ignoreOperator,omitempty"`
 }
 
 // ScheduledSize is a minimum size for a weekly or one-time period.
@@ -222,4 +232,8 @@ type ScalingStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024
 	Message string `json:"message,omitempty"`
+	// warning says that the template should be raised, or that the node has not reserved the size.
+	// +optional
+	// +kubebuilder:validation:MaxLength=1024
+	Warning string `json:"warning,omitempty"`
 }

@@ -316,6 +316,23 @@ type ResizeTargetStatus struct {
 	// cache is the original size of the server's own cache, if spec.cache is Follow.
 	// +optional
 	Cache *resource.Quantity `json:"cache,omitempty"`
+	// newCache is the size that the server's cache gets, if that is the desired size of its database cluster.
+	// +optional
+	NewCache *resource.Quantity `json:"newCache,omitempty"`
+	// requests are the original requests, if the policy scales them.
+	// +optional
+	Requests *ResizeResources `json:"requests,omitempty"`
+	// warning is set if the node does not reserve the growth.
+	// +optional
+	// +kubebuilder:validation:MaxLength=1024
+	Warning string `json:"warning,omitempty"`
+	// down is true if the server was not running, or had just been OOM-killed. Such a target grows first and is not
+	// monitored.
+	// +optional
+	Down bool `json:"down,omitempty"`
+	// exits is how often the container had ended when its size was verified.
+	// +optional
+	Exits int32 `json:"exits,omitempty"`
 	// method is the component that wrote the limits: kubelet or agent.
 	// +optional
 	Method string `json:"method,omitempty"`

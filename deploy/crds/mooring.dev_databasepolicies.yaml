@@ -117,6 +117,10 @@ spec:
                         : double(self.min)) < (type(self.max) == string && size(self.max)
                         < 8 ? quantity(self.max).asApproximateFloat() : double(self.max))
                         + 0.0001'
+                  evictKeys:
+                    description: 'evictKeys lets an automatic decrease with cache:
+                      Follow evict keys from Redis or Valkey.'
+                    type: boolean
                   memory:
                     description: memory bounds the memory limit. If omitted, memory
                       is not scaled.
@@ -266,6 +270,10 @@ spec:
                     description: volume expands data volumes before they are full.
                       It requires the installation option volume-expansion.
                     properties:
+                      ignoreOperator:
+                        description: ignoreOperator expands claims although their
+                          operator may fail on a claim that is larger than it specified.
+                        type: boolean
                       max:
                         description: max is the largest size of a PersistentVolumeClaim.
                         maxLength: 16
@@ -673,6 +681,11 @@ spec:
                       reapply gives a recreated pod the size that a completed InstanceResize last verified, until the template of
                       its owner changes. The controller creates an InstanceResize for one pod at a time, replicas first.
                     type: boolean
+                  scaleRequests:
+                    description: |-
+                      scaleRequests changes a request that is below its limit in proportion to the limit, in manual and automatic
+                      resizes. It requires Kubernetes 1.33.
+                    type: boolean
                   soak:
                     description: |-
                       soak monitors each instance at its new size. If a limit is violated, that instance and all earlier ones are
@@ -1019,9 +1032,14 @@ spec:
                 description: volume requests a size for the data volumes. It requires
                   the installation option volume-expansion.
                 properties:
+                  ignoreOperator:
+                    description: ignoreOperator expands claims although their operator
+                      may fail on a claim that is larger than it specified.
+                    type: boolean
                   size:
-                    description: size expands each smaller PersistentVolumeClaim to
-                      this size. A volume never shrinks.
+                    description: |-
+                      size expands each smaller PersistentVolumeClaim to this size. A volume never shrinks. A size above
+                      autoscale.volume.max is not applied.
                     maxLength: 16
                     type: string
                     x-kubernetes-validations:
@@ -1118,6 +1136,11 @@ spec:
                             bounds call for.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
+                        warning:
+                          description: warning says that the template should be raised,
+                            or that the node has not reserved the size.
+                          maxLength: 1024
+                          type: string
                       type: object
                     memory:
                       description: memory describes the memory limit.
@@ -1154,6 +1177,11 @@ spec:
                             bounds call for.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
+                        warning:
+                          description: warning says that the template should be raised,
+                            or that the node has not reserved the size.
+                          maxLength: 1024
+                          type: string
                       type: object
                     pod:
                       description: pod is the name of the pod.
@@ -1193,6 +1221,11 @@ spec:
                             bounds call for.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
+                        warning:
+                          description: warning says that the template should be raised,
+                            or that the node has not reserved the size.
+                          maxLength: 1024
+                          type: string
                       type: object
                     volumeFullAt:
                       description: |-
@@ -1374,6 +1407,159 @@ spec:
                   including placement.
                 format: int32
                 type: integer
+              sizes:
+                description: sizes has the desired size of up to 512 database clusters,
+                  if spec.autoscale or spec.volume is set.
+                items:
+                  description: ClusterSize is the desired size of one database cluster.
+                  properties:
+                    cache:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      description: cache is the desired size of the server's own cache,
+                        if a resize has set it.
+                      pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                      x-kubernetes-int-or-string: true
+                    cluster:
+                      description: cluster is the name of the database cluster.
+                      type: string
+                    container:
+                      description: container is the container in which a server was
+                        last found.
+                      type: string
+                    cpu:
+                      description: cpu is the desired CPU limit.
+                      properties:
+                        limit:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: limit is omitted while the pod templates decide.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                        reason:
+                          description: reason classifies the evidence for the limit,
+                            such as Throttled or Requested.
+                          type: string
+                        resetAt:
+                          description: resetAt is when a decrease, a manual resize
+                            or a changed template last replaced the limit.
+                          format: date-time
+                          type: string
+                        templates:
+                          description: templates has the limit of each pod template,
+                            so that a change is recognized.
+                          items:
+                            description: TemplateLimit is the limit with which an
+                              owner created its newest pod.
+                            properties:
+                              createdAt:
+                                description: createdAt is when the pod was created.
+                                format: date-time
+                                type: string
+                              limit:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: limit is omitted if it is unknown.
+                                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
+                              owner:
+                                description: owner is the name of the pod's owner.
+                                type: string
+                              podUID:
+                                description: podUID is the UID of the pod.
+                                type: string
+                              revision:
+                                description: revision is the revision of the template,
+                                  if the owner sets one.
+                                type: string
+                            required:
+                            - podUID
+                            type: object
+                          maxItems: 8
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      type: object
+                    dataDirectory:
+                      description: dataDirectory is the data directory of that server.
+                      type: string
+                    memory:
+                      description: memory is the desired memory limit.
+                      properties:
+                        limit:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: limit is omitted while the pod templates decide.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                        reason:
+                          description: reason classifies the evidence for the limit,
+                            such as Throttled or Requested.
+                          type: string
+                        resetAt:
+                          description: resetAt is when a decrease, a manual resize
+                            or a changed template last replaced the limit.
+                          format: date-time
+                          type: string
+                        templates:
+                          description: templates has the limit of each pod template,
+                            so that a change is recognized.
+                          items:
+                            description: TemplateLimit is the limit with which an
+                              owner created its newest pod.
+                            properties:
+                              createdAt:
+                                description: createdAt is when the pod was created.
+                                format: date-time
+                                type: string
+                              limit:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: limit is omitted if it is unknown.
+                                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
+                              owner:
+                                description: owner is the name of the pod's owner.
+                                type: string
+                              podUID:
+                                description: podUID is the UID of the pod.
+                                type: string
+                              revision:
+                                description: revision is the revision of the template,
+                                  if the owner sets one.
+                                type: string
+                            required:
+                            - podUID
+                            type: object
+                          maxItems: 8
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      type: object
+                    memoryNeed:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      description: memoryNeed is approximately the smallest memory
+                        limit that the measured usage tolerates.
+                      pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                      x-kubernetes-int-or-string: true
+                    oomKilledAt:
+                      description: oomKilledAt is approximately when a member was
+                        last OOM-killed at the desired size.
+                      format: date-time
+                      type: string
+                  required:
+                  - cluster
+                  type: object
+                maxItems: 512
+                type: array
+                x-kubernetes-list-map-keys:
+                - cluster
+                x-kubernetes-list-type: map
             type: object
         required:
         - spec

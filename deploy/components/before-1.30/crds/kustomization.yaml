@@ -305,6 +305,7 @@ patches:
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/status/properties/soak/properties/limits/items/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/status/properties/targets/items/properties/asked/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/status/properties/targets/items/properties/from/x-kubernetes-validations}
+    - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/status/properties/targets/items/properties/requests/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/status/properties/targets/items/properties/templateSize/x-kubernetes-validations}
 - target: {kind: CustomResourceDefinition, name: mooringconfigs.mooring.dev}
   patch: |-

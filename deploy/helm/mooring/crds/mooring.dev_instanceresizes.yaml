@@ -674,6 +674,16 @@ spec:
                     container:
                       description: container is the container whose limits change.
                       type: string
+                    down:
+                      description: |-
+                        down is true if the server was not running, or had just been OOM-killed. Such a target grows first and is not
+                        monitored.
+                      type: boolean
+                    exits:
+                      description: exits is how often the container had ended when
+                        its size was verified.
+                      format: int32
+                      type: integer
                     finishedAt:
                       description: finishedAt is when the new size was verified or
                         the attempt was abandoned.
@@ -763,6 +773,14 @@ spec:
                       description: 'method is the component that wrote the limits:
                         kubelet or agent.'
                       type: string
+                    newCache:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      description: newCache is the size that the server's cache gets,
+                        if that is the desired size of its database cluster.
+                      pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                      x-kubernetes-int-or-string: true
                     node:
                       description: node is the node that runs the pod.
                       type: string
@@ -833,6 +851,28 @@ spec:
                     pod:
                       description: pod is the name of the pod.
                       type: string
+                    requests:
+                      description: requests are the original requests, if the policy
+                        scales them.
+                      properties:
+                        cpu:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: cpu is the CPU limit.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                        memory:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: memory is the memory limit.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                      type: object
+                      x-kubernetes-validations:
+                      - message: specify cpu, memory or both
+                        rule: has(self.cpu) || has(self.memory)
                     restarts:
                       description: restarts is the container's restart count when
                         its resize started.
@@ -889,6 +929,11 @@ spec:
                     uid:
                       description: uid is the UID of the pod. It distinguishes the
                         pod from a recreated pod with the same name.
+                      type: string
+                    warning:
+                      description: warning is set if the node does not reserve the
+                        growth.
+                      maxLength: 1024
                       type: string
                   required:
                   - pod
