@@ -4,12 +4,10 @@ package main
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -29,6 +27,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/bpf/kerneltest"
 	"github.com/mooring-dev/mooring/bpf/kerneltest/timing"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 )
 
 // TestMain lets the test binary stand in for the agent's own, which starts
@@ -49,13 +48,8 @@ type node struct {
 	dir    string
 	orders *kerneltest.Database
 	ledger *kerneltest.Database
-	cmd    *exec.Cmd
+	agent  *rig.Agent
 	client agentpb.AgentClient
-	// exe is the program to start, the test's own when empty, with args behind those that
-	// all have, and attr how.
-	exe  string
-	args []string
-	attr *syscall.SysProcAttr
 }
 
 func newNode(t *testing.T) *node { return newNodeOn(t, kerneltest.Dir(t)) }
@@ -67,17 +61,19 @@ func newNodeOn(t *testing.T, orders string) *node {
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, os.RemoveAll(dir)) })
 	kerneltest.Run(t, "modprobe", "dm-mod") // as on any node with LVM
-	n := &node{t: t, dir: dir}
+	process, err := rig.NewAgent("/proc/self/exe", dir)
+	require.NoError(t, err)
+	n := &node{t: t, dir: dir, agent: process}
 	n.orders = kerneltest.Redis(t, orders, kerneltest.Port(t), kerneltest.Cgroup(t))
 	n.ledger = kerneltest.Redis(t, kerneltest.Dir(t), kerneltest.Port(t), kerneltest.Cgroup(t))
 	// The default backoff grows to two minutes while an agent starts.
 	retry := grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1, MaxDelay: time.Second}, MinConnectTimeout: time.Minute}
-	conn, err := grpc.NewClient("unix:"+filepath.Join(n.dir, "s"), grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithConnectParams(retry))
+	conn, err := grpc.NewClient("unix:"+n.agent.Socket, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithConnectParams(retry))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, conn.Close()) })
 	n.client = agentpb.NewAgentClient(conn)
 	t.Cleanup(func() {
-		if n.cmd != nil {
+		if n.agent.Process != nil {
 			n.end(syscall.SIGKILL)
 		}
 		// Whatever a failed test left frozen must thaw, or nothing ends.
@@ -91,28 +87,19 @@ func newNodeOn(t *testing.T, orders string) *node {
 // start runs an agent and waits until it sees both servers.
 func (n *node) start() {
 	n.t.Helper()
-	log, err := os.OpenFile(filepath.Join(n.dir, "log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	require.NoError(n.t, err)
-	defer log.Close()
-	n.cmd = exec.Command(cmp.Or(n.exe, "/proc/self/exe"), append([]string{"--state-dir", filepath.Join(n.dir, "state"), "--socket", filepath.Join(n.dir, "s"),
-		"--metrics", "127.0.0.1:0", "--discover", "1s"}, n.args...)...)
-	n.cmd.Args[0] = "mooring-agent"
-	n.cmd.Stdout, n.cmd.Stderr, n.cmd.SysProcAttr = log, log, n.attr
-	require.NoError(n.t, n.cmd.Start())
+	require.NoError(n.t, n.agent.Launch("--discover", "1s"))
 	require.Eventually(n.t, func() bool { return len(n.status().GetInstances()) == 2 }, 10*time.Minute, 100*time.Millisecond, "%s", n.log())
 }
 
 // end signals the agent and waits for it to be gone.
 func (n *node) end(sig syscall.Signal) error {
 	n.t.Helper()
-	require.NoError(n.t, n.cmd.Process.Signal(sig))
-	err := n.cmd.Wait()
-	n.cmd = nil
-	return err
+	require.NoError(n.t, n.agent.Signal(sig))
+	return n.agent.Wait(context.Background())
 }
 
 func (n *node) log() string {
-	b, err := os.ReadFile(filepath.Join(n.dir, "log"))
+	b, err := os.ReadFile(n.agent.LogFile)
 	require.NoError(n.t, err)
 	return string(b)
 }
@@ -224,7 +211,7 @@ func TestAgentOnARealKernel(t *testing.T) {
 	t.Run("a resize up and down is read back", n.resizes)
 	t.Run("a pin confines memory and can be given back", n.pins)
 	t.Run("each limit is lowered and put back", n.limits)
-	n.args = []string{noProbe}
+	n.agent.Args = []string{noProbe}
 	t.Run("a stopped agent ends its faults first", func(t *testing.T) {
 		n.freeze("f-term", time.Minute)
 		require.NoError(t, n.end(syscall.SIGTERM))

@@ -39,11 +39,11 @@ type victim struct {
 func TestHostileClientsOfARunningAgent(t *testing.T) {
 	n := newNode(t)
 	metrics, records := fmt.Sprintf("127.0.0.1:%d", kerneltest.Port(t)), filepath.Join(n.dir, "records")
-	n.args = []string{"--metrics", metrics, "--audit", "all,session", "--records", records}
+	n.agent.Args = []string{"--metrics", metrics, "--audit", "all,session", "--records", records}
 	n.start()
 	pg := kerneltest.Postgres(t, kerneltest.Dir(t), kerneltest.Port(t), kerneltest.Cgroup(t))
 	require.Eventually(t, func() bool { return len(n.status().GetInstances()) == 3 }, time.Minute, 100*time.Millisecond)
-	before := resident(t, n.cmd.Process.Pid)
+	before := resident(t, n.agent.PID())
 	for _, v := range []victim{{
 		db: n.orders, login: wire.RESP("PING"), refused: wire.RESP("AUTH", "eve", secret),
 		long:      wire.RESP("EVAL", "return string.rep('x', 20000000)", "0"),
@@ -70,7 +70,7 @@ func TestHostileClientsOfARunningAgent(t *testing.T) {
 	}
 	require.NoError(t, ping(n.ledger))
 	shown := awaitMetric(t, metrics, `db_server_operation_duration_seconds_count\{[^}]*"ping"[^}]*instance="`+id(n.ledger)+`"[^}]*\} 1\n`)
-	require.Less(t, resident(t, n.cmd.Process.Pid)-before, 32<<20)
+	require.Less(t, resident(t, n.agent.PID())-before, 32<<20)
 	require.NoError(t, n.end(syscall.SIGTERM))
 	written, err := os.ReadFile(records)
 	require.NoError(t, err)

@@ -54,7 +54,7 @@ func (n *node) fault(uid string) *agentpb.Fault {
 
 func TestLeasesAndTheirEvidence(t *testing.T) {
 	n := newNode(t)
-	n.args = []string{noProbe}
+	n.agent.Args = []string{noProbe}
 	n.start()
 	t.Run("a fault nobody asks for any more ends with its lease and leaves nothing", func(t *testing.T) {
 		before := n.controls()
@@ -102,10 +102,10 @@ func TestTheAgentFindsItsWayOutOfACgroupNamespace(t *testing.T) {
 	require.NoError(t, err)
 	defer dir.Close()
 	n := newNode(t)
-	n.args = []string{noProbe}
+	n.agent.Args = []string{noProbe}
 	// As a container runtime does: a cgroup of its own, which is the root of
 	// all paths from there on.
-	n.attr = &syscall.SysProcAttr{UseCgroupFD: true, CgroupFD: int(dir.Fd()), Unshareflags: unix.CLONE_NEWCGROUP}
+	n.agent.Attributes = syscall.SysProcAttr{UseCgroupFD: true, CgroupFD: int(dir.Fd()), Unshareflags: unix.CLONE_NEWCGROUP}
 	n.start()
 	for _, in := range n.status().GetInstances() {
 		require.Contains(t, []string{id(n.orders), id(n.ledger)}, in.GetCgroup())
@@ -120,7 +120,7 @@ func TestTheAgentFindsItsWayOutOfACgroupNamespace(t *testing.T) {
 		c := exec.Command("/proc/self/exe", "--check")
 		c.Args[0] = "mooring-agent"
 		c.Env = []string{joined}
-		c.SysProcAttr = n.attr
+		c.SysProcAttr = &n.agent.Attributes
 		out, err := c.CombinedOutput()
 		require.Error(t, err)
 		require.Contains(t, string(out), "cgroup namespace")
@@ -130,27 +130,27 @@ func TestTheAgentFindsItsWayOutOfACgroupNamespace(t *testing.T) {
 func TestAKeeperSurvivesTheAgentsContainer(t *testing.T) {
 	container := kerneltest.Cgroup(t)
 	n := newNode(t)
-	n.args = []string{noProbe}
+	n.agent.Args = []string{noProbe}
 	// The program lies where it will be gone, as a container's files are.
-	n.exe = filepath.Join(t.TempDir(), "mooring-agent")
+	n.agent.Program = filepath.Join(t.TempDir(), "mooring-agent")
 	program, err := os.ReadFile("/proc/self/exe")
 	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(n.exe, program, 0o755))
+	require.NoError(t, os.WriteFile(n.agent.Program, program, 0o755))
 	dir, err := os.Open(container)
 	require.NoError(t, err)
 	defer dir.Close()
-	n.attr = &syscall.SysProcAttr{UseCgroupFD: true, CgroupFD: int(dir.Fd())}
+	n.agent.Attributes = syscall.SysProcAttr{UseCgroupFD: true, CgroupFD: int(dir.Fd())}
 	n.start()
 	f := n.freeze("k-gone", 10*time.Second)
 	procs, err := os.ReadFile(filepath.Join(container, "cgroup.procs"))
 	require.NoError(t, err)
-	require.Equal(t, strconv.Itoa(n.cmd.Process.Pid), strings.TrimSpace(string(procs)), "the keeper is not in it")
-	for _, pid := range append(kerneltest.PIDs(t, "/sys/fs/cgroup/mooring.keeper"), n.cmd.Process.Pid) {
+	require.Equal(t, strconv.Itoa(n.agent.PID()), strings.TrimSpace(string(procs)), "the keeper is not in it")
+	for _, pid := range append(kerneltest.PIDs(t, "/sys/fs/cgroup/mooring.keeper"), n.agent.PID()) {
 		score, err := os.ReadFile(fmt.Sprintf("/proc/%d/oom_score_adj", pid))
 		require.NoError(t, err)
 		require.Equal(t, "-500\n", string(score), "whoever ends faults is spared when memory runs out")
 	}
-	require.NoError(t, os.Remove(n.exe))
+	require.NoError(t, os.Remove(n.agent.Program))
 	require.Error(t, n.end(syscall.SIGKILL))
 	require.NoError(t, os.Remove(container), "nothing holds the cgroup")
 	require.True(t, frozen(n.orders))

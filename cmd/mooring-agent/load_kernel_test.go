@@ -28,7 +28,7 @@ func (n *node) load(uid, kind string, params map[string]string) (*agentpb.ApplyR
 
 func TestALoadLivesAndDiesWithItsAgent(t *testing.T) {
 	n := newNode(t)
-	n.args = []string{noProbe}
+	n.agent.Args = []string{noProbe}
 	require.NoError(t, os.WriteFile(filepath.Join(n.orders.Cgroup, "cpu.max"), []byte("100000 100000"), 0))
 	n.start()
 	alone, neighbour := kerneltest.PIDs(t, n.orders.Cgroup), kerneltest.PIDs(t, n.ledger.Cgroup)

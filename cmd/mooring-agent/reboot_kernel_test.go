@@ -64,7 +64,7 @@ func requireContent(t *testing.T, name, want string) {
 // Its agent keeps its state on the disk that stays.
 func TestTheNodeGoesDown(t *testing.T) {
 	n := newNode(t)
-	n.args = []string{"--state-dir", kept, "--node-faults", "node-restart,node-restart-no-sync,node-power-off"}
+	n.agent.Args = []string{"--state-dir", kept, "--node-faults", "node-restart,node-restart-no-sync,node-power-off"}
 	// What runs this machine switches it on again, as the clock of a real one does.
 	server := filepath.Join(t.TempDir(), "cpuinfo")
 	require.NoError(t, os.WriteFile(server, []byte("processor\t: 0\nflags\t\t: fpu\n"), 0o644))

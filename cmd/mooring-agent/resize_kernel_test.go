@@ -23,7 +23,7 @@ func TestCPUIsTakenAwayInStepsAndGivenBack(t *testing.T) {
 	ctl := "../../bin/mooringctl"
 	resize := func(cpu string) (string, error) {
 		t.Helper()
-		out, err := exec.Command(ctl, "--socket", filepath.Join(n.dir, "s"), "resize", id(n.orders), "--cpu", cpu).CombinedOutput()
+		out, err := exec.Command(ctl, "--socket", n.agent.Socket, "resize", id(n.orders), "--cpu", cpu).CombinedOutput()
 		t.Logf("resize --cpu %s: %v\n%s", cpu, err, out)
 		return string(out), err
 	}

@@ -35,7 +35,7 @@ func TestAFaultLogsInAsTheActiveProbe(t *testing.T) {
 	sessions := func(db *kerneltest.Database) int { return strings.Count(ask(db, "CLIENT", "LIST"), "user=mooring") }
 	logins := filepath.Join(t.TempDir(), "logins")
 	require.NoError(t, os.WriteFile(logins, fmt.Appendf(nil, `{%q: {"username": "mooring", "password": %q, "read": "1s"}}`, id(n.orders), password), 0o600))
-	n.args = []string{noProbe, "--probe-logins", logins}
+	n.agent.Args = []string{noProbe, "--probe-logins", logins}
 	n.start()
 
 	params := map[string]string{"rate": "50", "sessions": "2"}

@@ -25,7 +25,7 @@ func (n *node) stalls(t *testing.T) {
 
 func TestStalledInstanceResumesAfterAnyCrash(t *testing.T) {
 	n := newNode(t)
-	n.args = []string{noProbe}
+	n.agent.Args = []string{noProbe}
 	n.start()
 	params := map[string]string{"delay": "100ms", "every": "200ms"}
 	n.begin(n.orders, "f-end", "scheduling-delay", time.Minute, params)

@@ -5,11 +5,9 @@ package install
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -19,11 +17,11 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/stretchr/testify/require"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
-	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
-	certutil "k8s.io/client-go/util/cert"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
+	"github.com/mooring-dev/mooring/cmd/internal/rig/apiserver"
 )
 
 // testTimeout only ends a test that would otherwise hang.
@@ -31,40 +29,22 @@ const testTimeout = 5 * time.Minute
 
 // APIServer is a real kube-apiserver with etcd on the loopback interface. It is exported for the CLI tests.
 type APIServer struct {
-	Kubeconfig string
-	dir        string
-	config     *rest.Config
-	client     client.Client
-	nodes      *fakeNodes
+	*apiserver.Server
+	client client.Client
+	nodes  *fakeNodes
 
-	// userCert and userKey log in as the user dana.
-	userCert, userKey []byte
-	agentListener     net.Listener
+	agentListener net.Listener
 	// These belong to the controller that was started last.
 	metricsAddress, usersAddress, controllerLog string
-}
-
-// cachedProgram returns the path of a program that cmd/test/vmtest/setup.sh installs.
-func cachedProgram(t *testing.T, path string) string {
-	t.Helper()
-	dir := os.Getenv("MOORING_CACHE")
-	if dir == "" {
-		cache, err := os.UserCacheDir()
-		require.NoError(t, err)
-		dir = filepath.Join(cache, "mooring")
-	}
-	require.FileExists(t, filepath.Join(dir, path), "run make install-test")
-	return filepath.Join(dir, path)
 }
 
 func freePorts(t *testing.T, n int) []int {
 	t.Helper()
 	var ports []int
 	for range n {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		port, err := rig.FreePort()
 		require.NoError(t, err)
-		defer listener.Close()
-		ports = append(ports, listener.Addr().(*net.TCPAddr).Port)
+		ports = append(ports, port)
 	}
 	return ports
 }
@@ -72,57 +52,21 @@ func freePorts(t *testing.T, n int) []int {
 // StartAPIServer starts an empty cluster with two simulated nodes.
 func StartAPIServer(t *testing.T) *APIServer {
 	t.Helper()
-	return startAPIServer(t, "kube",
+	return startAPIServer(t, "",
 		"--disable-admission-plugins=ServiceAccount,ValidatingAdmissionWebhook,StorageObjectInUseProtection")
 }
 
-// startAPIServer starts the kube-apiserver in a directory of the cache.
+// startAPIServer starts an older release, or the current one for "".
 func startAPIServer(t *testing.T, release string, flags ...string) *APIServer {
 	t.Helper()
 	ctrllog.SetLogger(logr.Discard())
-	s := &APIServer{dir: t.TempDir()}
-	s.Kubeconfig = filepath.Join(s.dir, "kubeconfig")
-	ports := freePorts(t, 3)
-	etcd, peer := fmt.Sprint("http://127.0.0.1:", ports[0]), fmt.Sprint("http://127.0.0.1:", ports[1])
-	cert, key, err := certutil.GenerateSelfSignedCertKey("127.0.0.1", nil, nil)
+	server, err := apiserver.New(apiserver.Options{Dir: t.TempDir(), Release: release, Flags: flags, EtcdFlags: []string{"--unsafe-no-fsync"}})
 	require.NoError(t, err)
-	certFile, keyFile := s.write(t, "server.crt", string(cert)), s.write(t, "server.key", string(key))
-	tokens := s.write(t, "tokens.csv", "admin-token,admin,1,system:masters\n"+
-		"controller-token,system:serviceaccount:mooring-system:mooring-controller,2\n")
-
-	s.start(t, "control/usr/bin/etcd", "--data-dir="+filepath.Join(s.dir, "etcd"), "--unsafe-no-fsync",
-		"--listen-client-urls="+etcd, "--advertise-client-urls="+etcd, "--listen-peer-urls="+peer,
-		"--initial-advertise-peer-urls="+peer, "--initial-cluster=default="+peer)
-	flags = append(flags, "--etcd-servers="+etcd, "--bind-address=127.0.0.1",
-		"--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", fmt.Sprint("--secure-port=", ports[2]),
-		"--tls-cert-file="+certFile, "--tls-private-key-file="+keyFile, "--token-auth-file="+tokens,
-		"--service-account-issuer=https://kubernetes.default.svc", "--service-account-signing-key-file="+keyFile,
-		"--service-account-key-file="+keyFile, "--authorization-mode=RBAC", "--cert-dir="+s.dir,
-		"--service-cluster-ip-range=10.96.0.0/16")
-	s.userCert, s.userKey = clientCertificate(t, "dana")
-	flags = append(flags, "--client-ca-file="+s.write(t, "user.crt", string(s.userCert)))
-	exited := s.start(t, release+"/bin/kube-apiserver", flags...)
-
-	require.NoError(t, clientcmd.WriteToFile(clientcmdapi.Config{
-		Clusters: map[string]*clientcmdapi.Cluster{
-			"test": {Server: fmt.Sprint("https://127.0.0.1:", ports[2]), CertificateAuthorityData: cert},
-		},
-		AuthInfos:      map[string]*clientcmdapi.AuthInfo{"test": {Token: "admin-token"}},
-		Contexts:       map[string]*clientcmdapi.Context{"test": {Cluster: "test", AuthInfo: "test"}},
-		CurrentContext: "test",
-	}, s.Kubeconfig))
-	s.config, err = clientcmd.BuildConfigFromFlags("", s.Kubeconfig)
-	require.NoError(t, err)
-	s.config.WarningHandler = rest.NoWarnings{}
+	t.Cleanup(func() { require.NoError(t, server.Kill()) })
+	require.NoError(t, server.Up(t.Context()))
+	server.Config.WarningHandler = rest.NoWarnings{}
+	s := &APIServer{Server: server}
 	c, _ := s.connect(t)
-	eventually(t, "the API server is ready", func() bool {
-		select {
-		case log := <-exited:
-			t.Fatalf("kube-apiserver exited:\n%s", log)
-		default:
-		}
-		return c.clientset.Discovery().RESTClient().Get().AbsPath("/readyz").Do(t.Context()).Error() == nil
-	})
 	s.client = c.client
 	s.nodes = startFakeNodes(t, s.client)
 	return s
@@ -137,45 +81,23 @@ func eventually(t *testing.T, what string, condition func() bool) {
 
 func (s *APIServer) write(t *testing.T, name, content string) string {
 	t.Helper()
-	path := filepath.Join(s.dir, name)
+	path := filepath.Join(s.Dir, name)
 	require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))
 	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
 	return path
 }
 
-// start runs a server until the test ends. The channel receives its log if it exits.
-func (s *APIServer) start(t *testing.T, program string, args ...string) <-chan string {
-	t.Helper()
-	var log strings.Builder
-	cmd := exec.Command(cachedProgram(t, program), args...)
-	cmd.Stdout, cmd.Stderr = &log, &log
-	require.NoError(t, cmd.Start())
-	exited := make(chan string, 1)
-	go func() {
-		err := cmd.Wait()
-		exited <- fmt.Sprint(log.String(), err)
-		close(exited)
-	}()
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill() // fails only if it has exited
-		<-exited
-	})
-	return exited
-}
-
 // run runs kubectl or helm as the administrator and requires it to succeed.
 func (s *APIServer) run(t *testing.T, program string, args ...string) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), cachedProgram(t, "kube/bin/"+program), args...)
-	cmd.Env = []string{"HOME=" + s.dir, "KUBECONFIG=" + s.Kubeconfig}
-	out, err := cmd.CombinedOutput()
-	require.NoError(t, err, string(out))
+	_, err := rig.Run(s.Command(t.Context(), rig.Kubernetes("", program), args...))
+	require.NoError(t, err)
 }
 
 // connect returns a Cluster without delays, and its output.
 func (s *APIServer) connect(t *testing.T, options ...func(*rest.Config)) (*Cluster, *strings.Builder) {
 	t.Helper()
-	config := rest.CopyConfig(s.config)
+	config := rest.CopyConfig(s.Config)
 	for _, option := range options {
 		option(config)
 	}

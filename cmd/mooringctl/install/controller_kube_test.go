@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -76,9 +75,8 @@ func (s *APIServer) startController(t *testing.T, admissionPort int) (stop func(
 	for name, data := range secret.Data {
 		s.write(t, "tls/"+name, string(data))
 	}
-	kubeconfig, err := os.ReadFile(s.Kubeconfig)
+	kubeconfig, err := s.Login("system:serviceaccount:" + defaultNamespace + ":" + controllerName)
 	require.NoError(t, err)
-	asController := strings.Replace(string(kubeconfig), "admin-token", "controller-token", 1)
 
 	ports := freePorts(t, 2)
 	s.metricsAddress, s.usersAddress = fmt.Sprint("127.0.0.1:", ports[0]), fmt.Sprint("127.0.0.1:", ports[1])
@@ -89,7 +87,7 @@ func (s *APIServer) startController(t *testing.T, admissionPort int) (stop func(
 
 	cmd := exec.Command("../../../bin/mooring-controller", "--identity="+pods[0].Name, "--log-json",
 		"--metrics="+s.metricsAddress, "--record-users="+s.usersAddress,
-		"--tls-dir="+filepath.Join(s.dir, "tls"), "--kubeconfig="+s.write(t, "controller-kubeconfig", asController))
+		"--tls-dir="+filepath.Join(s.Dir, "tls"), "--kubeconfig="+kubeconfig)
 	if flagValue(pods[0].Spec.Containers[0], "--admission") != "" {
 		cmd.Args = append(cmd.Args, fmt.Sprint("--admission=127.0.0.1:", admissionPort))
 	}
@@ -98,9 +96,9 @@ func (s *APIServer) startController(t *testing.T, admissionPort int) (stop func(
 		for name, data := range s.identities(t)[0].secret.Data {
 			s.write(t, agentSecret+"/"+name, string(data))
 		}
-		cmd.Args = append(cmd.Args, "--metrics-tls-dir="+filepath.Join(s.dir, agentSecret))
+		cmd.Args = append(cmd.Args, "--metrics-tls-dir="+filepath.Join(s.Dir, agentSecret))
 	}
-	output, err := os.CreateTemp(s.dir, "controller")
+	output, err := os.CreateTemp(s.Dir, "controller")
 	require.NoError(t, err)
 	defer output.Close()
 	cmd.Stdout, cmd.Stderr, s.controllerLog = output, output, output.Name()

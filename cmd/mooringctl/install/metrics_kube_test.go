@@ -7,12 +7,15 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"os/exec"
 	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 )
 
 // testSecureMetrics lets a real Prometheus scrape the controller with the settings of the ServiceMonitor.
@@ -41,13 +44,14 @@ func (s oldCluster) testSecureMetrics(t *testing.T) {
 			job, test.scheme, test.token, s.metricsAddress, tls["serverName"], ca["name"], ca["key"])
 	}
 	address := fmt.Sprint("127.0.0.1:", freePorts(t, 1)[0])
-	exited := s.start(t, "control/usr/bin/prometheus", "--config.file="+s.write(t, "prometheus.yaml", config),
-		"--storage.tsdb.path="+filepath.Join(s.dir, "tsdb"), "--web.listen-address="+address)
+	prometheus, err := s.Start("prometheus", exec.Command(rig.Cached("control/usr/bin/prometheus"),
+		"--config.file="+s.write(t, "prometheus.yaml", config),
+		"--storage.tsdb.path="+filepath.Join(s.Dir, "tsdb"), "--web.listen-address="+address))
+	require.NoError(t, err)
+	defer prometheus.Kill()
 	for job, result := range want {
 		eventually(t, "job "+job+" reports "+result, func() bool {
-			if len(exited) > 0 {
-				t.Fatal(<-exited)
-			}
+			require.NoError(t, prometheus.Died())
 			return scrapeResult(address, job) == result
 		})
 	}

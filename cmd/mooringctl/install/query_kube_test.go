@@ -4,9 +4,6 @@ package install
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"fmt"
 	"net"
@@ -22,11 +19,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
-	certutil "k8s.io/client-go/util/cert"
-	"k8s.io/client-go/util/keyutil"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/cmd/internal/rig/apiserver"
 	"github.com/mooring-dev/mooring/controller/query"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
@@ -80,8 +76,10 @@ func (s oldCluster) testQueries(t *testing.T) {
 	s.run(t, "kubectl", "create", "rolebinding", "diagnose", "-n", "shop", "--clusterrole=mooring-diagnose", "--user=dana")
 	scheme := runtime.NewScheme()
 	require.NoError(t, v1alpha1.AddToScheme(scheme))
-	config := rest.AnonymousClientConfig(s.config)
-	config.CertData, config.KeyData, config.QPS = s.userCert, s.userKey, -1
+	pair, err := s.Authority.Issue(apiserver.Subject{Name: "dana"})
+	require.NoError(t, err)
+	config := rest.AnonymousClientConfig(s.Config)
+	config.CertData, config.KeyData, config.QPS = pair.Certificate, pair.Key, -1
 	dana, err := client.New(config, client.Options{Scheme: scheme})
 	require.NoError(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
@@ -112,19 +110,6 @@ func (s oldCluster) testQueries(t *testing.T) {
 	require.Contains(t, reply.Instances[0].Error, "the agent is too old")
 	spec.AllNamespaces = true
 	require.ErrorContains(t, query.Do(ctx, dana, "shop", spec, &reply), "only in the controller's namespace")
-}
-
-// clientCertificate returns a self-signed certificate for a user, and its key.
-func clientCertificate(t *testing.T, user string) (certPEM, keyPEM []byte) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	require.NoError(t, err)
-	cert, err := certutil.NewSelfSignedCACert(certutil.Config{CommonName: user}, key)
-	require.NoError(t, err)
-	certPEM, err = certutil.EncodeCertificates(cert)
-	require.NoError(t, err)
-	keyPEM, err = keyutil.MarshalPrivateKeyToPEM(key)
-	require.NoError(t, err)
-	return certPEM, keyPEM
 }
 
 // reserveAgentPort returns the controller's flag for the port on which a test can serve an agent.

@@ -21,6 +21,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
+
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 )
 
 // oldCluster is an API server of an earlier release with the real controller.
@@ -35,14 +37,14 @@ type oldCluster struct {
 func forEachVersion(t *testing.T, test func(*testing.T, oldCluster)) {
 	for version := range strings.FieldsSeq(cmp.Or(os.Getenv("MOORING_TEST_KUBERNETES"), "1.24")) {
 		t.Run(version, func(t *testing.T) {
-			flags := []string{"--allow-privileged", "--disable-admission-plugins=ServiceAccount"}
+			flags := []string{"--disable-admission-plugins=ServiceAccount"}
 			if version < "1.24" {
 				flags = append(flags, "--insecure-port=0")
 			}
 			if version < "1.25" {
 				flags = append(flags, "--enable-admission-plugins=PodSecurityPolicy")
 			}
-			test(t, oldCluster{startAPIServer(t, "kubernetes/"+version, flags...), version, freePorts(t, 1)[0]})
+			test(t, oldCluster{startAPIServer(t, version, flags...), version, freePorts(t, 1)[0]})
 		})
 	}
 }
@@ -389,12 +391,12 @@ func (s oldCluster) testOldKustomize(t *testing.T) {
 			components = append(components, "deploy/components/before-"+c)
 		}
 	}
-	require.NoError(t, os.CopyFS(filepath.Join(s.dir, "overlay/deploy"), os.DirFS("../../../deploy")))
+	require.NoError(t, os.CopyFS(filepath.Join(s.Dir, "overlay/deploy"), os.DirFS("../../../deploy")))
 	overlay := s.write(t, "overlay/kustomization.yaml",
 		"resources: [deploy/base]\ncomponents: ["+strings.Join(components, ", ")+"]")
-	manifests := filepath.Join(s.dir, "overlay.yaml")
+	manifests := filepath.Join(s.Dir, "overlay.yaml")
 	s.run(t, "kubectl", "kustomize", filepath.Dir(overlay), "-o", manifests)
-	out, err := exec.CommandContext(t.Context(), cachedProgram(t, "kubernetes/"+s.version+"/bin/kubectl"), "apply",
-		"--kubeconfig", s.Kubeconfig, "--cache-dir", s.dir, "-f", manifests).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), rig.Kubernetes(s.version, "kubectl"), "apply",
+		"--kubeconfig", s.Kubeconfig, "--cache-dir", s.Dir, "-f", manifests).CombinedOutput()
 	require.NoError(t, err, string(out))
 }

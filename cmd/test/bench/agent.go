@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -15,41 +12,29 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
-	"github.com/mooring-dev/mooring/cmd/test/internal/lab"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 )
 
 // launchAgent starts the real agent, with further flags.
-func (b *bench) launchAgent(flags ...string) (*lab.Program, error) {
-	return b.programs.Start("agent", exec.Command(b.agent, append([]string{
-		"--state-dir", filepath.Join(b.dir, "state"), "--socket", filepath.Join(b.dir, "agent.sock"), "--metrics", b.metrics,
-	}, flags...)...))
+func (b *bench) launchAgent(flags ...string) (*rig.Process, error) {
+	if err := b.agent.Launch(flags...); err != nil {
+		return nil, err
+	}
+	b.programs.Processes = append(b.programs.Processes, b.agent.Process)
+	return b.agent.Process, nil
 }
 
 // startAgent launches it, and waits until it watches all servers.
-func (b *bench) startAgent(ctx context.Context, flags ...string) (*lab.Program, error) {
+func (b *bench) startAgent(ctx context.Context, flags ...string) (*rig.Process, error) {
 	agent, err := b.launchAgent(flags...)
 	if err != nil {
 		return nil, err
 	}
-	for deadline := time.Now().Add(2 * time.Minute); ; {
-		err := b.watchesAll(ctx)
-		if err == nil {
-			return agent, nil
-		}
-		if died := agent.Died(); died != nil {
-			return nil, died
-		}
-		if time.Now().After(deadline) {
-			return nil, fmt.Errorf("the agent does not watch all servers: %w", err)
-		}
-		if err := pause(ctx, 200*time.Millisecond); err != nil {
-			return nil, err
-		}
-	}
+	return agent, agent.Await(ctx, 2*time.Minute, "the agent to watch all servers", b.watchesAll)
 }
 
 func (b *bench) watchesAll(ctx context.Context) error {
-	text, err := b.scrape(ctx)
+	text, err := b.agent.Scrape(ctx)
 	if err != nil {
 		return err
 	}
@@ -64,26 +49,6 @@ func (b *bench) watchesAll(ctx context.Context) error {
 // ofServer is the end of the label that names a server: the agent tells those in
 // one cgroup apart by their ports.
 func ofServer(s *dbserver.Server) string { return fmt.Sprintf(`:%d"`, s.Port) }
-
-func (b *bench) scrape(ctx context.Context) (string, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+b.metrics+"/metrics", nil)
-	if err != nil {
-		return "", err
-	}
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return "", fmt.Errorf("scrape the agent: %w", err)
-	}
-	defer resp.Body.Close()
-	body, err := io.ReadAll(resp.Body)
-	if err == nil && resp.StatusCode != http.StatusOK {
-		err = errors.New(resp.Status)
-	}
-	if err != nil {
-		return "", fmt.Errorf("scrape the agent: %w", err)
-	}
-	return string(body), nil
-}
 
 // series returns the values of a metric whose labels hold all that is asked for.
 func series(text, name string, labels ...string) []float64 {
@@ -104,7 +69,7 @@ func series(text, name string, labels ...string) []float64 {
 // counted is how many statements of one kind /metrics has of a server, those that
 // failed too.
 func (b *bench) counted(ctx context.Context, s *dbserver.Server, operation string) (int, error) {
-	text, err := b.scrape(ctx)
+	text, err := b.agent.Scrape(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -174,8 +139,8 @@ func (b *bench) footprint(ctx context.Context) (err error) {
 
 // use returns how many cores a program used while f ran, and its resident memory
 // in MiB then.
-func use(p *lab.Program, f func() error) (cores, resident float64, err error) {
-	before, err := usage(p.PID)
+func use(p *rig.Process, f func() error) (cores, resident float64, err error) {
+	before, err := usage(p.PID())
 	if err != nil {
 		return 0, 0, err
 	}
@@ -184,7 +149,7 @@ func use(p *lab.Program, f func() error) (cores, resident float64, err error) {
 		return 0, 0, err
 	}
 	took := time.Since(begin)
-	after, err := usage(p.PID)
+	after, err := usage(p.PID())
 	if err != nil {
 		return 0, 0, errors.Join(err, p.Died())
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/mooring-dev/mooring/bpf"
 	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
-	"github.com/mooring-dev/mooring/cmd/test/internal/lab"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 )
 
 // workload is a load whose cost per statement is measured.
@@ -98,20 +98,16 @@ func (b *bench) cost(ctx context.Context) (err error) {
 }
 
 // withBaseline returns a copy of b that runs the baseline, with its own directory and metrics port.
-func (b *bench) withBaseline() (*bench, error) {
-	port, err := lab.FreePort()
-	if err != nil {
-		return nil, err
-	}
-	older := *b
-	older.agent, older.metrics, older.dir = b.baseline, fmt.Sprintf("127.0.0.1:%d", port), filepath.Join(b.dir, "baseline")
-	older.programs = &lab.Programs{Dir: older.dir}
-	return &older, os.Mkdir(older.dir, 0o755)
+func (b *bench) withBaseline() (older *bench, err error) {
+	older = new(*b)
+	older.dir, older.programs = filepath.Join(b.dir, "baseline"), &rig.Group{}
+	older.agent, err = rig.NewAgent(b.baseline, older.dir)
+	return older, errors.Join(err, os.Mkdir(older.dir, 0o755))
 }
 
 // costOfTurn starts the agents of the builds and runs each workload once. The result is by workload, then by build.
 func costOfTurn(ctx context.Context, builds []*bench, workloads []workload) (all [][]expense, err error) {
-	var agents []*lab.Program
+	var agents []*rig.Process
 	for _, build := range builds {
 		defer func() { err = errors.Join(err, build.programs.Stop()) }()
 		agent, err := build.startAgent(ctx)
@@ -151,7 +147,7 @@ func costOfTurn(ctx context.Context, builds []*bench, workloads []workload) (all
 }
 
 // charge runs a load and returns what each agent used meanwhile.
-func charge(agents []*lab.Program, run func() (outcome, error)) ([]expense, error) {
+func charge(agents []*rig.Process, run func() (outcome, error)) ([]expense, error) {
 	before, err := expensesSoFar(agents)
 	if err != nil {
 		return nil, err
@@ -170,10 +166,10 @@ func charge(agents []*lab.Program, run func() (outcome, error)) ([]expense, erro
 	return after, err
 }
 
-func expensesSoFar(agents []*lab.Program) (all []expense, err error) {
+func expensesSoFar(agents []*rig.Process) (all []expense, err error) {
 	for _, agent := range agents {
-		process, err1 := usage(agent.PID)
-		kernel, err2 := readBPFUsage(fmt.Sprintf("/proc/%d/fdinfo", agent.PID))
+		process, err1 := usage(agent.PID())
+		kernel, err2 := readBPFUsage(fmt.Sprintf("/proc/%d/fdinfo", agent.PID()))
 		if err := errors.Join(err1, err2, agent.Died()); err != nil {
 			return nil, err
 		}
@@ -188,7 +184,7 @@ func expensesSoFar(agents []*lab.Program) (all []expense, err error) {
 // awaitCounted fails if the agent missed statements, because a probe that does not count them looks cheap.
 func (b *bench) awaitCounted(ctx context.Context, s *dbserver.Server, want int) error {
 	for deadline := time.Now().Add(20 * time.Second); ; {
-		text, err := b.scrape(ctx)
+		text, err := b.agent.Scrape(ctx)
 		if err != nil {
 			return err
 		}

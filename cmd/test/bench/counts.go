@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
-	"github.com/mooring-dev/mooring/cmd/test/internal/lab"
 )
 
 // leastStatements leaves some to each connection of each run.
@@ -83,14 +82,13 @@ func (b *bench) counts(ctx context.Context) (err error) {
 		return err
 	}
 	defer old.Close()
-	agent, err := b.startAgent(ctx)
-	if err != nil {
+	if _, err := b.startAgent(ctx); err != nil {
 		return err
 	}
 	if err := b.testify(ctx, witnesses, old, false); err != nil {
 		return err
 	}
-	if err := b.restart(ctx, agent, witnesses, old); err != nil {
+	if err := b.restart(ctx, witnesses, old); err != nil {
 		return err
 	}
 	if err := b.testify(ctx, witnesses, old, true); err != nil {
@@ -149,7 +147,7 @@ func (b *bench) addUp(ctx context.Context, witnesses []*witness, prepared bool) 
 	if err := pause(ctx, shownAfter); err != nil {
 		return err
 	}
-	text, err := b.scrape(ctx)
+	text, err := b.agent.Scrape(ctx)
 	if err != nil {
 		return err
 	}
@@ -183,8 +181,8 @@ func (w *witness) begin(ctx context.Context, b *bench) (err error) {
 
 // restart stops the agent while the databases go on, and starts it again. What is
 // missing in its counts is what was asked meanwhile, and no more.
-func (b *bench) restart(ctx context.Context, agent *lab.Program, witnesses []*witness, old *postgresConn) error {
-	if err := b.programs.End(agent); err != nil {
+func (b *bench) restart(ctx context.Context, witnesses []*witness, old *postgresConn) error {
+	if err := b.programs.Stop(); err != nil {
 		return err
 	}
 	stopped := time.Now()
@@ -211,7 +209,7 @@ func (b *bench) restart(ctx context.Context, agent *lab.Program, witnesses []*wi
 		return err
 	}
 	gap := time.Since(stopped)
-	text, err := b.scrape(ctx)
+	text, err := b.agent.Scrape(ctx)
 	if err != nil {
 		return err
 	}

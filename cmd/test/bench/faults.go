@@ -59,14 +59,14 @@ func (b *bench) onRedis(ctx context.Context, do func(f *breaker, agent int) erro
 	if err != nil {
 		return err
 	}
-	conn, err := grpc.NewClient("unix:"+filepath.Join(b.dir, "agent.sock"), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	conn, err := grpc.NewClient("unix:"+b.agent.Socket, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
 		return fmt.Errorf("reach the agent: %w", err)
 	}
 	defer conn.Close()
 	f := &breaker{agent: agentpb.NewAgentClient(conn)}
 	if err = f.find(ctx); err == nil {
-		err = do(f, agent.PID)
+		err = do(f, agent.PID())
 	}
 	if err != nil {
 		return errors.Join(err, agent.Died())

@@ -7,7 +7,7 @@ import (
 
 	"github.com/mooring-dev/mooring/bpf"
 	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
-	"github.com/mooring-dev/mooring/cmd/test/internal/lab"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 )
 
 // growthStep is one load of a series in which each has ten times the distinct statements or connections of the last.
@@ -51,7 +51,7 @@ func (b *bench) growth(ctx context.Context) (err error) {
 	}{{"distinct statements", distinct}, {"connections", connections}} {
 		var previous float64
 		for i, step := range s.steps {
-			expenses, err := charge([]*lab.Program{agent}, func() (outcome, error) {
+			expenses, err := charge([]*rig.Process{agent}, func() (outcome, error) {
 				return step.run(ctx, step.server, request{connections: step.connections, seconds: b.seconds})
 			})
 			if err != nil {

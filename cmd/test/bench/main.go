@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/cmd/test/internal/figure"
 	"github.com/mooring-dev/mooring/cmd/test/internal/lab"
 )
@@ -23,16 +24,15 @@ type bench struct {
 	statements int
 	// cycles is how often faults begin and end.
 	cycles int
-	// agent is the path of the build to measure, and baseline of the one that the part cost compares it with.
-	agent, baseline string
+	// agent is the build to measure, and baseline the path of the one that the part cost compares it with.
+	agent    *rig.Agent
+	baseline string
 	// together attaches both at the same time.
 	together bool
 
-	dir string
-	// metrics is where the agent serves them.
-	metrics  string
+	dir      string
 	figures  *figure.Set
-	programs *lab.Programs
+	programs *rig.Group
 	servers
 }
 
@@ -76,7 +76,7 @@ func run() int {
 		fmt.Fprintf(os.Stderr, "bench: find own binary: %v\n", err)
 		return 1
 	}
-	flag.StringVar(&b.agent, "agent", filepath.Join(filepath.Dir(self), "mooring-agent"), "the agent to measure")
+	program := flag.String("agent", filepath.Join(filepath.Dir(self), "mooring-agent"), "the agent to measure")
 	flag.StringVar(&b.baseline, "baseline", "", "the agent that the part cost compares with; make bench-cost builds the last release's")
 	flag.BoolVar(&b.together, "together", false, "in the part cost, attach both agents to the same load; for profiling on a busy machine")
 	only := flag.String("only", "", "the parts to run, of "+strings.Join(names, ",")+" (default: all, but cost only with -baseline)")
@@ -102,12 +102,12 @@ func run() int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	return lab.Run(ctx, "bench", func(ctx context.Context, dir string, figures *figure.Set) error {
-		port, err := lab.FreePort()
+		agent, err := rig.NewAgent(*program, dir)
 		if err != nil {
 			return err
 		}
-		b.metrics = fmt.Sprintf("127.0.0.1:%d", port)
-		b.dir, b.figures, b.programs = dir, figures, &lab.Programs{Dir: dir}
+		b.agent = agent
+		b.dir, b.figures, b.programs = dir, figures, &rig.Group{Dir: dir}
 		return b.measure(ctx, chosen)
 	})
 }

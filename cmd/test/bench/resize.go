@@ -16,6 +16,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/cmd/test/internal/lab"
 )
 
@@ -44,7 +45,7 @@ func (b *bench) resize(ctx context.Context) (err error) {
 		}
 	}()
 	for i := range resized {
-		port, err := lab.FreePort()
+		port, err := rig.FreePort()
 		if err != nil {
 			return err
 		}
@@ -81,7 +82,7 @@ func (b *bench) raise(ctx context.Context, flags []string) (files, replies []flo
 	if err != nil {
 		return nil, nil, err
 	}
-	conn, err := grpc.NewClient("unix:"+filepath.Join(b.dir, "agent.sock"), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	conn, err := grpc.NewClient("unix:"+b.agent.Socket, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
 		return nil, nil, fmt.Errorf("reach the agent: %w", err)
 	}

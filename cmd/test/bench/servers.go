@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/cmd/test/internal/lab"
 )
 
@@ -48,7 +49,7 @@ func (b *bench) startServers(ctx context.Context, all bool) error {
 		if !all && s.server != &b.postgres && s.server != &b.redis {
 			continue
 		}
-		port, err := lab.FreePort()
+		port, err := rig.FreePort()
 		if err != nil {
 			return err
 		}

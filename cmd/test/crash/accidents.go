@@ -53,7 +53,7 @@ func (d *suite) killAllUntil(ctx context.Context, t *trial) error {
 	if err := killAll(d.Agent.Cgroup); err != nil {
 		return fmt.Errorf("kill the agent's cgroup: %w", err)
 	}
-	d.Agent.Wait()
+	<-d.Agent.Done()
 	return errors.Join(d.withoutAgent(t), d.Agent.Start(ctx))
 }
 
@@ -91,11 +91,11 @@ func (d *suite) withoutAgent(t *trial) error {
 
 // freezeUntil stops the agent until the faults are over, and lets it go on.
 func (d *suite) freezeUntil(_ context.Context, t *trial) error {
-	if err := d.Agent.Cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+	if err := d.Agent.Signal(syscall.SIGSTOP); err != nil {
 		return fmt.Errorf("stop the agent: %w", err)
 	}
 	err := d.withoutAgent(t)
-	if cerr := d.Agent.Cmd.Process.Signal(syscall.SIGCONT); cerr != nil {
+	if cerr := d.Agent.Signal(syscall.SIGCONT); cerr != nil {
 		return errors.Join(err, fmt.Errorf("let the agent go on: %w", cerr))
 	}
 	return err
@@ -103,10 +103,10 @@ func (d *suite) freezeUntil(_ context.Context, t *trial) error {
 
 // replace ends the agent in good order and starts the next, as an upgrade does.
 func (d *suite) replace(ctx context.Context, t *trial) error {
-	if err := d.Agent.Cmd.Process.Signal(syscall.SIGTERM); err != nil {
+	if err := d.Agent.Signal(syscall.SIGTERM); err != nil {
 		return fmt.Errorf("end the agent: %w", err)
 	}
-	d.Agent.Wait()
+	<-d.Agent.Done()
 	t.over = time.Now() // whatever else was asked for
 	return errors.Join(d.withoutAgent(t), d.Agent.Start(ctx))
 }

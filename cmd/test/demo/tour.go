@@ -119,8 +119,8 @@ func (d *demo) finishTour(err error) int {
 		err = errors.Join(err, d.Figures.PrintJSON(os.Stdout))
 	}
 	if err != nil {
-		if d.Agent.Cmd != nil {
-			fmt.Println(d.Agent.Log())
+		if d.Agent.Process != nil {
+			fmt.Println(d.Agent.Tail())
 		}
 		fmt.Println("demo:", err)
 	}

@@ -22,7 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
-	"github.com/mooring-dev/mooring/cmd/test/internal/lab"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 )
 
 func TestGateways(t *testing.T) {
@@ -38,7 +38,7 @@ func TestGateways(t *testing.T) {
 }
 
 func freePort(t *testing.T) int {
-	port, err := lab.FreePort()
+	port, err := rig.FreePort()
 	require.NoError(t, err)
 	return port
 }
@@ -47,11 +47,11 @@ func freePort(t *testing.T) int {
 func startListener(t *testing.T, tree, user string, port int, program string, args ...string) *dbserver.Server {
 	cmd, err := dbserver.Command(context.Background(), tree, user, program, args...)
 	require.NoError(t, err)
-	programs := &lab.Programs{Dir: t.TempDir()}
+	programs := &rig.Group{Dir: t.TempDir()}
 	p, err := programs.Start(filepath.Base(program), cmd)
 	require.NoError(t, err)
 	t.Cleanup(func() { assert.NoError(t, errors.Join(programs.Died(), programs.Stop())) })
-	s := &dbserver.Server{PID: p.PID, Options: dbserver.Options{Address: "127.0.0.1", Port: port}}
+	s := &dbserver.Server{PID: p.PID(), Options: dbserver.Options{Address: "127.0.0.1", Port: port}}
 	require.Eventually(t, func() bool { _, err := s.Connect(tick); return err == nil }, 2*patience, poll)
 	return s
 }

@@ -4,11 +4,10 @@ package drivertest
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -22,6 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/cmd/test/internal/lab"
 )
 
@@ -81,7 +81,7 @@ func dataDir(name string) string { return filepath.Join("/scratch", name, "data"
 
 // startServer starts a server on loopback, in a cgroup of its own.
 func startServer(t *testing.T, e engine, tree, name string, args ...string) *dbserver.Server {
-	port, err := lab.FreePort()
+	port, err := rig.FreePort()
 	require.NoError(t, err)
 	o := dbserver.Options{Root: tree, Dir: dataDir(name), Address: "127.0.0.1", Port: port, Args: args}
 	var s *dbserver.Server
@@ -129,38 +129,31 @@ func query(t *testing.T, s *dbserver.Server, statements ...string) (last string)
 }
 
 // agent is a running mooring-agent. All files that it writes are in dir.
-type agent struct{ dir, metricsAddress string }
+type agent struct {
+	*rig.Agent
+	dir string
+}
 
 func executable(name string) string {
 	return filepath.Join(cmp.Or(os.Getenv("MOORING_TEST_BIN"), "../../../bin"), name)
 }
 
 func startAgent(t *testing.T, flags ...string) *agent {
-	port, err := lab.FreePort()
+	dir := t.TempDir()
+	a, err := rig.NewAgent(executable("mooring-agent"), dir, "--records", dir+"/records.jsonl", "--runtime", "off", "--discover", "1s")
 	require.NoError(t, err)
-	a := &agent{dir: t.TempDir(), metricsAddress: fmt.Sprintf("127.0.0.1:%d", port)}
-	cmd := exec.Command(executable("mooring-agent"), append([]string{
-		"--state-dir", a.path("state"), "--socket", a.path("sock"), "--records", a.path("records.jsonl"),
-		"--metrics", a.metricsAddress, "--runtime", "off", "--discover", "1s",
-	}, flags...)...)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
-	programs := &lab.Programs{Dir: a.dir}
-	_, err = programs.Start("agent", cmd)
-	require.NoError(t, err, "make build writes the binaries")
-	t.Cleanup(func() { assert.NoError(t, errors.Join(programs.Died(), programs.Stop())) })
-	return a
+	require.NoError(t, a.Launch(flags...), "make build writes the binaries")
+	t.Cleanup(func() { assert.NoError(t, errors.Join(a.Died(), a.Stop(patience), a.Wait(context.Background()))) })
+	return &agent{a, dir}
 }
 
 func (a *agent) path(name string) string { return filepath.Join(a.dir, name) }
 
 // ctl runs mooringctl and returns its standard output.
 func (a *agent) ctl(t require.TestingT, args ...string) []byte {
-	out, err := exec.Command(executable("mooringctl"), append([]string{"--socket", a.path("sock")}, args...)...).Output()
-	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
-		err = fmt.Errorf("%w: %s", err, exit.Stderr)
-	}
-	require.NoError(t, err, "mooringctl %v", args)
-	return out
+	out, err := a.Ctl(context.Background(), args...)
+	require.NoError(t, err)
+	return []byte(out)
 }
 
 // instance returns what the agent currently reports about a server.
@@ -185,14 +178,7 @@ func (a *agent) await(t *testing.T, s *dbserver.Server) (id string) {
 
 // metrics scrapes the agent in the OpenMetrics format, which has exemplars.
 func (a *agent) metrics(t require.TestingT) string {
-	request, err := http.NewRequest(http.MethodGet, "http://"+a.metricsAddress+"/metrics", nil)
+	body, err := a.Scrape(context.Background(), "application/openmetrics-text; version=1.0.0")
 	require.NoError(t, err)
-	request.Header.Set("Accept", "application/openmetrics-text; version=1.0.0")
-	response, err := http.DefaultClient.Do(request)
-	require.NoError(t, err)
-	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body)
-	require.NoError(t, err)
-	require.Equal(t, http.StatusOK, response.StatusCode)
-	return string(body)
+	return body
 }

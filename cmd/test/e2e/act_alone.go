@@ -17,18 +17,18 @@ import (
 // resources yet, and with an API server that does not answer: it is to wait and
 // to say what for.
 func (s *stage) withoutResources(ctx context.Context) error {
-	if err := s.Control.FreezeServer(ctx); err != nil {
+	if err := s.Control.Process.Freeze(ctx); err != nil {
 		return err
 	}
 	c, err := s.startController(ctx)
 	if err != nil {
-		return errors.Join(err, s.Control.ThawServer())
+		return errors.Join(err, s.Control.Process.Thaw())
 	}
 	defer c.end()
 	gone := s.readiness(ctx, "API server")
 	s.say("with an API server that does not answer, /readyz says %q", gone)
 	s.figures.Equal("a controller waits for an API server that does not answer", truth(strings.Contains(gone, "API server")), "", 1)
-	if err := s.Control.ThawServer(); err != nil {
+	if err := s.Control.Process.Thaw(); err != nil {
 		return err
 	}
 	missing := s.readiness(ctx, "ChaosExperiment")

@@ -74,7 +74,7 @@ func (s *stage) loseEverything(ctx context.Context) error {
 	}
 	// The API server goes late: the longer it is away, the longer its clients back off afterwards.
 	time.Sleep(time.Until(freeze.surelyActiveUntil()))
-	if err := s.Control.StopServer(); err != nil {
+	if err := s.Control.Process.Kill(); err != nil {
 		return err
 	}
 	if err := s.checkFreezeEnds(ctx, freeze, freezer); err != nil {
@@ -136,7 +136,7 @@ func (s *stage) checkFreezeEnds(ctx context.Context, w faultWindow, r *recording
 // was.
 func (s *stage) allReturns(ctx context.Context) error {
 	begun := time.Now()
-	if err := s.Control.StartServer(ctx); err != nil {
+	if err := s.Control.Up(ctx); err != nil {
 		return err
 	}
 	// There is an API server again, and no agent yet that could say what became of

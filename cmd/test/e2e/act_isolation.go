@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
 	"github.com/mooring-dev/mooring/cmd/test/internal/steady"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -111,7 +112,7 @@ func (s *stage) isolate(ctx context.Context) (err error) {
 
 // await polls slowly, because most checks cost the emulated node CPU time.
 func (c *isolationCase) await(ctx context.Context, what string, check func(context.Context) error) error {
-	return testbed.Eventually(ctx, 3*time.Minute, what, func(ctx context.Context) error {
+	return rig.Poll(ctx, 3*time.Minute, what, func(ctx context.Context) error {
 		time.Sleep(time.Second)
 		return check(ctx)
 	})

@@ -43,7 +43,7 @@ func (s *stage) leversWork(ctx context.Context) error {
 }
 
 func (s *stage) freezeServer(ctx context.Context) error {
-	if err := s.Control.FreezeServer(ctx); err != nil {
+	if err := s.Control.Process.Freeze(ctx); err != nil {
 		return err
 	}
 	one, cancel := context.WithTimeout(ctx, 2*time.Second)
@@ -54,7 +54,7 @@ func (s *stage) freezeServer(ctx context.Context) error {
 	} else {
 		err = nil
 	}
-	if terr := s.Control.ThawServer(); terr != nil {
+	if terr := s.Control.Process.Thaw(); terr != nil {
 		return terr
 	}
 	if err == nil {
@@ -68,7 +68,7 @@ func (s *stage) restartServer(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.Control.StopServer(); err != nil {
+	if err := s.Control.Process.Kill(); err != nil {
 		return err
 	}
 	if _, err := s.Pod(ctx, "cache-0"); err == nil {
@@ -77,7 +77,7 @@ func (s *stage) restartServer(ctx context.Context) error {
 	if _, err := s.MariaDBAt(ctx, ledger.Status.PodIP, "SELECT 1"); err != nil {
 		return err
 	}
-	if err := s.Control.StartServer(ctx); err != nil {
+	if err := s.Control.Up(ctx); err != nil {
 		return err
 	}
 	return s.PodReady(ctx, testbed.Namespace, "cache-0")

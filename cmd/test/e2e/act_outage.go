@@ -54,7 +54,7 @@ func (s *stage) loseControl(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.Control.StopServer(); err != nil {
+	if err := s.Control.Process.Kill(); err != nil {
 		return err
 	}
 	gone := time.Now()
@@ -77,7 +77,7 @@ func (s *stage) loseControl(ctx context.Context) error {
 		return err
 	}
 	back := time.Now()
-	if err := s.Control.StartServer(ctx); err != nil {
+	if err := s.Control.Up(ctx); err != nil {
 		return err
 	}
 	for _, a := range both {

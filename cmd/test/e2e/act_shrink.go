@@ -4,11 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"regexp"
 	"strconv"
 
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -127,18 +126,7 @@ func (s *stage) letIn(ctx context.Context) error {
 
 // agentMetrics is what Prometheus would read.
 func agentMetrics(ctx context.Context) (string, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+node.IP+":9750/metrics", nil)
-	if err != nil {
-		return "", err
-	}
-	// A proxy of the machine's knows another network.
-	resp, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Do(r)
-	if err != nil {
-		return "", err
-	}
-	defer resp.Body.Close()
-	b, err := io.ReadAll(resp.Body)
-	return string(b), err
+	return rig.Get(ctx, "http://"+node.IP+":9750/metrics")
 }
 
 // fillCache gives ledger-0 512 MiB, and more page cache than half of that.

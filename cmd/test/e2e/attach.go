@@ -19,7 +19,7 @@ import (
 // attach runs a command on a cluster that is up, from within its network
 // namespace.
 func attach(ctx context.Context, o options) (int, error) {
-	cache, err := testbed.OpenCache(os.Getenv)
+	cache, err := testbed.OpenCache()
 	if err != nil {
 		return 1, err
 	}
@@ -42,7 +42,7 @@ func attach(ctx context.Context, o options) (int, error) {
 	return 1, again(dir, o)
 }
 
-func kubeconfig(dir string) string { return filepath.Join(dir, "keys", "admin.conf") }
+func kubeconfig(dir string) string { return filepath.Join(dir, "control", "admin.conf") }
 
 // attachedCommand is how attach starts this program again within the network
 // namespace: of a program with many threads, only one would be in it. Its

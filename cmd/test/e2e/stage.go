@@ -64,7 +64,7 @@ func inside(ctx context.Context, o options) (code int, err error) {
 			return 2, err
 		}
 	}
-	if s.cache, err = testbed.OpenCache(os.Getenv); err != nil {
+	if s.cache, err = testbed.OpenCache(); err != nil {
 		return 1, err
 	}
 	defer s.cache.Close()

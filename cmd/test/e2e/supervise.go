@@ -31,7 +31,7 @@ func supervise(ctx context.Context, o options) (code int, err error) {
 	if os.Geteuid() != 0 {
 		return 2, errors.New("this makes network namespaces and file systems: run it as root")
 	}
-	cache, err := testbed.OpenCache(os.Getenv)
+	cache, err := testbed.OpenCache()
 	if err != nil {
 		return 1, err
 	}

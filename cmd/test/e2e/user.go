@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
 )
 
@@ -31,7 +32,7 @@ func (s *stage) prepareUser() error {
 	if err := os.Mkdir(workDir(s.Dir), 0o755); err != nil {
 		return fmt.Errorf("create the working directory: %w", err)
 	}
-	return os.Symlink(s.cache.Kubernetes(s.Profile, "kubectl"), s.packaged("kubectl"))
+	return os.Symlink(rig.Kubernetes(s.Profile.Kubernetes, "kubectl"), s.packaged("kubectl"))
 }
 
 // packaged returns the path of a program from the release tarball.

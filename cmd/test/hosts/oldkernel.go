@@ -43,16 +43,16 @@ func (s *suite) onOldKernel(ctx context.Context) (err error) {
 }
 
 func (s *suite) startAgent(ctx context.Context) error {
-	if s.Agent.Cmd != nil {
+	if s.Agent.Process != nil {
 		return nil
 	}
 	return inOrder(ctx, s.Agent.Start, s.discover)
 }
 
 func (s *suite) stopAgent(context.Context) error {
-	if s.Agent.Cmd != nil {
+	if s.Agent.Process != nil {
 		s.Agent.Kill()
-		s.Agent.Cmd = nil
+		s.Agent.Process = nil
 	}
 	return nil
 }

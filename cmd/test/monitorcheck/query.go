@@ -11,9 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/cmd/test/internal/figure"
-	"github.com/mooring-dev/mooring/cmd/test/internal/lab"
 	"github.com/mooring-dev/mooring/cmd/test/internal/panels"
 )
 
@@ -22,7 +21,7 @@ type server struct{ name, address string }
 
 // prometheis starts two servers that scrape the agent, one that stores classic
 // histograms and one that stores native ones, and one that scrapes the example.
-func prometheis(dir string, o options, all *lab.Programs) (live []server, made server, err error) {
+func prometheis(dir string, o options, all *rig.Group) (live []server, made server, err error) {
 	example, err := serve(o.example)
 	if err != nil {
 		return nil, made, err
@@ -41,12 +40,8 @@ func prometheis(dir string, o options, all *lab.Programs) (live []server, made s
 }
 
 // start has the server scrape one target.
-func (s server) start(dir, rules, target string, all *lab.Programs) error {
-	cache, err := dbserver.Cache()
-	if err != nil {
-		return err
-	}
-	program := filepath.Join(cache, "control/usr/bin/prometheus")
+func (s server) start(dir, rules, target string, all *rig.Group) (err error) {
+	program := rig.Cached("control/usr/bin/prometheus")
 	if _, err := os.Stat(program); err != nil {
 		return fmt.Errorf("find Prometheus (cmd/test/vmtest/setup.sh control unpacks it): %w", err)
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/mooring-dev/mooring/bpf"
 	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/cmd/test/internal/figure"
 	"github.com/mooring-dev/mooring/cmd/test/internal/lab"
 )
@@ -46,7 +46,7 @@ func check(ctx context.Context, dir string, o options, figures *figure.Set) (err
 		return err
 	}
 	defer func() { err = errors.Join(err, measuring.Close()) }()
-	all := &lab.Programs{Dir: dir}
+	all := &rig.Group{Dir: dir}
 	defer func() { err = errors.Join(err, all.Stop()) }()
 	redis, err := dbserver.Command(context.WithoutCancel(ctx), root, "redis", "redis-server", "--port", redisPort, "--bind", "127.0.0.1", "--save", "", "--dir", "/tmp")
 	if err != nil {
@@ -56,7 +56,7 @@ func check(ctx context.Context, dir string, o options, figures *figure.Set) (err
 	if err != nil {
 		return err
 	}
-	leave, err := lab.Apart(started.PID, ownCgroup+"-redis")
+	leave, err := lab.Apart(started.PID(), ownCgroup+"-redis")
 	defer func() { err = errors.Join(err, leave()) }()
 	if err != nil {
 		return err
@@ -69,11 +69,12 @@ func check(ctx context.Context, dir string, o options, figures *figure.Set) (err
 	if err := os.WriteFile(logins, []byte(strings.ReplaceAll(allLogins, "OWN", ownCgroup)), 0o600); err != nil {
 		return fmt.Errorf("write logins: %w", err)
 	}
-	agent := exec.Command(filepath.Join(filepath.Dir(self), "mooring-agent"), "--probe", o.probe, "--probe-logins", logins,
-		"--state-dir", filepath.Join(dir, "state"), "--socket", filepath.Join(dir, "agent.sock"), "--metrics", agentAddress)
-	if _, err := all.Start("agent", agent); err != nil {
+	agent, err := rig.NewAgent(filepath.Join(filepath.Dir(self), "mooring-agent"), dir)
+	agent.MetricsAddress = agentAddress
+	if err := errors.Join(err, agent.Launch("--probe", o.probe, "--probe-logins", logins)); err != nil {
 		return err
 	}
+	all.Processes = append(all.Processes, agent.Process)
 	servers, made, err := prometheis(dir, o, all)
 	if err != nil {
 		return err

@@ -23,7 +23,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/chaos"
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
+	"github.com/mooring-dev/mooring/cmd/internal/rig/apiserver"
 )
 
 // agents answer for all nodes: which one is meant is told by the address that was called.
@@ -33,8 +33,8 @@ type agents struct {
 }
 
 // serve has the crowd's agents answer on a port of each one's address until stop is called.
-func serve(c *crowd, authority *testbed.Authority) (port int, stop func(), err error) {
-	pair, err := authority.Issue(testbed.Subject{Name: "mooring-agent", DNS: []string{"mooring-agent"}}, 0)
+func serve(c *crowd, authority *apiserver.Authority) (port int, stop func(), err error) {
+	pair, err := authority.Issue(apiserver.Subject{Name: "mooring-agent", DNS: []string{"mooring-agent"}})
 	if err != nil {
 		return 0, nil, err
 	}
@@ -43,7 +43,7 @@ func serve(c *crowd, authority *testbed.Authority) (port int, stop func(), err e
 		return 0, nil, fmt.Errorf("read the agents' certificate: %w", err)
 	}
 	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(authority.PEM()) {
+	if !roots.AppendCertsFromPEM(authority.PEM) {
 		return 0, nil, errors.New("the authority's certificate cannot be read")
 	}
 	l, err := net.Listen("tcp4", "0.0.0.0:0")

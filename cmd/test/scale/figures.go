@@ -3,14 +3,14 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"strconv"
 	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 )
 
 func percent(n int) intstr.IntOrString { return intstr.FromString(fmt.Sprintf("%d%%", n)) }
@@ -19,20 +19,7 @@ func percent(n int) intstr.IntOrString { return intstr.FromString(fmt.Sprintf("%
 func scrape(ctx context.Context, url string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return "", fmt.Errorf("scrape: %w", err)
-	}
-	reply, err := http.DefaultClient.Do(r)
-	if err != nil {
-		return "", fmt.Errorf("scrape: %w", err)
-	}
-	defer reply.Body.Close()
-	b, err := io.ReadAll(reply.Body)
-	if err != nil || reply.StatusCode != http.StatusOK {
-		return "", fmt.Errorf("scrape %s: %s: %w", url, reply.Status, err)
-	}
-	return string(b), nil
+	return rig.Get(ctx, url)
 }
 
 // highest is the most memory in bytes that a process ever had resident (proc(5), VmHWM).

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -57,7 +58,7 @@ func (m *measurement) breakEverywhere(ctx context.Context) ([]*v1alpha1.ChaosExp
 	}
 	for _, e := range all {
 		if err := until(ctx, patience, func(ctx context.Context) error {
-			return errors.Join(m.stands(ctx, e, v1alpha1.ExperimentActive), m.died())
+			return errors.Join(m.stands(ctx, e, v1alpha1.ExperimentActive), m.api.Died())
 		}); err != nil {
 			return nil, err
 		}
@@ -87,24 +88,23 @@ func (m *measurement) inForce() int {
 
 func (m *measurement) noneInForce(context.Context) error {
 	if n := m.inForce(); n > 0 {
-		return errors.Join(fmt.Errorf("%d faults are in force still", n), m.died())
+		return errors.Join(fmt.Errorf("%d faults are in force still", n), m.api.Died())
 	}
 	return nil
 }
 
 // haltAgents ends the API server, and faults on all nodes by asking the agents themselves.
 func (m *measurement) haltAgents(ctx context.Context) error {
-	if err := m.api.Kill(); err != nil {
+	if err := m.api.Process.Kill(); err != nil {
 		return err
 	}
-	m.forget(m.api)
 	m.breakByHand("by-hand-again")
-	args := []string{"fault", "stop", "--all", "--tls-dir", m.path("tls")}
+	args := []string{"fault", "stop", "--all", "--tls-dir", m.api.Path("tls")}
 	for _, n := range m.nodes {
 		args = append(args, "--agents", fmt.Sprintf("%s:%d", n.address, m.port))
 	}
 	begun := time.Now()
-	if _, err := m.launcher.Run(exec.CommandContext(ctx, filepath.Join(m.bin, "mooringctl"), args...)); err != nil {
+	if _, err := rig.Run(exec.CommandContext(ctx, filepath.Join(m.bin, "mooringctl"), args...)); err != nil {
 		return fmt.Errorf("have the agents end their faults: %w", err)
 	}
 	took := time.Since(begun).Seconds()

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/controller/report"
 )
 
@@ -34,8 +35,8 @@ func withMeasurements(in *agentpb.Instance) *agentpb.Instance {
 // inspect times the plugin's inspection of all clusters, and checks that their scores are exported.
 func (m *measurement) inspect(ctx context.Context, leader *instance) error {
 	start := time.Now()
-	out, err := m.launcher.Run(exec.CommandContext(ctx, filepath.Join(m.bin, "mooringctl"),
-		"kube", "inspect", "-A", "-o", "json", "--kubeconfig", m.kubeconfig()))
+	out, err := rig.Run(exec.CommandContext(ctx, filepath.Join(m.bin, "mooringctl"),
+		"kube", "inspect", "-A", "-o", "json", "--kubeconfig", m.api.Kubeconfig))
 	if err != nil {
 		return err
 	}

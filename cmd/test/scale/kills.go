@@ -64,13 +64,12 @@ func (m *measurement) kill(ctx context.Context, times int) error {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-c.Done():
-			return m.died()
+			return m.api.Died()
 		case <-time.After(time.Duration(rand.Int64N(int64(longest)))):
 		}
 		if err := c.Kill(); err != nil {
 			return err
 		}
-		m.forget(c.Process)
 		if n%10 == 0 {
 			m.say("killed %d times", n)
 		}

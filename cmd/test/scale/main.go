@@ -13,7 +13,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
 	"github.com/mooring-dev/mooring/cmd/test/internal/figure"
 )
 
@@ -114,21 +113,15 @@ func parse(args []string, w io.Writer) (options, error) {
 
 // measureAll measures one size after another, each in a cluster of its own.
 func measureAll(ctx context.Context, o options, figures *figure.Set, say func(string, ...any)) error {
-	cache, err := testbed.OpenCache(os.Getenv)
-	if err != nil {
-		return err
-	}
-	defer cache.Close()
-	launcher := testbed.NewLauncher()
 	for _, n := range o.nodes {
-		if err := measureOne(ctx, o, n, cache, launcher, figures, say); err != nil {
+		if err := measureOne(ctx, o, n, figures, say); err != nil {
 			return fmt.Errorf("with %d nodes: %w", n, err)
 		}
 	}
 	return nil
 }
 
-func measureOne(ctx context.Context, o options, nodes int, cache *testbed.Cache, launcher *testbed.Launcher, figures *figure.Set, say func(string, ...any)) (err error) {
+func measureOne(ctx context.Context, o options, nodes int, figures *figure.Set, say func(string, ...any)) (err error) {
 	dir, err := os.MkdirTemp("", "mooring-scale")
 	if err != nil {
 		return fmt.Errorf("make folder: %w", err)
@@ -140,11 +133,11 @@ func measureOne(ctx context.Context, o options, nodes int, cache *testbed.Cache,
 		}
 		err = errors.Join(err, os.RemoveAll(dir))
 	}()
-	c := &control{dir: dir, cache: cache, launcher: launcher}
-	defer func() { err = errors.Join(err, c.stop()) }()
-	if err := c.start(ctx, o.crds); err != nil {
+	c, err := startControlPlane(ctx, dir, o.crds)
+	if err != nil {
 		return err
 	}
-	m := &measurement{control: c, bin: o.bin, quiet: o.quiet, kills: o.kills, events: o.events, figures: figures, say: say, crowd: newCrowd(nodes, o.perNode, o.others)}
+	defer func() { err = errors.Join(err, c.Kill()) }()
+	m := &measurement{api: c, bin: o.bin, quiet: o.quiet, kills: o.kills, events: o.events, figures: figures, say: say, crowd: newCrowd(nodes, o.perNode, o.others)}
 	return m.run(ctx)
 }

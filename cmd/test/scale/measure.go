@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
@@ -12,7 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
+	"github.com/mooring-dev/mooring/cmd/internal/rig/apiserver"
 	"github.com/mooring-dev/mooring/cmd/test/internal/figure"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
@@ -29,7 +31,7 @@ const (
 
 // measurement is one size.
 type measurement struct {
-	*control
+	api *apiserver.Server
 	*crowd
 	figures *figure.Set
 	say     func(string, ...any)
@@ -44,19 +46,19 @@ type measurement struct {
 
 // instance is a controller that runs.
 type instance struct {
-	*testbed.Process
+	*rig.Process
 	metrics string
 }
 
 func (m *measurement) run(ctx context.Context) error {
-	if err := m.connect(m.kubeconfig()); err != nil {
+	if err := m.connect(m.api.Kubeconfig); err != nil {
 		return err
 	}
 	begun := time.Now()
 	if err := m.settle(ctx); err != nil {
 		return err
 	}
-	port, stop, err := serve(m.crowd, m.authority)
+	port, stop, err := serve(m.crowd, m.api.Authority)
 	if err != nil {
 		return err
 	}
@@ -97,15 +99,15 @@ func (m *measurement) most(name string, value float64, unit string, goal float64
 }
 
 func (m *measurement) controller(name string, more ...string) (*instance, error) {
-	port, err := freePort()
+	port, err := rig.FreePort()
 	if err != nil {
 		return nil, err
 	}
 	at := fmt.Sprintf("127.0.0.1:%d", port)
-	p, err := m.launch(name, filepath.Join(m.bin, controllerName), append([]string{
-		"--kubeconfig=" + m.kubeconfig(), "--identity=" + name, "--namespace=" + system,
-		"--metrics=" + at, fmt.Sprintf("--agent-port=%d", m.port), "--tls-dir=" + m.path("tls"),
-	}, more...)...)
+	p, err := m.api.Start(name, exec.Command(filepath.Join(m.bin, controllerName), append([]string{
+		"--kubeconfig=" + m.api.Kubeconfig, "--identity=" + name, "--namespace=" + system,
+		"--metrics=" + at, fmt.Sprintf("--agent-port=%d", m.port), "--tls-dir=" + m.api.Path("tls"),
+	}, more...)...))
 	return &instance{p, "http://" + at + "/metrics"}, err
 }
 
@@ -124,7 +126,7 @@ func (m *measurement) coldStart(ctx context.Context) (*instance, error) {
 			}
 		}
 		if missing > 0 {
-			return errors.Join(fmt.Errorf("%d agents have not been told of their instances", missing), m.died())
+			return errors.Join(fmt.Errorf("%d agents have not been told of their instances", missing), m.api.Died())
 		}
 		return nil
 	}); err != nil {
@@ -200,7 +202,7 @@ func (m *measurement) costs(ctx context.Context, c *instance) (costs, error) {
 	if err != nil {
 		return costs{}, err
 	}
-	server, err := m.kubectl(ctx, "get", "--raw", "/metrics")
+	server, err := m.api.Kubectl(ctx, "get", "--raw", "/metrics")
 	if err != nil {
 		return costs{}, err
 	}
@@ -220,7 +222,7 @@ func (m *measurement) experiment(ctx context.Context, leader *instance) error {
 	}
 	if err := until(ctx, patience, func(ctx context.Context) error {
 		_, err := scrape(ctx, strings.TrimSuffix(second.metrics, "metrics")+"readyz")
-		return errors.Join(err, m.died())
+		return errors.Join(err, m.api.Died())
 	}); err != nil {
 		return err
 	}
@@ -250,7 +252,7 @@ func (m *measurement) experiment(ctx context.Context, leader *instance) error {
 			}
 		}
 		if inForce < len(targets) {
-			return errors.Join(fmt.Errorf("the fault is in force on %d of %d targets", inForce, len(targets)), m.stands(ctx, e, v1alpha1.ExperimentActive), m.died())
+			return errors.Join(fmt.Errorf("the fault is in force on %d of %d targets", inForce, len(targets)), m.stands(ctx, e, v1alpha1.ExperimentActive), m.api.Died())
 		}
 		return nil
 	}); err != nil {
@@ -289,7 +291,6 @@ func (m *measurement) takeover(ctx context.Context, e *v1alpha1.ChaosExperiment,
 	if err := leader.Kill(); err != nil {
 		return err
 	}
-	m.forget(leader.Process)
 	if err := until(ctx, patience, func(context.Context) error {
 		heard := 0
 		for _, n := range targets {
@@ -298,7 +299,7 @@ func (m *measurement) takeover(ctx context.Context, e *v1alpha1.ChaosExperiment,
 			}
 		}
 		if heard < len(targets) {
-			return errors.Join(fmt.Errorf("%d of %d targets' agents have heard the next controller", heard, len(targets)), m.died())
+			return errors.Join(fmt.Errorf("%d of %d targets' agents have heard the next controller", heard, len(targets)), m.api.Died())
 		}
 		return nil
 	}); err != nil {

@@ -18,7 +18,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
+	"github.com/mooring-dev/mooring/cmd/internal/rig/apiserver"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -44,7 +45,7 @@ func TestARealSchedulerStopsAtTheBlueLine(t *testing.T) {
 
 	s.create(s.pod("large", "36Gi", "", s.claim("large")))
 	s.awaitRefusal("large", "5 node(s) of NodePool core would exceed the blue threshold for memory")
-	_, err := s.kubectl(t.Context(), "annotate", "pod", "-n", namespace(0), "large", v1alpha1.LetInAnnotation+"=true")
+	_, err := s.api.Kubectl(t.Context(), "annotate", "pod", "-n", namespace(0), "large", v1alpha1.LetInAnnotation+"=true")
 	require.NoError(t, err)
 	s.await("it is let in", func() error { return s.provision("large") })
 	s.awaitNode("large")
@@ -64,7 +65,6 @@ func TestARealSchedulerStopsAtTheBlueLine(t *testing.T) {
 	require.Nil(t, s.get("back").DeletionTimestamp, "it was evicted for one that may not have its node")
 	require.NoError(t, s.kube.Delete(t.Context(), urgent))
 
-	s.forget(s.leader.Process)
 	require.NoError(t, s.leader.Kill())
 	s.create(s.pod("alone", "100Gi", "node-00002", s.claim("alone")))
 	s.await("without a controller the scheduler chooses by itself", func() error { return s.provision("alone") })
@@ -79,21 +79,18 @@ type scheduling struct {
 }
 
 func newScheduling(t *testing.T) *scheduling {
-	cache, err := testbed.OpenCache(os.Getenv)
+	c, err := startControlPlane(t.Context(), t.TempDir(), "../../../deploy/crds")
 	require.NoError(t, err)
-	t.Cleanup(func() { cache.Close() })
-	c := &control{dir: t.TempDir(), cache: cache, launcher: testbed.NewLauncher()}
-	t.Cleanup(func() { require.NoError(t, c.stop()) })
-	require.NoError(t, c.start(t.Context(), "../../../deploy/crds"))
-	s := &scheduling{t: t, measurement: &measurement{control: c, bin: "../../../bin", crowd: newCrowd(clusterSize, 1, 0)}}
-	require.NoError(t, s.connect(s.kubeconfig()))
+	t.Cleanup(func() { require.NoError(t, c.Kill()) })
+	s := &scheduling{t: t, measurement: &measurement{api: c, bin: "../../../bin", crowd: newCrowd(clusterSize, 1, 0)}}
+	require.NoError(t, s.connect(s.api.Kubeconfig))
 	require.NoError(t, s.settle(t.Context()))
 	var stop func()
-	s.port, stop, err = serve(s.crowd, s.authority)
+	s.port, stop, err = serve(s.crowd, s.api.Authority)
 	require.NoError(t, err)
 	t.Cleanup(stop)
 	for _, n := range s.nodes {
-		_, err := s.kubectl(t.Context(), "label", "node", n.name, "tier=core", "name="+n.name)
+		_, err := s.api.Kubectl(t.Context(), "label", "node", n.name, "tier=core", "name="+n.name)
 		require.NoError(t, err)
 	}
 	pool := &v1alpha1.NodePool{ObjectMeta: metav1.ObjectMeta{Name: "core"}, Spec: v1alpha1.NodePoolSpec{
@@ -118,25 +115,21 @@ func (s *scheduling) startExtender() {
 	own.Name, own.Labels = "first", nil
 	require.NoError(s.t, s.crowd.run(s.t.Context(), own, "10.0.0.7"))
 	dir := s.t.TempDir()
-	pair, err := s.authority.Issue(testbed.Subject{Name: "mooring-extender", DNS: []string{"mooring-extender"}}, 0)
-	require.NoError(s.t, err)
-	port, err := freePort()
+	require.NoError(s.t, s.api.Authority.WriteTLSDir(dir, apiserver.Subject{Name: "mooring-extender", DNS: []string{"mooring-extender"}}))
+	port, err := rig.FreePort()
 	require.NoError(s.t, err)
 	at := fmt.Sprintf("127.0.0.1:%d", port)
 	shipped, err := os.ReadFile("../../../deploy/components/extender/scheduler.yaml")
 	require.NoError(s.t, err)
-	config := strings.NewReplacer("CLUSTER-IP", at, "/etc/kubernetes/mooring", s.path("tls"), "/etc/kubernetes/scheduler.conf", s.kubeconfig(),
+	config := strings.NewReplacer("CLUSTER-IP", at, "/etc/kubernetes/mooring", s.api.Path("tls"), "/etc/kubernetes/scheduler.conf", s.api.Kubeconfig,
 		"httpTimeout: 1s", "httpTimeout: 30s", // a busy machine is not to look like a controller that is away
 	).Replace(string(shipped))
-	for name, b := range map[string][]byte{"tls.crt": pair.Certificate, "tls.key": pair.Key, "ca.crt": s.authority.PEM(), "scheduler.yaml": []byte(config)} {
-		require.NoError(s.t, os.WriteFile(dir+"/"+name, b, 0o600))
-	}
+	require.NoError(s.t, os.WriteFile(dir+"/scheduler.yaml", []byte(config), 0o600))
 	s.leader, err = s.controller("first", "--extender="+at, "--extender-tls-dir="+dir)
 	require.NoError(s.t, err)
-	_, err = s.launch("kube-scheduler", s.cache.Kube("kube-scheduler"), "--config="+dir+"/scheduler.yaml", "--leader-elect=false", "--secure-port=0")
-	require.NoError(s.t, err)
+	require.NoError(s.t, s.api.StartComponent("kube-scheduler", "--config="+dir+"/scheduler.yaml"))
 	s.await("the Service leads to the controller", func() error {
-		_, err := s.kubectl(s.t.Context(), "get", "endpointslice", "-n", system, "mooring-extender")
+		_, err := s.api.Kubectl(s.t.Context(), "get", "endpointslice", "-n", system, "mooring-extender")
 		return err
 	})
 }
@@ -205,7 +198,7 @@ func (s *scheduling) bind(c *corev1.PersistentVolumeClaim) {
 
 func (s *scheduling) await(what string, ask func() error) {
 	s.t.Helper()
-	require.NoError(s.t, until(s.t.Context(), patience, func(context.Context) error { return errors.Join(ask(), s.died()) }), what)
+	require.NoError(s.t, until(s.t.Context(), patience, func(context.Context) error { return errors.Join(ask(), s.api.Died()) }), what)
 }
 
 func (s *scheduling) awaitNode(name string) {

@@ -36,7 +36,7 @@ func (m *measurement) storm(ctx context.Context, c *instance, events int) error 
 	for ; 2*changes < events; changes += 2 * len(m.databases) {
 		for _, up := range []bool{false, true} {
 			if err := m.write(ctx, atOnce, func(first int) error { return m.turn(ctx, first, up) }); err != nil {
-				return errors.Join(err, m.died())
+				return errors.Join(err, m.api.Died())
 			}
 		}
 	}
@@ -54,7 +54,7 @@ func (m *measurement) storm(ctx context.Context, c *instance, events int) error 
 	m.most("writes to the API server by the controller in a storm of events", (after.writes-before.writes-float64(changes))/stormy, "per s", 50)
 	m.most("the most memory that it had then", peak/(1<<20), "MiB", 1024)
 	calm := time.Now()
-	if err := until(ctx, patience, func(ctx context.Context) error { return errors.Join(m.allAlive(ctx), m.died()) }); err != nil {
+	if err := until(ctx, patience, func(ctx context.Context) error { return errors.Join(m.allAlive(ctx), m.api.Died()) }); err != nil {
 		return err
 	}
 	m.most("until the policies' status said that all databases are well again", time.Since(calm).Seconds(), "s", 30)

@@ -40,7 +40,7 @@ func (t *turmoil) drain(ctx context.Context) error {
 	var before []string
 	for progressed := time.Now(); ; {
 		open, err := t.unfinished(ctx)
-		if err := errors.Join(err, t.died()); err != nil || len(open) == 0 {
+		if err := errors.Join(err, t.api.Died()); err != nil || len(open) == 0 {
 			return err
 		}
 		if slices.ContainsFunc(before, func(name string) bool { return !slices.Contains(open, name) }) {

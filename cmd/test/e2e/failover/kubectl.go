@@ -13,6 +13,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
 )
 
@@ -103,7 +104,7 @@ func (s *suite) get(ctx context.Context, name string, into client.Object) error 
 
 // eventually polls once a second, which leaves the CPUs to the virtual machines.
 func eventually(ctx context.Context, what string, ask func(context.Context) error) error {
-	return testbed.Eventually(ctx, timeout, what, func(ctx context.Context) error {
+	return rig.Poll(ctx, timeout, what, func(ctx context.Context) error {
 		err := ask(ctx)
 		if err != nil {
 			time.Sleep(900 * time.Millisecond)

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
 )
 
@@ -18,8 +19,8 @@ type Cache struct {
 
 // OpenCache finds the cache folder and holds it: setup.sh replaces nothing in
 // it until Close. What is missing is an error that says how to get it.
-func OpenCache(getenv func(string) string) (*Cache, error) {
-	c := &Cache{Dir: cacheFolder(getenv)}
+func OpenCache() (*Cache, error) {
+	c := &Cache{Dir: rig.Cached()}
 	var err error
 	if c.lock, err = os.Open(filepath.Join(c.Dir, "use.lock")); err != nil {
 		return nil, fmt.Errorf("find the cache folder: %w: run cmd/test/vmtest/setup.sh all", err)
@@ -40,30 +41,11 @@ func OpenCache(getenv func(string) string) (*Cache, error) {
 // Close lets setup.sh go on.
 func (c *Cache) Close() error { return c.lock.Close() }
 
-// cacheFolder is the folder; the rule is the same in setup.sh.
-func cacheFolder(getenv func(string) string) string {
-	if d := getenv("MOORING_CACHE"); d != "" {
-		return d
-	}
-	if d := getenv("XDG_CACHE_HOME"); d != "" {
-		return filepath.Join(d, "mooring")
-	}
-	return filepath.Join(getenv("HOME"), ".cache", "mooring")
-}
-
 // Rootfs is the guest's Debian tree.
 func (c *Cache) Rootfs() string { return filepath.Join(c.Dir, "rootfs") }
 
 // Kube returns the path of a program of Kubernetes, of containerd, or of helm.
 func (c *Cache) Kube(name string) string { return filepath.Join(c.Dir, "kube", "bin", name) }
-
-// Kubernetes returns the path of a program of the Kubernetes release of a profile.
-func (c *Cache) Kubernetes(p node.Profile, name string) string {
-	if p.Kubernetes == "" {
-		return c.Kube(name)
-	}
-	return filepath.Join(c.Dir, "kubernetes", p.Kubernetes, "bin", name)
-}
 
 // nodeFile returns the path of a file in the operating system of a profile.
 func (c *Cache) nodeFile(p node.Profile, name string) string {
@@ -72,7 +54,7 @@ func (c *Cache) nodeFile(p node.Profile, name string) string {
 
 // require says how to fetch what a profile needs, if it is missing.
 func (c *Cache) require(p node.Profile) error {
-	for _, name := range []string{c.nodeFile(p, ".stamp"), c.Kubernetes(p, "kubelet")} {
+	for _, name := range []string{c.nodeFile(p, ".stamp"), rig.Kubernetes(p.Kubernetes, "kubelet")} {
 		if _, err := os.Stat(name); err != nil {
 			return fmt.Errorf("%w: run cmd/test/vmtest/setup.sh profile %s", err, p.Name)
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 )
 
 // Command returns a command that runs a program of the Debian tree, such as
@@ -24,14 +25,14 @@ func (c *Cluster) Output(ctx context.Context, name string, args ...string) (stri
 	if err != nil {
 		return "", err
 	}
-	out, err := c.launcher.Run(cmd)
+	out, err := rig.Run(cmd)
 	return strings.TrimSpace(out), err
 }
 
 // Background starts a program of the Debian tree, such as a load, and leaves it
 // running until it ends or is stopped; Down kills it at the latest. Its Log has
 // its output.
-func (c *Cluster) Background(ctx context.Context, name string, args ...string) (*Process, error) {
+func (c *Cluster) Background(ctx context.Context, name string, args ...string) (*rig.Process, error) {
 	cmd, err := c.Command(ctx, name, args...)
 	if err != nil {
 		return nil, err
@@ -40,11 +41,11 @@ func (c *Cluster) Background(ctx context.Context, name string, args ...string) (
 }
 
 // start starts a process that Down kills, with a log of its own.
-func (c *Cluster) start(name string, cmd *exec.Cmd) (*Process, error) {
+func (c *Cluster) start(name string, cmd *exec.Cmd) (*rig.Process, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	log := filepath.Join(c.Dir, "control", fmt.Sprintf("%s-%d.log", name, len(c.others)))
-	p, err := c.launcher.Start(name, log, cmd, nil)
+	p, err := rig.Start(name, log, cmd, nil)
 	if err == nil {
 		c.others = append(c.others, p)
 	}
@@ -53,7 +54,7 @@ func (c *Cluster) start(name string, cmd *exec.Cmd) (*Process, error) {
 
 // Kubectl runs kubectl as cluster-admin to its end and returns its output.
 func (c *Cluster) Kubectl(ctx context.Context, args ...string) (string, error) {
-	return c.tool(ctx, c.Cache.Kubernetes(c.Profile, "kubectl"), args...)
+	return c.tool(ctx, rig.Kubernetes(c.Profile.Kubernetes, "kubectl"), args...)
 }
 
 // Helm runs helm as cluster-admin to its end and returns its output.
@@ -65,7 +66,7 @@ func (c *Cluster) tool(ctx context.Context, program string, args ...string) (str
 	cmd := exec.CommandContext(ctx, program, args...)
 	// A home of its own: the user's configuration is not to matter.
 	cmd.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=" + c.Dir, "KUBECONFIG=" + c.Kubeconfig()}
-	return c.launcher.Run(cmd)
+	return rig.Run(cmd)
 }
 
 // PostgreSQL runs SQL on a pod's PostgreSQL, as a client elsewhere would, and

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
 	"sync"
@@ -17,8 +15,10 @@ import (
 	"k8s.io/client-go/kubernetes"
 	clientscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
+	"github.com/mooring-dev/mooring/cmd/internal/rig/apiserver"
 )
 
 // Options say what to bring up.
@@ -49,29 +49,27 @@ type Phase struct {
 // Cluster is a running Kubernetes.
 type Cluster struct {
 	Options
-	Control *ControlPlane
+	Control *apiserver.Server
 	// Node looks at the node from outside, past the API server.
 	Node *node.Client
 	// Machine is the vmtest of the first node, which ends with the guest.
-	Machine *Process
+	Machine *rig.Process
 	// Config and Client speak to the API server as cluster-admin, Typed for what
 	// is no object: logs, and the subresources of pods.
 	Config *rest.Config
 	Client client.Client
 	Typed  kubernetes.Interface
-	// Authority signs certificates that the cluster trusts.
-	Authority *Authority
 
-	launcher *Launcher
-	clients  *overlay
-	begun    time.Time
-	mu       sync.Mutex
-	phases   []Phase
-	others   []*Process
-	cancel   context.CancelCauseFunc
-	watching sync.WaitGroup
-	guests   []*guest
-	halted   chan struct{}
+	proxyConfig string
+	clients     *overlay
+	begun       time.Time
+	mu          sync.Mutex
+	phases      []Phase
+	others      []*rig.Process
+	cancel      context.CancelCauseFunc
+	watching    sync.WaitGroup
+	guests      []*guest
+	halted      chan struct{}
 }
 
 // Up brings a cluster up, until the node is Ready. The context returned ends
@@ -80,18 +78,14 @@ type Cluster struct {
 func Up(ctx context.Context, o Options) (*Cluster, context.Context, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	c := &Cluster{
-		Options: o, launcher: NewLauncher(), begun: time.Now(), cancel: cancel,
+		Options: o, begun: time.Now(), cancel: cancel,
 		Node: node.NewClient(node.Address), halted: make(chan struct{}),
 	}
 	if err := c.prepare(); err != nil {
 		return c, ctx, err
 	}
-	c.Control = &ControlPlane{
-		cache: o.Cache, profile: o.Profile, launcher: c.launcher, dir: filepath.Join(o.Dir, "control"), keys: filepath.Join(o.Dir, "keys"),
-		ended: cancel, config: c.Config,
-	}
 	err := together(ctx, cancel,
-		func(ctx context.Context) error { return c.Control.start(ctx, c.track()) },
+		func(ctx context.Context) error { return c.startControlPlane(ctx, c.track()) },
 		func(ctx context.Context) error { return c.startNodes(ctx, c.track()) },
 	)
 	if err != nil {
@@ -129,19 +123,9 @@ func (c *Cluster) prepare() error {
 			return fmt.Errorf("make folder of the run: %w", err)
 		}
 	}
-	var err error
-	if c.Authority, err = writeCredentials(filepath.Join(c.Dir, "keys")); err != nil {
+	err := c.newControlPlane()
+	if err != nil {
 		return err
-	}
-	if c.Config, err = clientcmd.BuildConfigFromFlags("", c.Kubeconfig()); err != nil {
-		return fmt.Errorf("read kubeconfig: %w", err)
-	}
-	// No limit of our own: the test itself decides how often it asks.
-	c.Config.QPS = -1
-	// Nor a proxy: one of the machine's knows another network.
-	c.Config.Proxy = func(*http.Request) (*url.URL, error) { return nil, nil }
-	if c.Typed, err = kubernetes.NewForConfig(c.Config); err != nil {
-		return fmt.Errorf("make client: %w", err)
 	}
 	b := c.builder()
 	if c.clients, err = b.overlay("clients"); err != nil {
@@ -153,11 +137,11 @@ func (c *Cluster) prepare() error {
 
 // Kubeconfig is the file by which kubectl is cluster-admin, within the network
 // namespace.
-func (c *Cluster) Kubeconfig() string { return filepath.Join(c.Dir, "keys", adminConfig) }
+func (c *Cluster) Kubeconfig() string { return c.Control.Kubeconfig }
 
 func (c *Cluster) builder() *builder {
 	return &builder{
-		cache: c.Cache, profile: c.Profile, launcher: c.launcher, build: c.Build,
+		cache: c.Cache, profile: c.Profile, build: c.Build,
 		dir: filepath.Join(c.Dir, "build"), cli: CLIDir(c.Dir),
 	}
 }
@@ -251,9 +235,7 @@ func (c *Cluster) Down() error {
 		errs = append(errs, p.Kill())
 	}
 	if c.Control != nil {
-		for _, p := range c.Control.processes() {
-			errs = append(errs, p.Kill())
-		}
+		errs = append(errs, c.Control.Kill())
 	}
 	c.cancel(errors.New("the cluster is down"))
 	c.watching.Wait()
@@ -266,7 +248,7 @@ func (c *Cluster) Down() error {
 // ResidentMemory is the memory in bytes of the virtual machine and of the
 // control plane.
 func (c *Cluster) ResidentMemory() (machine, control int64) {
-	for _, p := range c.Control.processes() {
+	for _, p := range c.Control.Processes {
 		control += p.Memory()
 	}
 	return c.Machine.Memory(), control

@@ -18,6 +18,8 @@ import (
 	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
 	"github.com/mooring-dev/mooring/cmd/internal/oci"
 	"golang.org/x/sys/unix"
+
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 )
 
 //go:embed files
@@ -217,7 +219,7 @@ func (b *builder) seed(ctx context.Context, d database, tree *overlay) error {
 	if err != nil {
 		return err
 	}
-	_, err = b.launcher.Run(cmd)
+	_, err = rig.Run(cmd)
 	return err
 }
 

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
 )
 
@@ -21,12 +22,11 @@ const diskSize = 8 << 30
 
 // builder makes the node's disk.
 type builder struct {
-	cache    *Cache
-	profile  node.Profile
-	launcher *Launcher
-	build    Build
-	dir      string // on the file system of the cache folder
-	cli      string // where the release tarball is unpacked
+	cache   *Cache
+	profile node.Profile
+	build   Build
+	dir     string // on the file system of the cache folder
+	cli     string // where the release tarball is unpacked
 }
 
 // nodePrograms are the files that the guest runs from the disk and not from its
@@ -34,7 +34,7 @@ type builder struct {
 func (b *builder) nodePrograms() map[string]string {
 	p := b.profile
 	list := map[string]string{
-		"bin/ctr": b.cache.Kube("ctr"), "bin/kubelet": b.cache.Kubernetes(p, "kubelet"),
+		"bin/ctr": b.cache.Kube("ctr"), "bin/kubelet": rig.Kubernetes(p.Kubernetes, "kubelet"),
 		"bin/crun": b.cache.nodeFile(p, "usr/bin/crun"), "bin/runc": b.cache.nodeFile(p, "usr/sbin/runc"),
 	}
 	for _, name := range []string{"containerd", "containerd-shim-runc-v2"} {
@@ -121,7 +121,7 @@ func (b *builder) format(ctx context.Context, stage, disk string) error {
 	}
 	args := append(b.cache.foreign("usr/sbin/mkfs.ext4"), "-q", "-F", "-L", "state", "-O", "^has_journal",
 		"-E", "lazy_itable_init=1,root_owner=0:0", "-d", stage, disk)
-	_, err = b.launcher.Run(exec.CommandContext(ctx, args[0], args[1:]...))
+	_, err = rig.Run(exec.CommandContext(ctx, args[0], args[1:]...))
 	return err
 }
 
@@ -198,11 +198,11 @@ func (b *builder) importArchives(ctx context.Context, root string, archives ...i
 	}
 	cmd := exec.Command(b.cache.Kube("containerd"), "--config", config)
 	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(b.cache.Kube("containerd"))+":"+os.Getenv("PATH"))
-	p, err := b.launcher.Start("containerd", filepath.Join(b.dir, "containerd.log"), cmd, nil)
+	p, err := rig.Start("containerd", filepath.Join(b.dir, "containerd.log"), cmd, nil)
 	if err != nil {
 		return err
 	}
-	err = poll(ctx, Timeout, "containerd", func(context.Context) error {
+	err = rig.Poll(ctx, Timeout, "containerd", func(context.Context) error {
 		select {
 		case <-p.Done():
 			return fmt.Errorf("it ended: %s", p.Tail())
@@ -216,7 +216,7 @@ func (b *builder) importArchives(ctx context.Context, root string, archives ...i
 	})
 	for _, a := range archives {
 		if err == nil {
-			_, err = b.launcher.Run(exec.CommandContext(ctx, b.cache.Kube("ctr"), "--address", socket, "--namespace", "k8s.io",
+			_, err = rig.Run(exec.CommandContext(ctx, b.cache.Kube("ctr"), "--address", socket, "--namespace", "k8s.io",
 				"images", "import", "--snapshotter", "overlayfs", "--local", "--discard-unpacked-layers", "--base-name", a.name, a.file))
 		}
 	}

@@ -21,7 +21,7 @@
 // the cluster's context is cancelled with that as the cause. Down ends every
 // process by its id, and a process that this one started dies with it in any case.
 //
-// To add a program on the host, start it by (*Launcher).Start; to add a file to
+// To add a program on the host, start it by rig.Start; to add a file to
 // the node's disk, a line in nodePrograms; to add a database, an entry in
 // databases and its manifest.
 package testbed

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 )
 
 // dockerStoreScript runs the script $3 against the Docker of the node tree $1, with the directory $2 at /mnt.
@@ -44,7 +46,7 @@ func (b *builder) loadIntoDocker(ctx context.Context, archives ...imageArchive) 
 	cmd := exec.CommandContext(ctx, "sh", "-ec", dockerStoreScript, "sh", b.cache.nodeFile(b.profile, ""), b.dir, script)
 	cmd.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin"}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID | syscall.CLONE_NEWNET, Unshareflags: syscall.CLONE_NEWNS}
-	_, err = b.launcher.Run(cmd)
+	_, err = rig.Run(cmd)
 	return errors.Join(err, os.Remove(databases))
 }
 

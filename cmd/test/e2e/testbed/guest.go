@@ -8,9 +8,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"time"
 
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
 )
 
@@ -18,7 +18,7 @@ import (
 type guest struct {
 	member  node.Member
 	client  *node.Client
-	machine *Process
+	machine *rig.Process
 	reached bool // it has answered
 }
 
@@ -37,7 +37,7 @@ func (c *Cluster) startNodes(ctx context.Context, note func(string)) error {
 		c.Machine = c.guests[0].machine
 	}
 	for _, g := range c.guests {
-		if err := poll(ctx, Timeout, "the network of "+g.member.Name(), func(ctx context.Context) error {
+		if err := rig.Poll(ctx, Timeout, "the network of "+g.member.Name(), func(ctx context.Context) error {
 			_, err := g.client.Status(ctx)
 			return err
 		}); err != nil {
@@ -49,7 +49,7 @@ func (c *Cluster) startNodes(ctx context.Context, note func(string)) error {
 	// Only the first node is watched: a test may disconnect the others.
 	c.watching.Go(func() { c.watch(ctx) })
 	for _, g := range c.guests {
-		if err := poll(ctx, Timeout, "containerd and the kubelet", func(ctx context.Context) error {
+		if err := rig.Poll(ctx, Timeout, "containerd and the kubelet", func(ctx context.Context) error {
 			s, err := g.client.Status(ctx)
 			if err == nil && !s.Up() {
 				err = fmt.Errorf("%s came as far as %v", g.member.Name(), s.Steps)
@@ -64,19 +64,19 @@ func (c *Cluster) startNodes(ctx context.Context, note func(string)) error {
 }
 
 // boot starts the virtual machine of a node. The guests share the disk image, which their writes do not reach.
-func (c *Cluster) boot(m node.Member, disk string) (*Process, error) {
-	dir, keys := filepath.Join(c.Dir, m.Name()), filepath.Join(c.Dir, "keys")
-	kubelet, err := c.Authority.kubeconfig(Subject{Name: "system:node:" + m.Name(), Groups: []string{"system:nodes"}})
+func (c *Cluster) boot(m node.Member, disk string) (*rig.Process, error) {
+	dir := filepath.Join(c.Dir, m.Name())
+	kubelet, err := c.Control.Login("system:node:"+m.Name(), "system:nodes")
 	if err != nil {
 		return nil, err
 	}
 	if err := errors.Join(
 		os.Mkdir(dir, 0o755),
-		os.WriteFile(filepath.Join(dir, kubeletConfig), kubelet, 0o600),
+		os.Rename(kubelet, filepath.Join(dir, "kubelet.conf")),
 		// A copy, because the guest caches what it reads here and a build could replace the original.
 		c.copyProgram("/proc/self/exe", filepath.Join(dir, "e2e")),
-		c.copyProgram(filepath.Join(keys, proxyConfig), filepath.Join(dir, proxyConfig)),
-		c.copyProgram(filepath.Join(keys, authorityFile), filepath.Join(dir, authorityFile)),
+		c.copyProgram(c.proxyConfig, filepath.Join(dir, "kube-proxy.conf")),
+		os.WriteFile(filepath.Join(dir, "ca.crt"), c.Control.Authority.PEM, 0o644),
 	); err != nil {
 		return nil, fmt.Errorf("prepare the directory of %s: %w", m.Name(), err)
 	}
@@ -87,7 +87,7 @@ func (c *Cluster) boot(m node.Member, disk string) (*Process, error) {
 		"--", "./e2e", "-profile", c.Profile.Name, "node", strconv.Itoa(int(m)), dir)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "TMPDIR="+c.Dir)
-	return c.launcher.Start("the virtual machine "+m.Name(), filepath.Join(c.Dir, m.Name()+".log"), cmd, c.cancel)
+	return rig.Start("the virtual machine "+m.Name(), filepath.Join(c.Dir, m.Name()+".log"), cmd, c.cancel)
 }
 
 // halt lets the guest shut down, so that vmtest checks its kernel log, and kills it if it does not. A guest that has
@@ -112,7 +112,7 @@ func (g *guest) halt() error {
 		return errors.Join(fmt.Errorf("the guest did not end within %v", Timeout), g.machine.Stop(10*time.Second))
 	}
 	if err != nil {
-		return fmt.Errorf("the virtual machine: %w\n%s", err, strings.TrimSpace(tail(g.machine.Log, 8192)))
+		return fmt.Errorf("the virtual machine: %w\n%s", err, rig.Tail(g.machine.Log, 8192))
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
 )
 
@@ -20,7 +21,7 @@ func nodeLogs() []string { return []string{node.Kubelet, node.Containerd, node.D
 func (c *Cluster) Report() []string {
 	var lines []string
 	if c.Machine != nil {
-		lines = append(lines, "-- "+c.Machine.Log, strings.TrimSpace(tail(c.Machine.Log, 8192)))
+		lines = append(lines, "-- "+c.Machine.Log, rig.Tail(c.Machine.Log, 8192))
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 		defer cancel()
 		for _, name := range nodeLogs() {
@@ -31,8 +32,8 @@ func (c *Cluster) Report() []string {
 		}
 	}
 	if c.Control != nil {
-		for _, p := range c.Control.processes() {
-			lines = append(lines, "-- "+p.Log, strings.TrimSpace(tail(p.Log, 1500)))
+		for _, p := range c.Control.Processes {
+			lines = append(lines, "-- "+p.Log, rig.Tail(p.Log, 1500))
 		}
 	}
 	return lines

@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
 )
 
@@ -50,7 +51,7 @@ func (c *Cluster) nodeReady(ctx context.Context) error {
 }
 
 func (c *Cluster) memberReady(ctx context.Context, m node.Member) error {
-	return poll(ctx, Timeout, m.Name()+" to be Ready", func(ctx context.Context) error {
+	return rig.Poll(ctx, Timeout, m.Name()+" to be Ready", func(ctx context.Context) error {
 		var n corev1.Node
 		if err := c.Client.Get(ctx, types.NamespacedName{Name: m.Name()}, &n); err != nil {
 			return err
@@ -132,7 +133,7 @@ func (c *Cluster) DeployDatabases(ctx context.Context) (replicated func() error,
 		return nil, err
 	}
 	var primary corev1.Pod
-	if err := poll(ctx, Timeout, "the primary's address", func(ctx context.Context) error {
+	if err := rig.Poll(ctx, Timeout, "the primary's address", func(ctx context.Context) error {
 		if err := c.Client.Get(ctx, types.NamespacedName{Namespace: Namespace, Name: "orders-0"}, &primary); err != nil {
 			return err
 		}
@@ -193,7 +194,7 @@ func replicaManifest(r replica) ([]byte, error) {
 
 // PodReady waits until a pod is Ready, and says what it is instead if it is not.
 func (c *Cluster) PodReady(ctx context.Context, namespace, name string) error {
-	return poll(ctx, Timeout, "pod "+name+" to be Ready", func(ctx context.Context) error {
+	return rig.Poll(ctx, Timeout, "pod "+name+" to be Ready", func(ctx context.Context) error {
 		var p corev1.Pod
 		if err := c.Client.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, &p); err != nil {
 			return err
@@ -209,7 +210,7 @@ func (c *Cluster) PodReady(ctx context.Context, namespace, name string) error {
 
 // podRuns waits until a pod's containers run, Ready or not.
 func (c *Cluster) podRuns(ctx context.Context, namespace, name string) error {
-	return poll(ctx, Timeout, "pod "+name+" to run", func(ctx context.Context) error {
+	return rig.Poll(ctx, Timeout, "pod "+name+" to run", func(ctx context.Context) error {
 		var p corev1.Pod
 		if err := c.Client.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, &p); err != nil {
 			return err

@@ -12,6 +12,7 @@ import (
 
 	"github.com/mooring-dev/mooring/cmd/internal/oci"
 	"github.com/mooring-dev/mooring/cmd/internal/release"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
 )
 
@@ -61,7 +62,7 @@ func (b *builder) packageRelease(ctx context.Context) ([]imageArchive, error) {
 		return nil, err
 	}
 	tarball := filepath.Join(r.Dir, r.Tarball(native.Platform))
-	_, err := b.launcher.Run(exec.CommandContext(ctx, "tar", "-xzf", tarball, "-C", b.cli))
+	_, err := rig.Run(exec.CommandContext(ctx, "tar", "-xzf", tarball, "-C", b.cli))
 	return imageArchives(r), err
 }
 

@@ -5,15 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"math"
-	"net/http"
 	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
 )
 
@@ -21,7 +20,7 @@ import (
 const PrometheusAddress = node.Gateway + ":9090"
 
 // Prometheus is a running one.
-type Prometheus struct{ *Process }
+type Prometheus struct{ *rig.Process }
 
 // StartPrometheus starts Prometheus with the given configuration file's text
 // and waits until it serves. Rule files are named by absolute path. What it
@@ -43,8 +42,9 @@ func (c *Cluster) StartPrometheus(ctx context.Context, config string) (*Promethe
 	if err != nil {
 		return nil, err
 	}
-	if err := poll(ctx, Timeout, "Prometheus to be ready", func(ctx context.Context) error {
-		return get(ctx, "http://"+PrometheusAddress+"/-/ready")
+	if err := rig.Poll(ctx, Timeout, "Prometheus to be ready", func(ctx context.Context) error {
+		_, err := rig.Get(ctx, "http://"+PrometheusAddress+"/-/ready")
+		return err
 	}); err != nil {
 		return nil, errors.Join(err, p.Kill())
 	}
@@ -60,11 +60,11 @@ type Sample struct {
 // Query evaluates an expression now. An expression that matches nothing gives no
 // samples and no error.
 func (p *Prometheus) Query(ctx context.Context, expression string) ([]Sample, error) {
-	b, err := fetch(ctx, "http://"+PrometheusAddress+"/api/v1/query?query="+url.QueryEscape(expression))
+	b, err := rig.Get(ctx, "http://"+PrometheusAddress+"/api/v1/query?query="+url.QueryEscape(expression))
 	if err != nil {
 		return nil, fmt.Errorf("query %q: %w", expression, err)
 	}
-	return decodeSamples(b)
+	return decodeSamples([]byte(b))
 }
 
 // decodeSamples reads an instant vector as the HTTP API returns it.
@@ -108,33 +108,5 @@ func (p *Prometheus) Value(ctx context.Context, expression string) (float64, err
 
 // Promtool runs promtool to its end and returns its output.
 func (c *Cluster) Promtool(ctx context.Context, args ...string) (string, error) {
-	return c.launcher.Run(exec.CommandContext(ctx, c.Cache.Control("usr/bin/promtool"), args...))
-}
-
-// get asks for a page and takes any status but 200 for an error.
-func get(ctx context.Context, address string) error {
-	_, err := fetch(ctx, address)
-	return err
-}
-
-// fetch gets a page within this network namespace, and never by a proxy.
-func fetch(ctx context.Context, address string) ([]byte, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
-	if err != nil {
-		return nil, err
-	}
-	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	response, err := client.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close()
-	b, err := io.ReadAll(io.LimitReader(response.Body, 64<<20))
-	if err != nil {
-		return nil, err
-	}
-	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s: %s: %.1024s", address, response.Status, b)
-	}
-	return b, nil
+	return rig.Run(exec.CommandContext(ctx, c.Cache.Control("usr/bin/promtool"), args...))
 }

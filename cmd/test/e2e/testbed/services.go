@@ -80,6 +80,9 @@ func (c *Cluster) startOperator(ctx context.Context) error {
 	if err := errors.Join(
 		os.MkdirAll(filepath.Join(dir, "operator"), 0o755),
 		os.Link(manager, filepath.Join(dir, "operator", "manager_amd64")),
+		// Its webhook server is not called, but needs a certificate under these names.
+		os.Link(c.Control.Path("server/tls.crt"), filepath.Join(dir, "apiserver.crt")),
+		os.Link(c.Control.Path("server/tls.key"), filepath.Join(dir, "apiserver.key")),
 	); err != nil {
 		return fmt.Errorf("prepare the operator's directory: %w", err)
 	}
@@ -87,7 +90,7 @@ func (c *Cluster) startOperator(ctx context.Context) error {
 	cmd.Dir = dir
 	cmd.Env = []string{
 		"KUBECONFIG=" + c.Kubeconfig(), "OPERATOR_IMAGE_NAME=" + operatorImage, "OPERATOR_NAMESPACE=" + namespace,
-		"WEBHOOK_CERT_DIR=" + filepath.Join(c.Dir, "keys"),
+		"WEBHOOK_CERT_DIR=" + dir,
 	}
 	_, err := c.start("cloudnative-pg", cmd)
 	return err

@@ -4,15 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"google.golang.org/grpc"
@@ -20,105 +14,45 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/bpf/kerneltest/cgroups"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 )
 
 const ProbeLogins = "/run/mooring-logins.json"
 
 const (
-	Socket     = "/run/mooring/agent.sock"
-	StateDir   = "/var/lib/mooring"
-	metricsURL = "http://127.0.0.1:9750/metrics"
+	Socket         = "/run/mooring/agent.sock"
+	StateDir       = "/var/lib/mooring"
+	metricsAddress = "127.0.0.1:9750"
+	startTimeout   = 10 * time.Minute
 )
 
-// Agent is the agent as an operator runs it: a process of its own.
+// Agent is the guest's agent, with the default paths.
 type Agent struct {
-	bin  string
-	Args []string // beside those that it always has
-	// Cgroup is where it runs, "" for that of this program; untimed has it time no statements.
-	Cgroup  string
+	rig.Agent
+	// NoProbe turns the statement probe off, which takes minutes to load in emulation.
 	NoProbe bool
-	Cmd     *exec.Cmd
-	LogFile string
-	done    chan error
 }
 
-// Start runs the binary and waits until it answers; the log goes on in the same file.
+// Start starts the agent and waits until it is ready.
 func (a *Agent) Start(ctx context.Context) error {
-	log, err := os.OpenFile(a.LogFile, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
-	if err != nil {
-		return fmt.Errorf("open agent log: %w", err)
-	}
-	defer log.Close()
-	a.Cmd = exec.Command(filepath.Join(a.bin, "mooring-agent"), append([]string{"--state-dir", StateDir, "--discover", "2s"}, a.Args...)...)
-	a.Cmd.Stdout, a.Cmd.Stderr = log, log
+	flags := []string{"--discover=2s"}
 	if a.NoProbe {
-		a.Cmd.Args = append(a.Cmd.Args, "--probe=off")
+		flags = append(flags, "--probe=off")
 	}
-	if a.Cgroup == "" {
-		err = a.Cmd.Start()
-	} else if err = cgroups.Create(a.Cgroup); err == nil {
-		err = cgroups.Start(a.Cgroup, a.Cmd)
+	if err := a.Launch(flags...); err != nil {
+		return err
 	}
-	if err != nil {
-		return fmt.Errorf("start agent: %w", err)
-	}
-	a.done = make(chan error, 1)
-	go func(cmd *exec.Cmd, done chan<- error) { done <- cmd.Wait() }(a.Cmd, a.done)
-	return a.AwaitReady(ctx)
+	return a.Await(ctx, startTimeout, "the agent", ready)
 }
 
-// AwaitReady returns when the agent has published its first snapshot.
+// AwaitReady waits for an agent that systemd has started.
 func (a *Agent) AwaitReady(ctx context.Context) error {
-	deadline := time.Now().Add(10 * time.Minute)
-	for {
-		_, err := poll(ctx)
-		if err == nil {
-			return nil
-		}
-		select {
-		case werr := <-a.done:
-			a.done <- werr
-			return fmt.Errorf("agent ended: %w\n%s", werr, a.Log())
-		case <-time.After(200 * time.Millisecond):
-		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("agent does not answer: %w\n%s", err, a.Log())
-		}
-	}
+	return rig.Poll(ctx, startTimeout, "the agent", ready)
 }
 
-func (a *Agent) PID() int { return a.Cmd.Process.Pid }
-
-// Kill ends the agent as the out-of-memory killer would and waits for it.
-func (a *Agent) Kill() {
-	if a.Cmd.Process.Signal(syscall.SIGKILL) == nil {
-		a.Wait()
-	}
-}
-
-// Wait waits for its end.
-func (a *Agent) Wait() { a.done <- <-a.done }
-
-// Log returns the end of what the agent wrote.
-func (a *Agent) Log() string {
-	b, err := os.ReadFile(a.LogFile)
-	if err != nil {
-		return err.Error()
-	}
-	return string(b[max(0, len(b)-6000):])
-}
-
-// Ctl runs mooringctl and returns what it printed.
-func (a *Agent) Ctl(ctx context.Context, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, filepath.Join(a.bin, "mooringctl"), append([]string{"--socket", Socket}, args...)...)
-	var stderr strings.Builder
-	cmd.Stderr = &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		return string(out), fmt.Errorf("mooringctl %s: %w: %s", strings.Join(args, " "), err, strings.TrimSpace(stderr.String()))
-	}
-	return string(out), nil
+func ready(ctx context.Context) error {
+	_, err := poll(ctx)
+	return err
 }
 
 // Show runs mooringctl and prints the command with its output.
@@ -194,22 +128,13 @@ func (a *Agent) Fault(ctx context.Context, uid string) (*agentpb.Fault, error) {
 // Metric sums the series of /metrics that have this name and all of these
 // label pairs, written as they stand there: `instance="/demo/orders"`.
 func Metric(ctx context.Context, name string, labels ...string) (float64, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, metricsURL, nil)
-	if err != nil {
-		return 0, err
-	}
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return 0, fmt.Errorf("scrape: %w", err)
-	}
-	defer resp.Body.Close()
-	body, err := io.ReadAll(resp.Body)
+	body, err := rig.Get(ctx, "http://"+metricsAddress+"/metrics")
 	if err != nil {
 		return 0, fmt.Errorf("scrape: %w", err)
 	}
 	var sum float64
 	found := false
-	for line := range strings.Lines(string(body)) {
+	for line := range strings.Lines(body) {
 		series, value, ok := strings.Cut(strings.TrimSpace(line), "} ")
 		if !ok || !strings.HasPrefix(series, name+"{") {
 			continue
@@ -232,8 +157,7 @@ func Metric(ctx context.Context, name string, labels ...string) (float64, error)
 // AwaitExit waits for the end of an agent that somebody else kills.
 func (a *Agent) AwaitExit() error {
 	select {
-	case err := <-a.done:
-		a.done <- err
+	case <-a.Done():
 		return nil
 	case <-time.After(time.Minute):
 		return errors.New("the agent was to be killed and lives")

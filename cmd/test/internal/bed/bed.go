@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 	"github.com/mooring-dev/mooring/cmd/test/internal/figure"
 )
 
@@ -63,7 +64,9 @@ func Main(run func(context.Context, *Bed) (status int)) {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	bin := filepath.Dir(self)
-	d := &Bed{Bin: bin, Start: time.Now(), Agent: &Agent{bin: bin, LogFile: "/tmp/agent.log"}}
+	d := &Bed{Bin: bin, Start: time.Now(), Agent: &Agent{Agent: rig.Agent{
+		Program: bin + "/mooring-agent", StateDir: StateDir, Socket: Socket, MetricsAddress: metricsAddress, LogFile: "/tmp/agent.log",
+	}}}
 	status := run(ctx, d)
 	d.Close()
 	stop()
@@ -89,8 +92,8 @@ func (d *Bed) Report(err error) int {
 	}
 	switch {
 	case err != nil:
-		if d.Agent.Cmd != nil {
-			fmt.Println(d.Agent.Log())
+		if d.Agent.Process != nil {
+			fmt.Println(d.Agent.Tail())
 		}
 		// The cause comes last and in the same stream, so that the end of a long log shows it.
 		fmt.Println("error:", err)
@@ -151,7 +154,7 @@ func (d *Bed) StartDatabases(ctx context.Context) error {
 
 // Close ends everything; the machine is thrown away afterwards.
 func (d *Bed) Close() {
-	if d.Agent.Cmd != nil && d.Agent.Cmd.Process != nil {
+	if d.Agent.Process != nil {
 		d.Agent.Kill()
 	}
 	for _, db := range []*Database{d.Orders, d.Ledger} {
