@@ -80,6 +80,9 @@ func (w *worker) inspect(ctx context.Context) {
 	}
 	if s, ok := w.session.(countersReader); ok && w.fails == 0 && time.Now().After(x.countersDue) {
 		w.runOptional(ctx, func() error { return w.updateCounters(s) })
+		if s, ok := w.session.(cacheReader); ok {
+			w.runOptional(ctx, func() error { return w.updateCache(s) })
+		}
 	}
 }
 
