@@ -96,6 +96,13 @@ func memory1(dir string, g *state.GroupUsage) error {
 	if g.MemoryEvents["max"], err = readNumber(filepath.Join(dir, "memory.failcnt")); err != nil {
 		return err
 	}
+	// If the limit of memory plus swap is the same, as in Kubernetes, usage reaches that first (try_charge_memcg in
+	// mm/memcontrol.c).
+	withSwap, err := readNumber(filepath.Join(dir, "memory.memsw.failcnt"))
+	if err != nil && !absent(err) {
+		return err
+	}
+	g.MemoryEvents["max"] += withSwap
 	// "oom_kill" requires Linux 4.13.
 	return readFlat(filepath.Join(dir, "memory.oom_control"), func(key []byte, n int64) {
 		if string(key) == "oom_kill" {
