@@ -78,7 +78,7 @@ func (a *Agent) tick(ctx context.Context) {
 		}
 		return err
 	})
-	a.autoscale.Report(next, a.resizes.Resizing)
+	a.autoscale.Report(next)
 	a.volumes.Add(next)
 	timed("gap", func() (err error) { next.Gap, err = a.gap.Tick(next.Time); return err })
 	a.snapshots.Publish(next)

@@ -88,7 +88,7 @@ var arrows = map[string][]string{
 	"agent/record":                   {},
 	"agent/pool":                     {"agent/state", "numa"},
 	"agent/proc":                     {"agent/change", "agent/internal/pidfd"},
-	"agent/profile":                  {"agent/state"},
+	"agent/profile":                  {"agent/internal/sizing", "agent/state"},
 	"agent/request":                  {"agent/sqltext"},
 	"agent/resource":                 {"agent/internal/kernfile", "agent/osthread", "agent/state", "agent/internal/safeopen"},
 	"agent/state":                    {},

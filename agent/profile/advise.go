@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/internal/sizing"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -16,14 +17,6 @@ const (
 	// WholeWeek is how many hours with data count as a full week. The tolerance keeps a short node
 	// outage from delaying recommendations by another week.
 	WholeWeek = Hours - 8
-	// cpuMargin and memoryMargin are added to peak usage. CPU needs the larger margin, because
-	// one-minute averages hide bursts. Memory usage changes slowly.
-	cpuMargin    = 0.25
-	memoryMargin = 0.15
-	// A lower limit is recommended if the proposed size is at most lowerFrom of the current limit. A
-	// higher limit is recommended if peak usage reaches raiseFrom of it.
-	lowerFrom = 0.7
-	raiseFrom = 0.85
 	// Two instances are partners if their combined peak is below the sum of their peaks by at least the
 	// share complement. partnerFrom is the minimum peak in millicores, because an idle instance fits
 	// with any other.
@@ -93,7 +86,7 @@ func (b *Book) Advise(subjects []Subject, id string, early bool) []Advice {
 			out = append(out, adviseCPU(s, e.cpu.peak, !e.recentlyReplica())...)
 		}
 		if p, w := e.peak(Memory), e.peak(WorkingSet); known(p) {
-			out = append(out, adviseMemory(s, p, w, !e.recentlyReplica())...)
+			out = append(out, adviseMemory(s, p, w, e.cache, !e.recentlyReplica())...)
 		}
 		if i := slices.IndexFunc(curves, func(c instanceCurve) bool { return c.id == s.ID }); i >= 0 {
 			out = append(out, advisePartner(curves, i)...)
@@ -114,18 +107,22 @@ func adviseCPU(s Subject, p peak, mayLower bool) []Advice {
 		need = p.max
 		busiest = fmt.Sprintf("the load is bursty: the busiest minute of recent weeks used %s of %s", cores(need), cores(float64(s.CPUMillicores)))
 	}
-	a.Proposed = roundUp(need*(1+cpuMargin), cpuStep)
-	sum := fmt.Sprintf("%s plus a %.0f%% margin is %s", cores(need), 100*cpuMargin, cores(float64(a.Proposed)))
+	propose := func(used float64) string {
+		a.Proposed = roundUp(float64(sizing.CPULimit(int64(used), s.Bursty)), cpuStep)
+		return fmt.Sprintf("%s plus headroom is %s", cores(used), cores(float64(a.Proposed)))
+	}
+	a.Evidence = []string{busiest}
 	switch {
-	case need >= raiseFrom*float64(s.CPUMillicores) && a.Proposed > a.Limit:
+	case sizing.CPUFull(int64(need), a.Limit):
 		a.Kind = Raise
-		a.Evidence = []string{busiest, sum, "the current limit may hide a higher demand"}
-	case mayLower && max(p.max, float64(a.Proposed)) <= lowerFrom*float64(s.CPUMillicores):
+		a.Evidence = append(a.Evidence, propose(need), "the current limit may hide a higher demand")
+	case mayLower:
 		a.Kind = Lower
-		a.Evidence = []string{busiest, sum}
-		if p.max > float64(a.Proposed) {
-			a.Proposed = roundUp(p.max, cpuStep)
+		if p.max > need {
 			a.Evidence = append(a.Evidence, fmt.Sprintf("the busiest minute of recent weeks used %s", cores(p.max)))
+		}
+		if a.Evidence = append(a.Evidence, propose(p.max)); a.Proposed > sizing.Smaller(a.Limit) {
+			return nil
 		}
 	default:
 		return nil
@@ -137,16 +134,17 @@ func adviseCPU(s Subject, p peak, mayLower bool) []Advice {
 // adviseMemory recommends a higher limit based on unreclaimable memory, because page cache fills any
 // limit. It recommends a lower limit based on the working set, because the database needs its active
 // file pages.
-func adviseMemory(s Subject, p, set peak, mayLower bool) []Advice {
+func adviseMemory(s Subject, p, set peak, cache int64, mayLower bool) []Advice {
 	if s.MemoryBytes <= 0 {
 		return nil
 	}
-	a := Advice{Instance: s.ID, Resource: Memory, Limit: s.MemoryBytes, Proposed: roundUp(p.max*(1+memoryMargin), memoryStep)}
-	if p.max >= raiseFrom*float64(s.MemoryBytes) && a.Proposed > a.Limit {
+	m := sizing.Memory{Unreclaimable: int64(p.max), WorkingSet: int64(set.max), Cache: cache}
+	a := Advice{Instance: s.ID, Resource: Memory, Limit: s.MemoryBytes, Proposed: roundUp(float64(m.Grown()), memoryStep)}
+	if m.Least() > a.Limit {
 		a.Kind = Raise
 		a.Evidence = []string{
 			fmt.Sprintf("up to %s of %s could not be reclaimed", sizeText(p.max), sizeText(float64(s.MemoryBytes))),
-			fmt.Sprintf("%s plus a %.0f%% margin is %s", sizeText(p.max), 100*memoryMargin, sizeText(float64(a.Proposed))),
+			fmt.Sprintf("%s plus headroom is %s", sizeText(p.max), sizeText(float64(a.Proposed))),
 			coverageText(p.known),
 		}
 		return []Advice{a}
@@ -155,13 +153,13 @@ func adviseMemory(s Subject, p, set peak, mayLower bool) []Advice {
 		return nil
 	}
 	most := max(p.max, set.max)
-	a.Kind, a.Proposed = Lower, roundUp(most*(1+memoryMargin), memoryStep)
-	if float64(a.Proposed) > lowerFrom*float64(s.MemoryBytes) {
+	a.Kind, a.Proposed = Lower, roundUp(float64(m.Enough()), memoryStep)
+	if a.Proposed > sizing.Smaller(a.Limit) {
 		return nil
 	}
 	a.Evidence = []string{
 		fmt.Sprintf("the working set, including file pages, never exceeded %s of %s", sizeText(most), sizeText(float64(s.MemoryBytes))),
-		fmt.Sprintf("%s plus a %.0f%% margin is %s", sizeText(most), 100*memoryMargin, sizeText(float64(a.Proposed))),
+		fmt.Sprintf("%s plus headroom is %s", sizeText(most), sizeText(float64(a.Proposed))),
 		coverageText(p.known),
 	}
 	return []Advice{a}

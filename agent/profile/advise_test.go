@@ -49,10 +49,10 @@ func TestSizesAreProposedWithTheArithmetic(t *testing.T) {
 	}{
 		"a quarter is used":          {weekOf(Hours, between(9, 17, 1000, 100), 10*gib, 12*gib), Lower, CPU, 1300, "the busiest hour is Monday 09:00 UTC"},
 		"the limit is in the way":    {weekOf(Hours, between(9, 17, 3900, 100), 10*gib, 12*gib), Raise, CPU, 5000, "the current limit may hide"},
-		"memory is short":            {weekOf(Hours, flat(2500), 15*gib, 16*gib), Raise, Memory, 0, "could not be reclaimed"},
-		"memory is there in plenty":  {weekOf(Hours, flat(2500), 2*gib, 4*gib), Lower, Memory, 0, "including file pages, never exceeded"},
-		"nothing":                    {weekOf(Hours, flat(2500), 10*gib, 12*gib), "", 0, 0, ""},
-		"file pages fill the limit":  {weekOf(Hours, flat(2500), 2*gib, 16*gib), "", 0, 0, ""},
+		"memory is short":            {weekOf(Hours, flat(2800), 15*gib, 16*gib), Raise, Memory, 0, "could not be reclaimed"},
+		"memory is there in plenty":  {weekOf(Hours, flat(2800), 2*gib, 4*gib), Lower, Memory, 0, "including file pages, never exceeded"},
+		"nothing":                    {weekOf(Hours, flat(2800), 10*gib, 12*gib), "", 0, 0, ""},
+		"file pages fill the limit":  {weekOf(Hours, flat(2800), 2*gib, 16*gib), "", 0, 0, ""},
 		"six days and a bit":         {weekOf(150, flat(300), 2*gib, 4*gib), "", 0, 0, ""},
 		"a week but for a short gap": {weekOf(WholeWeek, flat(800), 10*gib, 12*gib), Lower, CPU, 1100, "160 of the 168 hours of a week have data"},
 	} {
@@ -90,7 +90,7 @@ func TestBurstyLoadIsSizedByItsPeaks(t *testing.T) {
 	got := b.Advise([]Subject{s}, "", false)
 	require.Len(t, got, 1)
 	require.Equal(t, Raise, got[0].Kind)
-	require.InDelta(t, 4900, got[0].Proposed, 2*cpuStep)
+	require.InDelta(t, 5850, got[0].Proposed, 2*cpuStep)
 	require.Contains(t, got[0].Evidence[0], "the load is bursty")
 }
 
@@ -156,9 +156,11 @@ func TestAReplicaIsNotToldToShrinkNorSoonAfterItsPromotion(t *testing.T) {
 func TestAdvisedIncreaseExceedsTheLimit(t *testing.T) {
 	e := weekOf(Hours, flat(100), 10*gib, 10*gib)
 	b := &Book{entries: map[string]*entry{"a": e}}
-	limit := e.peak(Memory).max / 0.86
+	limit := e.peak(Memory).max / 0.84
 	require.Empty(t, b.Advise([]Subject{{ID: "a", MemoryBytes: int64(limit)}}, "", false), "with its margin it fits")
 	require.Len(t, b.Advise([]Subject{{ID: "a", MemoryBytes: int64(0.9 * limit)}}, "", false), 1)
+	e.cache = 9 * gib
+	require.Empty(t, b.Advise([]Subject{{ID: "a", MemoryBytes: int64(0.9 * limit)}}, "", false), "the buffer pool is full")
 }
 
 func TestSparseHourIsNotThePeak(t *testing.T) {

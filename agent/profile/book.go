@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/internal/sizing"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -43,6 +44,8 @@ type entry struct {
 	last     counterSample
 	// lastMinuteQuiet is true if the last minute was measured and had low CPU usage. See quiet.go.
 	lastMinuteQuiet bool
+	// cache is the latest sizing.CacheSize.
+	cache int64
 }
 
 // recentlyReplica reports whether the instance was a replica at any time in the last week. A replica must be
@@ -117,7 +120,7 @@ func (b *Book) freeSlot(now time.Time) bool {
 // unusual length.
 func (e *entry) sample(s *state.Snapshot, in *state.InstanceStatus) {
 	old := e.last
-	e.last, e.lastMinuteQuiet = readCounters(s.Time, in), false
+	e.last, e.lastMinuteQuiet, e.cache = readCounters(s.Time, in), false, sizing.CacheSize(in)
 	since := s.Time.Sub(old.at)
 	if old.at.IsZero() || since < minSampleGap || since > maxSampleGap || old.cgroup != in.Cgroup.ID || old.mainPID != in.MainPID || hasActiveFault(s, in.ID) {
 		return

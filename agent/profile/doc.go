@@ -11,8 +11,8 @@
 //
 // # Advice
 //
-// A limit is compared with the busiest hour plus a margin. A proposed limit is never below the busiest
-// recorded minute. Memory is raised based on unreclaimable memory, and lowered based on the working set.
+// The rules are the autoscaler's. CPU is raised based on the busiest hour, and lowered based on the busiest
+// minute. Memory is raised based on unreclaimable memory, and lowered based on the working set.
 // Two instances are partners if their combined peak is at least 25% below the sum of their peaks. A
 // replica must be able to take over its primary's load, so it gets neither a lower limit nor a partner
 // until a week after its promotion.

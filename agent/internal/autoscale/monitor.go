@@ -3,7 +3,6 @@
 package autoscale
 
 import (
-	"slices"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/internal/sizing"
@@ -21,17 +20,21 @@ const (
 type Monitor struct{ instances map[string]*instance }
 
 type instance struct {
-	// last is the status at the end of the previous sample, which was at lastAt.
-	last     state.InstanceStatus
-	lastAt   time.Time
-	history  sizing.History
+	// last is the status at the end of the previous sample, and pending is what has happened since.
+	last    state.InstanceStatus
+	pending state.Interval
+	kills   kills
+	lag     lag
+	scans   scans
+	history sizing.History
+	result  state.Autoscale
+
 	forecast sizing.Forecast
 	surveyed time.Time
-	result   state.Autoscale
 }
 
-// Report sets Autoscale for the instances whose policy requests it. resizing reports whether the agent is resizing one.
-func (m *Monitor) Report(next *state.Snapshot, resizing func(id string) bool) {
+// Report sets Autoscale for the instances whose policy requests it. The snapshot must have its intervals.
+func (m *Monitor) Report(next *state.Snapshot) {
 	known := m.instances
 	m.instances = map[string]*instance{}
 	for i := range next.Instances {
@@ -42,25 +45,30 @@ func (m *Monitor) Report(next *state.Snapshot, resizing func(id string) bool) {
 		t := known[in.ID]
 		if t == nil || t.last.Cgroup.ID != in.Cgroup.ID {
 			t = &instance{}
+		} else {
+			t.pending = t.pending.Plus(in.Interval)
 		}
-		if length := next.Time.Sub(t.lastAt); length >= minSample {
-			s := sampleOf(&t.last, in, length)
-			s.Fault, s.Resizing = faulted(next, in), in.Moving || resizing(in.ID)
-			t.update(next.Time, in, s)
+		if !t.pending.Measured() || t.pending.Length >= minSample {
+			t.update(next, in)
 		}
 		m.instances[in.ID], in.Autoscale = t, new(t.result)
 	}
 }
 
-func (t *instance) update(now time.Time, in *state.InstanceStatus, s sizing.Sample) {
+func (t *instance) update(next *state.Snapshot, in *state.InstanceStatus) {
+	s := sampleOf(t.pending, &t.last, in)
+	s.KilledAt = t.kills.add(in, next.Machine)
+	s.FallsBehind = t.lag.add(next.Time, in.Active)
+	s.Finished = t.scans.subtract(next.Time, s.Finished, in.Statements)
+	config := sizing.Config{AutoscalePolicy: in.Declared.Autoscale, Bursty: in.Declared.Bursty}
 	var d sizing.Decision
-	d, t.history = sizing.Decide(sizing.Config{AutoscalePolicy: in.Declared.Autoscale, Bursty: in.Declared.Bursty}, t.history, s)
-	t.last, t.lastAt = *in, now
+	d, t.history = sizing.Decide(config, t.history, s)
+	t.last, t.pending = *in, state.Interval{}
 
 	switch data, at := dataDirectory(in); {
 	case d.CPU.Reason == state.DemandExperiment:
 		t.result, t.surveyed = state.Autoscale{Volume: d.CPU}, at
-	case data.SizeBytes <= 0 || now.Sub(at) > maxAge:
+	case data.SizeBytes <= 0 || next.Time.Sub(at) > maxAge:
 		t.result = state.Autoscale{Volume: state.Demand{
 			Reason: state.DemandNotMeasured, Evidence: "the agent has no current measurements of the data directory",
 		}}
@@ -80,11 +88,4 @@ func dataDirectory(in *state.InstanceStatus) (_ state.Directory, measured time.T
 		}
 	}
 	return state.Directory{}, time.Time{}
-}
-
-// faulted reports whether a fault is active on an instance.
-func faulted(snap *state.Snapshot, in *state.InstanceStatus) bool {
-	return slices.ContainsFunc(snap.Faults, func(f state.Fault) bool {
-		return f.Instance == in.ID && f.Phase != state.FaultEnded
-	})
 }

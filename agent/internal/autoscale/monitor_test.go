@@ -7,12 +7,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/trend"
 )
 
 func TestMonitor(t *testing.T) {
 	var m Monitor
+	var intervals trend.Intervals
 	var in state.InstanceStatus
-	in.ID, in.Resources.CPUMillicores = "db", 1000
+	in.ID, in.Resources.CPUMillicores, in.Resources.MemoryLimitBytes = "db", 1000, 1<<30
 	now := time.Now()
 	ticks := func(n int, faults ...state.Fault) (last *state.Autoscale) {
 		for range n {
@@ -21,7 +23,8 @@ func TestMonitor(t *testing.T) {
 			in.Resources.CPUThrottled += time.Second / 2
 			in.Usage = &state.Usage{Survey: &state.Survey{Time: now, Directories: []state.Directory{{Name: "data", SizeBytes: 1 << 30}}}}
 			snap := &state.Snapshot{Time: now, Instances: []state.InstanceStatus{in}, Faults: faults}
-			m.Report(snap, func(string) bool { return false })
+			intervals.Report(snap)
+			m.Report(snap)
 			last = snap.Instances[0].Autoscale
 		}
 		return last
@@ -39,7 +42,8 @@ func TestMonitor(t *testing.T) {
 	in.Isolation = &state.Isolation{Capped: true}
 	require.Equal(t, state.DemandIsolationCap, ticks(5).CPU.Reason)
 	in.Isolation = &state.Isolation{Neighbors: []state.NoisyNeighbor{{Since: now}}}
-	require.Equal(t, state.DemandNoisyNeighbor, ticks(5).CPU.Reason)
+	require.Equal(t, state.DemandNoisyNeighbor, ticks(5).Memory.Reason)
+	require.Equal(t, state.DemandThrottled, ticks(1).CPU.Reason)
 	in.Isolation = &state.Isolation{
 		Neighbors: []state.NoisyNeighbor{{Until: now}}, Limits: []state.LimitStatus{{AtLimit: time.Second}},
 	}

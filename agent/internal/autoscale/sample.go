@@ -8,38 +8,42 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// sampleOf returns the measurements between two statuses of an instance.
-func sampleOf(before, in *state.InstanceStatus, length time.Duration) sizing.Sample {
-	// Usage stays 0 if the cgroup is shared, or has no CPU accounting.
-	was, is := &before.Resources, &in.Resources
-	if length > maxAge || before.Err != "" || in.Err != "" || was.CPUUsage == 0 || is.CPUUsage < was.CPUUsage {
-		return sizing.Sample{}
-	}
-	rate := func(d time.Duration) float64 { return d.Seconds() / length.Seconds() }
+// sampleOf converts the interval between two statuses of an instance.
+func sampleOf(v state.Interval, before, in *state.InstanceStatus) sizing.Sample {
 	s := sizing.Sample{
-		Length: length, Isolation: isolationOf(before.Isolation, in.Isolation),
-		CPULimit:     is.CPUMillicores,
-		CPUUsed:      int64(1000 * rate(is.CPUUsage-was.CPUUsage)),
-		CPUThrottled: int64(1000 * rate(is.CPUThrottled-was.CPUThrottled)),
-		MemoryLimit:  is.MemoryLimitBytes, MemoryUsed: is.MemoryUsageBytes, Unreclaimable: is.MemoryInUseBytes,
+		Fault: v.Disturbance&state.DisturbedByFault != 0, Resizing: v.Disturbance&state.DisturbedByResize != 0,
 	}
-	old, now := before.Statements, in.Statements
-	if old == nil || now == nil || now.Traffic.Statements < old.Traffic.Statements {
+	if !v.Measured() || in.Resources.CPUUsage == 0 { // usage stays 0 without CPU accounting
 		return s
 	}
-	t := now.Time.Since(old.Time)
-	s.Statements, s.ReadBytes = now.Traffic.Statements-old.Traffic.Statements, t.DiskReadBytes
-	s.Waits = sizing.Waits{
-		OnCPU: rate(t.CPU), ForCPU: rate(t.RunQueue + t.Queued),
-		Disk: rate(t.Disk), Client: rate(t.Client), Asleep: rate(t.Asleep),
+	r := &in.Resources
+	s.Length, s.Isolation = v.Length, isolationOf(before.Isolation, in.Isolation)
+	s.CPULimit, s.CPUUsed, s.CPUThrottled = r.CPUMillicores, int64(1000*v.Load(v.CPU)), int64(1000*v.Load(v.ThrottledTime))
+	s.MemoryLimit, s.MemoryUsed = r.MemoryLimitBytes, r.MemoryUsageBytes
+	s.Memory = sizing.Memory{Unreclaimable: r.MemoryInUseBytes, WorkingSet: r.MemoryUsageBytes, Cache: sizing.CacheSize(in)}
+	if in.Usage != nil && in.Usage.Group != nil {
+		s.WorkingSet = in.Usage.Group.WorkingSetBytes
 	}
-	if now.OldestAtWork >= time.Second {
-		s.Stalled = now.InFlight - now.Blocked
+	if in.Active != nil && in.Active.Cache != nil {
+		s.Server = *in.Active.Cache
 	}
-	if now.OldestBlocked >= time.Second {
-		s.Unread = now.Blocked
-	}
+	s.StatementsKnown, s.Statements, s.Finished = v.HasStatements, v.Calls, v.Waits()
+	s.Waits = waitsOf(v, before.Statements, in.Statements)
 	return s
+}
+
+// waitsOf includes long statements while they run. An interval has all their time when they end.
+func waitsOf(v state.Interval, before, now *state.Statements) sizing.Waits {
+	t := v.Waits()
+	if before != nil && now != nil && max(before.OldestInFlight, now.OldestInFlight) >= time.Second {
+		v.Time = now.Load.Since(before.Load)
+		t = v.Waits()
+		t.Asleep += t.Unattributed // the counters show neither CPU nor disk time for it
+	}
+	return sizing.Waits{
+		OnCPU: v.Load(t.CPU), ForCPU: v.Load(t.RunQueue),
+		Disk: v.Load(t.Disk), Client: v.Load(t.Client), Asleep: v.Load(t.Asleep),
+	}
 }
 
 // isolationOf returns how neighbors, caps and I/O limits affected an instance between two statuses.

@@ -48,7 +48,7 @@ func (v *Volumes) Add(next *state.Snapshot) {
 			switch {
 			case next.Time.Sub(survey.Time) > maxAge, d.SizeBytes <= 0:
 				t.result = nil
-			case faulted(next, in):
+			case in.Interval.Disturbance&state.DisturbedByFault != 0:
 				t.surveyed = next.Time
 			case survey.Time.After(t.surveyed):
 				t.add(survey.Time, d)

@@ -16,9 +16,9 @@ func TestVolumesAreForecastWithoutAutoscalingAndIgnoreFaults(t *testing.T) {
 	in.ID, in.Declared = "db", &state.Declared{}
 	for minute := range int64(61) {
 		used := minute << 20
-		snap.Time, snap.Faults = snap.Time.Add(time.Minute), nil
+		snap.Time, in.Interval.Disturbance = snap.Time.Add(time.Minute), 0
 		if minute == 50 {
-			used, snap.Faults = 660<<20, []state.Fault{{Instance: "db", Phase: state.FaultActive}}
+			used, in.Interval.Disturbance = 660<<20, state.DisturbedByFault
 		}
 		in.Usage = &state.Usage{Survey: &state.Survey{Time: snap.Time, Directories: []state.Directory{
 			{Name: "data", SizeBytes: 1 << 30, AvailableBytes: 1 << 30},

@@ -7,8 +7,6 @@ import (
 )
 
 const (
-	// Memory grows when unreclaimable memory exceeds fullPercent of the limit, until it is targetPercent.
-	fullPercent, targetPercent = 85, 70
 	// memoryShrinkAfter is long, because no resize is as fast as a sudden allocation.
 	memoryShrinkAfter = 24 * time.Hour
 	// readPeriod is the period over which disk reads are evaluated.
@@ -17,7 +15,14 @@ const (
 	helpfulRatio, trialPeriods = 0.9, 3
 	// trialLasts lets a failed trial reach a weekly change window.
 	trialLasts = 8 * 24 * time.Hour
-	memoryUnit = 16 << 20
+	// Statements that read must end at least every maxReadGap. Otherwise the reads come from single scans.
+	maxReadGap = 15 * time.Second
+	// An OOM kill calls for growth for killReported. It prevents decreases until a monthly job has run again.
+	killReported, killRemembered = 24 * time.Hour, 35 * 24 * time.Hour
+	// A server that rejects writes when its cache is full grows at dataFullPercent.
+	dataFullPercent = 80
+	// cacheFollowsWithin is how long after the limit the cache may be resized and read again.
+	cacheFollowsWithin = time.Minute
 )
 
 type memoryHistory struct {
@@ -27,6 +32,21 @@ type memoryHistory struct {
 	// wantedAt is the bytes read per statement in the last period, if the cache was too small then.
 	wantedAt float64
 	trial    cacheTrial
+	kill     oomKill
+	// cacheSize is the size of the server's cache in the last sample, and previousCache that at the previous limit.
+	cacheSize, previousCache int64
+}
+
+// oomKill is the latest kill at the container's own limit. The zero value is none.
+type oomKill struct {
+	limit int64
+	age   time.Duration
+}
+
+func (k *oomKill) add(s *Sample) {
+	if k.age += s.Length; s.KilledAt > 0 || k.age > killRemembered {
+		*k = oomKill{limit: s.KilledAt}
+	}
 }
 
 // memoryShortage is the evidence that is valid only for one limit.
@@ -48,8 +68,10 @@ type cacheTrial struct {
 type reads struct {
 	length            time.Duration
 	statements, bytes uint64
-	// These are statement times in seconds.
-	disk, total float64
+	// These are statement times.
+	disk, total time.Duration
+	// gap is the time since a statement with reads ended.
+	gap, longestGap time.Duration
 	// These are the values of the first sample.
 	memoryUsed, unreclaimable int64
 }
@@ -60,9 +82,26 @@ func (r *reads) add(s *Sample) {
 	}
 	r.length += s.Length
 	r.statements += s.Statements
-	r.bytes += s.ReadBytes
-	r.disk += s.Waits.Disk * s.Length.Seconds()
-	r.total += (s.Waits.total() - s.Waits.ForCPU) * s.Length.Seconds()
+	t := s.Finished
+	r.bytes += t.DiskReadBytes
+	r.disk += t.Disk
+	r.total += t.CPU + t.Disk + t.Client + t.Asleep
+	r.gap = streak(r.gap, s.Length, t.Disk <= (t.CPU+t.Disk)/10 || t.DiskReadBytes == 0)
+	r.longestGap = max(r.longestGap, r.gap)
+}
+
+// atPeak returns the usage while the server has forked, if it does that.
+func (s *Sample) atPeak() Memory {
+	m := s.Memory
+	if s.Server.ForkBytes > 0 {
+		m.Unreclaimable = max(m.Unreclaimable, s.Server.UsedBytes+s.Server.ForkBytes)
+	}
+	return m
+}
+
+// least returns the smallest limit that would not have to grow.
+func (h *memoryHistory) least(s *Sample) int64 {
+	return roundUp(max(s.atPeak().Least(), h.kill.limit*3/2), memoryUnit)
 }
 
 func (h *memoryHistory) decide(c Config, s *Sample) state.Demand {
@@ -74,18 +113,16 @@ func (h *memoryHistory) decide(c Config, s *Sample) state.Demand {
 		if s.MemoryLimit > h.limit {
 			trial.before = h.wantedAt
 		}
-		*h = memoryHistory{limit: s.MemoryLimit, trial: trial}
+		*h = memoryHistory{limit: s.MemoryLimit, trial: trial, kill: h.kill, previousCache: h.cacheSize}
 	}
-	need := roundUp(s.Unreclaimable*100/targetPercent, memoryUnit)
-	highest, complete := h.need.add(need, s.Length, memoryShrinkAfter)
+	h.cacheSize = s.Server.Bytes
+	h.need.add(s.atPeak().Enough(), s.Length, memoryShrinkAfter)
 	if h.need.elapsed > trialLasts {
 		h.trial = cacheTrial{}
 	}
-	// An OOM kill is a risk regardless of what statements wait for.
-	h.shortage.full = streak(h.shortage.full, s.Length, 100*s.Unreclaimable > fullPercent*h.limit)
-	if h.shortage.full >= growAfter {
+	if d, found := h.emergency(c, s); found {
 		h.wantedAt = 0
-		return want(need, state.DemandNearLimit, "unreclaimable memory is %d%% of the limit", 100*s.Unreclaimable/h.limit)
+		return d
 	}
 	if d, found := s.Isolation.interference(); found {
 		h.shortage.reads, h.shortage.cache = reads{}, state.Demand{}
@@ -94,19 +131,46 @@ func (h *memoryHistory) decide(c Config, s *Sample) state.Demand {
 	if h.shortage.reads.add(s); h.shortage.reads.length >= readPeriod {
 		h.evaluateReads(c, s)
 	}
-	smaller := roundUp(h.limit*4/5, memoryUnit)
+	smaller := roundUp(Smaller(h.limit), memoryUnit)
 	switch {
-	case h.trial.periods >= trialPeriods:
+	case h.trial.periods >= trialPeriods && h.kill.limit == 0:
 		return want(0, state.DemandCacheIneffective, "statements read %s each before memory grew, and %s afterward",
 			formatBytes(h.trial.before), formatBytes(h.trial.after))
 	case h.shortage.cache.Wanted > 0:
 		return h.shortage.cache
-	case complete && highest <= smaller && smaller < h.limit:
-		return want(smaller, state.DemandLowUsage, "for a day, unreclaimable memory was low and statements rarely waited for reads")
+	case h.kill.limit > 0:
+		return keep(state.DemandSteady, "an OOM kill at "+formatBytes(float64(h.kill.limit))+" prevents decreases")
+	case h.need.elapsed >= memoryShrinkAfter && h.need.highest(memoryShrinkAfter) <= smaller && smaller < h.limit:
+		return want(smaller, state.DemandLowUsage, "for a day, the working set was small and statements rarely waited for reads")
 	case h.trial.before > 0:
 		return keep(state.DemandSteady, "checking whether the larger cache reduces disk reads")
 	}
-	return keep(state.DemandSteady, "usage fits the limit")
+	return steady()
+}
+
+// emergency reports a lack of memory that ends processes or fails writes, whatever statements wait for.
+func (h *memoryHistory) emergency(c Config, s *Sample) (_ state.Demand, found bool) {
+	m, cache := s.atPeak(), s.Server
+	h.shortage.full = streak(h.shortage.full, s.Length, m.Least() > h.limit)
+	outdated := cache.Bytes == h.previousCache && h.need.elapsed < cacheFollowsWithin
+	dataPercent := 100 * cache.UsedBytes / max(1, cache.Bytes)
+	dataFull := cache.RejectsWrites && cache.Bytes > 0 && dataPercent >= dataFullPercent && !outdated
+	const dataEvidence = "the data takes %d%% of maxmemory, at which the server rejects writes"
+	switch {
+	case h.limit < h.kill.limit*3/2 && h.kill.age < killReported:
+		// The kill hides how much the process wanted.
+		return want(roundUp(2*h.kill.limit, memoryUnit), state.DemandOOMKilled,
+			"a process was OOM-killed at the limit of %s", formatBytes(float64(h.kill.limit))), true
+	case dataFull && c.CacheFollows:
+		forked := 2 * cache.UsedBytes * 100 / fullPercent // writes during a snapshot can copy every page
+		return want(roundUp(max(h.limit*3/2, forked), memoryUnit), state.DemandCacheFull, dataEvidence, dataPercent), true
+	case h.shortage.full >= growAfter:
+		return want(m.Grown(), state.DemandNearLimit,
+			"unreclaimable memory reaches %d%% of the limit", 100*m.Unreclaimable/h.limit), true
+	case dataFull:
+		return want(0, state.DemandCacheFull, dataEvidence+"; raise it, or set autoscale.cache to Follow", dataPercent), true
+	}
+	return state.Demand{}, false
 }
 
 // evaluateReads ends a period. It uses the bytes that statements read, because direct I/O causes no refaults.
@@ -114,7 +178,7 @@ func (h *memoryHistory) evaluateReads(c Config, s *Sample) {
 	r := h.shortage.reads
 	h.shortage.reads, h.shortage.cache, h.wantedAt = reads{}, state.Demand{}, 0
 	// Disk waits include fsync, which no cache shortens, so the reads must be significant too.
-	diskBound := r.disk > r.total/4 && int64(r.bytes) > h.limit/100
+	diskBound := r.disk > r.total/4 && int64(r.bytes) > h.limit/100 && r.longestGap <= maxReadGap
 	if diskBound {
 		h.need.add(h.limit, 0, memoryShrinkAfter)
 	}
@@ -134,6 +198,6 @@ func (h *memoryHistory) evaluateReads(c Config, s *Sample) {
 		h.wantedAt = each
 		h.shortage.cache = want(roundUp(h.limit*3/2, memoryUnit), state.DemandCacheTooSmall,
 			"with a full cache, statements read %s each and waited for the disk for %.0f%% of their time",
-			formatBytes(each), 100*r.disk/r.total)
+			formatBytes(each), 100*r.disk.Seconds()/r.total.Seconds())
 	}
 }

@@ -5,7 +5,6 @@ package sizing
 import (
 	"fmt"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/state"
@@ -18,11 +17,6 @@ type Config struct {
 	Bursty bool
 }
 
-// Waits is statement time by cause, as the average number of sessions.
-type Waits struct{ OnCPU, ForCPU, Disk, Client, Asleep float64 }
-
-func (w Waits) total() float64 { return w.OnCPU + w.ForCPU + w.Disk + w.Client + w.Asleep }
-
 // Isolation describes how other pods and the node's isolation affect the instance.
 type Isolation struct{ NoisyNeighbor, Capped, AtIOLimit bool }
 
@@ -32,19 +26,36 @@ type Sample struct {
 	Length time.Duration
 	// CPULimit, CPUUsed and CPUThrottled are in millicores. The kernel sums throttled time over all CPUs.
 	CPULimit, CPUUsed, CPUThrottled int64
-	// MemoryUsed includes the page cache. All three are in bytes.
-	MemoryLimit, MemoryUsed, Unreclaimable int64
 
-	// Statements, ReadBytes and Waits cover the statements that finished. Waits omits unattributed time.
-	Statements, ReadBytes uint64
-	Waits                 Waits
-	// Stalled and Unread count the unfinished statements while one is older than a second. Those in Unread wait for
-	// their client.
-	Stalled, Unread int
+	// MemoryLimit and MemoryUsed, which includes the page cache, are in bytes.
+	MemoryLimit, MemoryUsed int64
+	Memory
+	// KilledAt is the container's own limit if that has caused an OOM kill, and otherwise 0.
+	KilledAt int64
+	// Server is what the server last reported about its cache.
+	Server state.ServerCache
+
+	// StatementsKnown tells an idle server from one whose statements are not measured.
+	StatementsKnown bool
+	// Statements and Finished cover the statements that ended. Waits includes those that are running.
+	Statements uint64
+	Finished   state.TimeSplit
+	Waits      Waits
+	// FallsBehind means that the instance is a replica whose lag grows.
+	FallsBehind bool
 
 	Isolation       Isolation
 	Fault, Resizing bool
 }
+
+// cpu returns one second with the sample's CPU usage, for the judgments that all features share.
+func (s *Sample) cpu() state.Interval {
+	return state.Interval{
+		CPU: time.Duration(s.CPUUsed) * time.Millisecond, ThrottledTime: time.Duration(s.CPUThrottled) * time.Millisecond,
+	}
+}
+
+func (s *Sample) throttled() bool { return s.CPUThrottled > 0 && s.cpu().Throttled() }
 
 // History is what Decide keeps of earlier samples. The zero value is empty.
 type History struct {
@@ -60,11 +71,14 @@ type Decision struct{ CPU, Memory state.Demand }
 // faultRecovery is how long measurements are ignored after a fault, because its backlog looks like demand.
 const faultRecovery = 30 * time.Second
 
-// Decide returns the size that an instance needs after a sample, and the history for the next call.
+// Decide returns the size that an instance needs after a sample, and the history that replaces h.
 func Decide(c Config, h History, s Sample) (Decision, History) {
 	h.afterFault = max(0, h.afterFault-s.Length)
 	if s.Fault {
 		h.afterFault = faultRecovery
+	}
+	if h.afterFault == 0 {
+		h.memory.kill.add(&s)
 	}
 	var d state.Demand
 	switch {
@@ -78,6 +92,10 @@ func Decide(c Config, h History, s Sample) (Decision, History) {
 		d = keep(state.DemandIsolationCap, "the instance is capped to protect another database")
 	default:
 		decision := Decision{CPU: h.cpu.decide(c, &s), Memory: h.memory.decide(c, &s)}
+		if used := h.cpu.need.used.highest(c.ShrinkAfter); used > 0 {
+			decision.CPU.Need = CPULimit(used, c.Bursty)
+		}
+		decision.Memory.Need = h.memory.least(&s)
 		return decision, h
 	}
 	h.cpu.shortage, h.memory.shortage = cpuShortage{}, memoryShortage{}
@@ -86,6 +104,12 @@ func Decide(c Config, h History, s Sample) (Decision, History) {
 
 func keep(reason state.DemandReason, evidence string) state.Demand {
 	return state.Demand{Reason: reason, Evidence: evidence}
+}
+
+func steady() state.Demand { return keep(state.DemandSteady, "usage fits the limit") }
+
+func atIOLimit() state.Demand {
+	return keep(state.DemandIOLimit, "the instance is at an I/O limit of its policy")
 }
 
 func want(size int64, reason state.DemandReason, format string, args ...any) state.Demand {
@@ -97,7 +121,7 @@ func (i Isolation) interference() (state.Demand, bool) {
 	if i.NoisyNeighbor {
 		return keep(state.DemandNoisyNeighbor, "another pod on the node slows down the instance"), true
 	}
-	return keep(state.DemandIOLimit, "the instance is at an I/O limit of its policy"), i.AtIOLimit
+	return atIOLimit(), i.AtIOLimit
 }
 
 // streak returns how long a condition has been true without interruption.
@@ -108,31 +132,6 @@ func streak(before, length time.Duration, condition bool) time.Duration {
 	return before + length
 }
 
-func roundUp(n, unit int64) int64 { return (n + unit - 1) / unit * unit }
-
 func formatBytes(n float64) string {
 	return state.FormatBytes(n, func(n float64) string { return fmt.Sprint(math.Round(10*n) / 10) })
-}
-
-const peakSlots = 15
-
-// peak tracks the highest value of a sliding period.
-type peak struct {
-	slots           [peakSlots + 1]int64
-	period, elapsed time.Duration
-}
-
-// add returns the highest value of the period, and whether the values cover all of it.
-func (p *peak) add(value int64, length, period time.Duration) (highest int64, complete bool) {
-	if p.period != period {
-		*p = peak{period: period}
-	}
-	width := max(period/peakSlots, time.Second)
-	for range min((p.elapsed+length)/width-p.elapsed/width, peakSlots+1) {
-		copy(p.slots[1:], p.slots[:])
-		p.slots[0] = 0
-	}
-	p.elapsed += length
-	p.slots[0] = max(p.slots[0], value)
-	return slices.Max(p.slots[:]), p.elapsed >= period
 }

@@ -1,5 +1,5 @@
-// Package replay simulates CPU scalers on load traces, second by second. Demand above the limit counts as throttled
-// time and is lost.
+// Package replay simulates CPU scalers on load traces, in the kernel's quota periods of 100 ms. Work above the quota
+// counts as throttled time and waits for the next period. What that period cannot serve either is lost.
 package replay
 
 import (
@@ -31,19 +31,20 @@ type Score struct {
 func Run(t Trace, scale Scaler) Score {
 	var limits, demands, lost, resizes float64
 	limit, next, due := int64(Peak), int64(0), -1
-	for second, demand := range t.Millicores {
+	kernel := quota{statement: t.Statement}
+	for second, mean := range t.Millicores {
 		if second == due {
 			limit = next
 		}
 		if second == warmUp {
 			limits, demands, lost, resizes = 0, 0, 0, 0
 		}
-		used := min(demand, limit)
-		if want := min(max(scale(second, used, demand-used, limit), minLimit), maxLimit); want != limit && second >= due {
+		used, throttled, dropped := kernel.second(mean, limit)
+		if want := min(max(scale(second, used, throttled, limit), minLimit), maxLimit); want != limit && second >= due {
 			next, due = want, second+actuation
 			resizes++
 		}
-		limits, demands, lost = limits+float64(limit), demands+float64(demand), lost+float64(demand-used)
+		limits, demands, lost = limits+float64(limit), demands+float64(used+dropped), lost+float64(dropped)
 	}
 	seconds := float64(len(t.Millicores) - warmUp)
 	return Score{100 * limits / seconds / Peak, 100 * lost / max(demands, 1), resizes * day / seconds}
@@ -77,6 +78,6 @@ func Mooring() Scaler {
 			return limit
 		}
 		notBefore = second + stepSeconds
-		return max(to, limit*4/5)
+		return max(to, (sizing.Smaller(limit)+9)/10*10) // rounded like soak.NextCPU
 	}
 }

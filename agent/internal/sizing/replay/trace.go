@@ -12,14 +12,20 @@ import (
 	"time"
 )
 
+// DefaultStatement is the Statement of the traces that this package returns.
+const DefaultStatement = 5 * time.Millisecond
+
 // Trace is the CPU demand in each second, scaled to Peak.
 type Trace struct {
 	Name       string
 	Millicores []int64
+	// Statement is the CPU time of one statement. Statements arrive at random, which causes bursts within a second.
+	// With 0, the demand is smooth.
+	Statement time.Duration
 }
 
 func scaled(name string, values []float64) Trace {
-	t, top := Trace{Name: name}, slices.Max(values)
+	t, top := Trace{Name: name, Statement: DefaultStatement}, slices.Max(values)
 	for _, v := range values {
 		t.Millicores = append(t.Millicores, int64(v/top*Peak))
 	}

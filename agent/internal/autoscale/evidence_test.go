@@ -1,0 +1,74 @@
+package autoscale
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/internal/sizing"
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+func TestOnlyKillsAtTheOwnLimitCount(t *testing.T) {
+	type events = map[string]int64
+	for name, tt := range map[string]struct {
+		events          events
+		available, want int64
+	}{
+		"v2":                  {events{"max": 9, "oom": 1, "oom_kill": 1}, 1, 512},
+		"v2, by the node":     {events{"max": 9, "oom": 0, "oom_kill": 1}, 50, 0},
+		"v1":                  {events{"max": 9, "oom_kill": 1}, 50, 512},
+		"v1, full node":       {events{"max": 9, "oom_kill": 1}, 1, 0},
+		"v1, below the limit": {events{"oom_kill": 1}, 50, 0},
+		"v1, page cache":      {events{"max": 9}, 50, 0},
+	} {
+		var k kills
+		read := func(e events, limit, available int64) int64 {
+			in := &state.InstanceStatus{Usage: &state.Usage{Group: &state.GroupUsage{MemoryEvents: e}}}
+			in.Resources.MemoryLimitBytes = limit
+			return k.add(in, &state.Machine{Memory: map[string]int64{"MemTotal": 100, "MemAvailable": available}})
+		}
+		require.Zero(t, read(nil, 512, tt.available), name)
+		require.Equal(t, tt.want, read(tt.events, 640, 50), name)
+		require.Zero(t, read(tt.events, 640, 50), name)
+	}
+}
+
+func TestOnlyGrowingLagCounts(t *testing.T) {
+	for _, role := range []string{state.RoleReplica, state.RolePrimary} {
+		var l lag
+		for i, step := range []struct {
+			seconds time.Duration
+			want    bool
+		}{{60, false}, {60, false}, {65, true}, {65, true}, {65, false}, {70, true}, {0, false}, {1, false}} {
+			got := l.add(time.Unix(int64(20*i), 0), &state.Active{Role: role, Lag: new(step.seconds * time.Second)})
+			require.Equal(t, step.want && role == state.RoleReplica, got, "%s, step %d", role, i)
+		}
+	}
+}
+
+func TestOnlyRepeatedReadsCount(t *testing.T) {
+	var s scans
+	all := &state.Statements{Digests: []state.Digest{{ID: "a"}, {ID: "b"}}}
+	scan := state.TimeSplit{Disk: time.Second, DiskReadBytes: 1 << 30}
+	run := func(second int64, digest int) state.TimeSplit {
+		all.Digests[digest].Time = all.Digests[digest].Time.Plus(scan)
+		return s.subtract(time.Unix(second, 0), scan, all)
+	}
+	require.Zero(t, run(0, 0))
+	require.Zero(t, run(1, 1))
+	require.Equal(t, scan, run(2, 0))
+	require.Zero(t, run(86400, 1), "the next night's dump")
+}
+
+func TestWaitsIncludeRunningStatements(t *testing.T) {
+	const s = time.Second
+	v := state.Interval{Length: s, Time: state.TimeSplit{CPU: s, RunQueue: 2 * s, Disk: 3 * s, Client: 4 * s, Asleep: 5 * s}}
+	before := &state.Statements{}
+	require.Equal(t, sizing.Waits{OnCPU: 1, ForCPU: 2, Disk: 3, Client: 4, Asleep: 5}, waitsOf(v, before, before))
+	for _, load := range []state.TimeSplit{{Asleep: 8 * s}, {Unattributed: 8 * s}} {
+		locked := &state.Statements{OldestInFlight: 2 * s, Load: load}
+		require.Equal(t, sizing.Waits{Asleep: 8}, waitsOf(state.Interval{Length: s}, before, locked))
+	}
+}
