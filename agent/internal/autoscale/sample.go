@@ -1,7 +1,6 @@
 package autoscale
 
 import (
-	"slices"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/internal/sizing"
@@ -27,7 +26,9 @@ func sampleOf(v state.Interval, before, in *state.InstanceStatus) sizing.Sample 
 	if in.Active != nil && in.Active.Cache != nil {
 		s.Server = *in.Active.Cache
 	}
-	s.StatementsKnown, s.Statements, s.Finished = v.HasStatements, v.Calls, v.Waits()
+	// Distributed engines also work for the statements of other servers.
+	s.StatementsKnown = v.HasStatements && in.Engine != state.OceanBase && in.Engine != state.TiKV
+	s.Statements, s.Finished = v.Calls, v.Waits()
 	s.Waits = waitsOf(v, before.Statements, in.Statements)
 	return s
 }
@@ -51,11 +52,17 @@ func isolationOf(was, is *state.Isolation) sizing.Isolation {
 	if is == nil {
 		return sizing.Isolation{}
 	}
-	return sizing.Isolation{
-		NoisyNeighbor: slices.ContainsFunc(is.Neighbors, func(n state.NoisyNeighbor) bool { return n.Until.IsZero() }),
-		Capped:        is.Capped || was != nil && was.Capped,
-		AtIOLimit:     was != nil && timeAtLimits(is) > timeAtLimits(was),
+	i := sizing.Isolation{
+		Capped:    is.Capped || was != nil && was.Capped,
+		AtIOLimit: was != nil && timeAtLimits(is) > timeAtLimits(was),
 	}
+	for _, n := range is.Neighbors {
+		if n.Until.IsZero() {
+			i.CPUNeighbor = i.CPUNeighbor || n.Resource == state.SharedCPU
+			i.NoisyNeighbor = i.NoisyNeighbor || n.Resource != state.SharedCPU
+		}
+	}
+	return i
 }
 
 func timeAtLimits(i *state.Isolation) (total time.Duration) {

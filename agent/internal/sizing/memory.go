@@ -124,7 +124,9 @@ func (h *memoryHistory) decide(c Config, s *Sample) state.Demand {
 		h.wantedAt = 0
 		return d
 	}
-	if d, found := s.Isolation.interference(); found {
+	isolation := s.Isolation
+	isolation.CPUNeighbor = false // it changes neither reads nor disk waits
+	if d, found := isolation.interference(); found {
 		h.shortage.reads, h.shortage.cache = reads{}, state.Demand{}
 		return d
 	}

@@ -17,8 +17,9 @@ type Config struct {
 	Bursty bool
 }
 
-// Isolation describes how other pods and the node's isolation affect the instance.
-type Isolation struct{ NoisyNeighbor, Capped, AtIOLimit bool }
+// Isolation describes how other pods and the node's isolation affect the instance. NoisyNeighbor covers all resources
+// but the CPU.
+type Isolation struct{ CPUNeighbor, NoisyNeighbor, Capped, AtIOLimit bool }
 
 // Sample contains the measurements of one interval.
 type Sample struct {
@@ -118,7 +119,7 @@ func want(size int64, reason state.DemandReason, format string, args ...any) sta
 
 // interference reports whether statements are slow for a reason that no size can change.
 func (i Isolation) interference() (state.Demand, bool) {
-	if i.NoisyNeighbor {
+	if i.CPUNeighbor || i.NoisyNeighbor {
 		return keep(state.DemandNoisyNeighbor, "another pod on the node slows down the instance"), true
 	}
 	return atIOLimit(), i.AtIOLimit

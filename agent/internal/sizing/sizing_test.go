@@ -132,7 +132,7 @@ func TestPermanentWaitsDoNotPreventADecrease(t *testing.T) {
 
 func TestANeighborPreventsOnlyDecreases(t *testing.T) {
 	in := working()
-	in.CPUUsed, in.Isolation.NoisyNeighbor = 100, true
+	in.CPUUsed, in.Isolation.CPUNeighbor = 100, true
 	requireDemand(t, in.run(time.Hour).CPU, state.DemandNoisyNeighbor, 0)
 	in.CPUUsed, in.CPUThrottled, in.Waits = 2000, 500, Waits{OnCPU: 2, ForCPU: 2}
 	requireDemand(t, in.run(2*time.Second).CPU, state.DemandThrottled, 4000)
@@ -276,6 +276,12 @@ func TestCacheGrowthIsJudgedByReadsPerStatement(t *testing.T) {
 		in.MemoryLimit, in.MemoryUsed, in.Statements = 1536*mi, 1500*mi, statements
 		require.Equal(t, want, in.run(5*time.Minute).Memory.Reason)
 	}
+}
+
+func TestACPUNeighborDoesNotDelayCacheGrowth(t *testing.T) {
+	in := diskBound()
+	in.Isolation.CPUNeighbor = true
+	requireDemand(t, in.run(time.Minute).Memory, state.DemandCacheTooSmall, 1536*mi)
 }
 
 func TestOneGoodMinuteDoesNotProveThatACacheHelps(t *testing.T) {
