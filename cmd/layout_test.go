@@ -205,7 +205,7 @@ var arrows = map[string][]string{
 	"cmd/internal/clidoc":            {},
 	"cmd/internal/metricsauth":       {"agent/tlsdir"},
 	"cmd/internal/daemon":            {"cmd/internal/loglimit"},
-	"cmd/test/internal/lab":          {"bpf/kerneltest/dbserver", "cmd/test/internal/figure"},
+	"cmd/test/internal/lab":          {"bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "cmd/test/internal/figure"},
 	"cmd/test/internal/panels":       {"deploy/monitoring"},
 	"cmd/test/monitorcheck":          {"cmd/internal/rig", "bpf", "bpf/kerneltest/dbserver", "cmd/test/internal/figure", "cmd/test/internal/lab", "cmd/test/internal/panels"},
 	"cmd/test/scale":                 {"cmd/internal/rig/apiserver", "cmd/internal/rig", "agent/agentpb", "chaos", "cmd/test/internal/figure", "controller/report", "controller/v1alpha1"},

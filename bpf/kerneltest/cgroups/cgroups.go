@@ -111,9 +111,14 @@ func Start(dir string, cmd *exec.Cmd) error {
 	return cmd.Start()
 }
 
-func moveThread(dir string) error {
+// Move moves a process to a cgroup, unless it has exited.
+func Move(dir string, pid int) error { return join(dir, "cgroup.procs", pid) }
+
+func moveThread(dir string) error { return join(dir, "tasks", syscall.Gettid()) }
+
+func join(dir, file string, id int) error {
 	for _, d := range hierarchies(dir) {
-		if err := os.WriteFile(filepath.Join(d, "tasks"), []byte(strconv.Itoa(syscall.Gettid())), 0); err != nil {
+		if err := os.WriteFile(filepath.Join(d, file), []byte(strconv.Itoa(id)), 0); err != nil && !errors.Is(err, syscall.ESRCH) {
 			return fmt.Errorf("join cgroup: %w", err)
 		}
 	}

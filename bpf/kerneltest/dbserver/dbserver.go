@@ -287,16 +287,6 @@ func (s *Server) Alive() bool {
 	}
 }
 
-// Ended says whether the server's first process has ended.
-func (s *Server) Ended() bool {
-	select {
-	case err := <-s.done:
-		s.done <- err
-		return true
-	default:
-		return false
-	}
-}
 
 // Stop ends the server and waits for it: SIGINT (a fast shutdown for
 // PostgreSQL), SIGTERM for the others, and SIGKILL after ten seconds.

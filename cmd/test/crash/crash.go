@@ -264,7 +264,7 @@ func (d *suite) begin(ctx context.Context, round []bed.Fault, leased bool) (*tri
 // faults that log in until its own probe was let in. A server that has ended is started again, as a
 // kubelet does.
 func (d *suite) ready(ctx context.Context, round []bed.Fault) error {
-	if d.Orders.Ended() {
+	if !d.Orders.Alive() {
 		d.Logf("orders has ended, and is started again")
 		if err := d.Orders.Restart(ctx); err != nil {
 			return err

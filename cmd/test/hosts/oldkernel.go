@@ -74,7 +74,7 @@ func (s *suite) killServer(ctx context.Context) error {
 	if err := errors.Join(err, s.start(ctx, bed.NewFault("process-kill", "signal=QUIT"))); err != nil {
 		return err
 	}
-	return await(ctx, "the server and the load to exit", func() bool { return s.Orders.Ended() && !loadRuns() })
+	return await(ctx, "the server and the load to exit", func() bool { return !s.Orders.Alive() && !loadRuns() })
 }
 
 // startPod runs Redis as PID 1 of a container, and starts the agent for Kubernetes.
