@@ -109,13 +109,21 @@ func (v *view) family(srv server, whole bool) (*family, error) {
 // membersWithoutHelpers returns the processes in a cgroup and its descendants, except the agent's helper
 // processes.
 func (v *view) membersWithoutHelpers(controller, path string) ([]int, error) {
+	dir := v.groups.dir(controller, path)
+	if pids, ok := v.groupPIDs[dir]; ok {
+		return pids, nil
+	}
 	pids, err := v.groups.members(controller, path)
-	return slices.DeleteFunc(pids, v.opts.Guest), err
+	if err == nil {
+		v.groupPIDs[dir] = slices.DeleteFunc(pids, v.opts.Guest)
+	}
+	return v.groupPIDs[dir], err
 }
 
 // isAtOrBelow reports whether a cgroup path is dir or in the tree below it.
 func isAtOrBelow(path, dir string) bool {
-	return path == dir || strings.HasPrefix(path, strings.TrimSuffix(dir, "/")+"/")
+	rest, ok := strings.CutPrefix(path, strings.TrimSuffix(dir, "/"))
+	return path == dir || ok && strings.HasPrefix(rest, "/")
 }
 
 // partition returns the instance's processes and why the cgroup is shared, "" if

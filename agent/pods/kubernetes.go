@@ -347,7 +347,8 @@ func (k *Kubernetes) serversOf(v *view, pod *corev1.Pod, st corev1.ContainerStat
 	var found []placedServer
 	var others []string
 	for _, srv := range v.servers {
-		i := slices.IndexFunc(paths, func(p string) bool { return isAtOrBelow(Requested(srv.cgroup.Path), p) })
+		at := Requested(srv.cgroup.Path)
+		i := slices.IndexFunc(paths, func(p string) bool { return isAtOrBelow(at, p) })
 		switch {
 		case i < 0:
 		case want.runs(srv.executable):

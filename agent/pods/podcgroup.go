@@ -61,6 +61,9 @@ var driverMismatchPath = regexp.MustCompile(`^(?:/system\.slice(?:/[^/]+\.servic
 // Requested returns the path that the kubelet requested for a cgroup, which is usually the actual path.
 // If they differ, the actual parent is not a pod cgroup and also contains other pods' containers.
 func Requested(cgroup string) string {
+	if !strings.Contains(cgroup, ":") { // a scan calls this for each pair of pod and server
+		return cgroup
+	}
 	m := driverMismatchPath.FindStringSubmatch(cgroup)
 	if m == nil {
 		return cgroup

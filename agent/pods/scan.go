@@ -72,6 +72,8 @@ type view struct {
 	stats    map[int]procStat
 	links    map[uint64]int
 	problems []string
+	// groupPIDs caches membersWithoutHelpers by directory.
+	groupPIDs map[string][]int
 }
 
 func newScanner(o Options) *scanner {
@@ -104,7 +106,7 @@ func (s *scanner) scan(ctx context.Context) (*view, error) {
 		return shared, nil
 	}
 	v := &view{
-		scanner: s, ctx: s.proc.context(ctx),
+		scanner: s, ctx: s.proc.context(ctx), groupPIDs: make(map[string][]int),
 		mains: make(map[int]bool), listening: make(map[uint64]*listeners), local: make(map[uint64][]uint64), stats: make(map[int]procStat), links: make(map[uint64]int),
 	}
 	var err error

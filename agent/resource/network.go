@@ -1,42 +1,58 @@
 package resource
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
+	"strconv"
 
+	"github.com/mooring-dev/mooring/agent/internal/kernfile"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
 // network reads the TCP counters of a process's network namespace.
 func (r *Reader) network(pid int) (*state.NetworkUsage, error) {
-	p, err := r.proc.Proc(pid)
+	var n state.NetworkUsage
+	dir := r.root + "/" + strconv.Itoa(pid) + "/net/"
+	err := errors.Join(
+		readColumns(dir+"snmp", "Tcp:", map[string]*int64{
+			"OutSegs": &n.SentSegments, "RetransSegs": &n.RetransmittedSegments,
+			"OutRsts": &n.SentResets, "EstabResets": &n.ReceivedResets,
+		}),
+		readColumns(dir+"netstat", "TcpExt:", map[string]*int64{"ListenOverflows": &n.ListenOverflows, "ListenDrops": &n.ListenDrops}))
 	if ended(err) {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read network of process %d: %w", pid, err)
 	}
-	tcp, err := p.Snmp()
-	if ended(err) {
-		return nil, nil
-	}
+	return &n, nil
+}
+
+// readColumns reads some counters from the two lines with a prefix, which have the names and the values. Package procfs
+// would convert all of several hundred.
+func readColumns(file, prefix string, into map[string]*int64) error {
+	data, err := kernfile.Read(file)
 	if err != nil {
-		return nil, fmt.Errorf("read net/snmp of process %d: %w", pid, err)
+		return err
 	}
-	ext, err := p.Netstat()
-	if ended(err) {
-		return nil, nil
+	var rows [][][]byte
+	for line := range bytes.Lines(data) {
+		if bytes.HasPrefix(line, []byte(prefix)) {
+			rows = append(rows, bytes.Fields(line))
+		}
 	}
-	if err != nil {
-		return nil, fmt.Errorf("read net/netstat of process %d: %w", pid, err)
+	if len(rows) != 2 || len(rows[0]) != len(rows[1]) {
+		return fmt.Errorf("%s has no table %q", file, prefix)
 	}
-	return &state.NetworkUsage{
-		SentSegments:          count(tcp.OutSegs),
-		RetransmittedSegments: count(tcp.RetransSegs),
-		SentResets:            count(tcp.OutRsts),
-		ReceivedResets:        count(tcp.EstabResets),
-		ListenOverflows:       count(ext.ListenOverflows),
-		ListenDrops:           count(ext.ListenDrops),
-	}, nil
+	for i, name := range rows[0] {
+		if value := into[string(name)]; value != nil {
+			if *value, err = number(rows[1][i]); err != nil {
+				return fmt.Errorf("read %s: %w", file, err)
+			}
+		}
+	}
+	return nil
 }
 
 // count converts a procfs value to an integer. It returns 0 if the kernel lacks the counter.

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"runtime/metrics"
 	"strconv"
 	"strings"
 	"time"
@@ -19,12 +20,13 @@ const (
 	// maxProcs bounds GOMAXPROCS. The pod has no CPU limit, so each garbage collection would otherwise wake threads
 	// on all CPUs of the node, including those of pinned databases.
 	maxProcs = 4
-	// gcPercent trades some CPU time for a smaller heap.
-	gcPercent = 50
+	// A heap below smallHeap is cheap to collect, and is collected early to save memory.
+	smallHeap                            = 32 << 20
+	smallHeapGCPercent, defaultGCPercent = 50, 100
 	// reservePercent of the memory limit is left for the executable, helper processes and kernel objects.
 	reservePercent = 15
-	// limitInterval is how often the Go memory limit is updated. Maps are loaded later, and a pod can be resized.
-	limitInterval = 30 * time.Second
+	// tuneInterval is how often the settings are updated. Maps are loaded later, and a pod can be resized.
+	tuneInterval = 30 * time.Second
 )
 
 // tuneRuntime configures the Go runtime until ctx ends. GOMAXPROCS, GOGC and GOMEMLIMIT take precedence.
@@ -32,25 +34,33 @@ func tuneRuntime(ctx context.Context, cgroupRoot string, log *slog.Logger) {
 	if os.Getenv("GOMAXPROCS") == "" && runtime.GOMAXPROCS(0) > maxProcs {
 		runtime.GOMAXPROCS(maxProcs)
 	}
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(gcPercent)
-	}
-	if os.Getenv("GOMEMLIMIT") != "" {
-		return
-	}
+	followCgroup := os.Getenv("GOMEMLIMIT") == ""
 	for {
-		limit, err := cgroup.OwnMemoryLimit(cgroupRoot)
-		if err != nil {
-			log.Warn("cannot read the agent's memory limit; set GOMEMLIMIT if it has one", "component", "agent", "err", err)
-			return
+		if os.Getenv("GOGC") == "" {
+			debug.SetGCPercent(gcPercent())
 		}
-		debug.SetMemoryLimit(goMemoryLimit(limit, mapBytes("/proc/self/fdinfo")))
+		if followCgroup {
+			limit, err := cgroup.OwnMemoryLimit(cgroupRoot)
+			if followCgroup = err == nil; followCgroup {
+				debug.SetMemoryLimit(goMemoryLimit(limit, mapBytes("/proc/self/fdinfo")))
+			} else {
+				log.Warn("cannot read the agent's memory limit; set GOMEMLIMIT if it has one", "component", "agent", "err", err)
+			}
+		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(limitInterval):
+		case <-time.After(tuneInterval):
 		}
 	}
+}
+
+func gcPercent() int {
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	if metrics.Read(live); live[0].Value.Uint64() < smallHeap {
+		return smallHeapGCPercent
+	}
+	return defaultGCPercent
 }
 
 // goMemoryLimit returns what BPF maps and the reserve leave of a cgroup's limit. It has a minimum, because maps are not

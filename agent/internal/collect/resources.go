@@ -31,11 +31,13 @@ type Resources struct {
 	topology *numa.Topology // nil until it is read
 	nodes    []state.Node
 	lastRead time.Time // when topology was read
+	// groups caches open cgroups by ID until the topology is read again.
+	groups map[uint64]*cgroup.Group
 }
 
 // NewResources returns a Resources that reads the topology once per interval.
 func NewResources(h *host.Host, k *kubelet.Monitor, p Placements, interval time.Duration) *Resources {
-	return &Resources{host: h, kubelet: k, placements: p, interval: interval}
+	return &Resources{host: h, kubelet: k, placements: p, interval: interval, groups: map[uint64]*cgroup.Group{}}
 }
 
 // ReportNodes adds the NUMA nodes to a snapshot. They are cached, because reading them takes several files per CPU.
@@ -44,6 +46,7 @@ func (re *Resources) ReportNodes(next *state.Snapshot) error {
 		next.Nodes = re.nodes
 		return nil
 	}
+	clear(re.groups)
 	t, err := numa.Read(re.host.SysRoot(), re.host.ProcRoot())
 	if err != nil {
 		return fmt.Errorf("read topology: %w", err)
@@ -102,7 +105,12 @@ func (re *Resources) ReportInstances(next *state.Snapshot, instances []state.Ins
 // measure reads an instance's cgroup into s, and sets s.Err if that fails. A failure to read only the
 // pod's OOM count leaves the other values valid.
 func (re *Resources) measure(s *state.InstanceStatus) error {
-	g, err := re.host.Open(&s.Instance)
+	var err error
+	g := re.groups[s.Cgroup.ID]
+	if g == nil || g.Path() != s.Cgroup.Path {
+		g, err = re.host.Open(&s.Instance)
+		re.groups[s.Cgroup.ID] = g
+	}
 	if err == nil {
 		s.Resources, err = host.ReadCgroup(g)
 	}
