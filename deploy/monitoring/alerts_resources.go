@@ -3,6 +3,8 @@ package monitoring
 import (
 	"fmt"
 	"time"
+
+	"github.com/mooring-dev/mooring/agent/state"
 )
 
 // resourceAlerts returns the alerts on a database's CPU, memory and disk. They select by job wherever
@@ -10,7 +12,8 @@ import (
 func resourceAlerts() []Rule {
 	const available, size = "mooring_instance_directory_available_bytes", "mooring_instance_directory_size_bytes"
 	const free, inodes = "mooring_instance_directory_inodes_free", "mooring_instance_directory_inodes"
-	periods := func(metric string) string { return rate(metric, agentJob, byInstance, "5m") }
+	throttled := rate("mooring_instance_cpu_throttled_seconds_total", "", byInstance, "5m")
+	demand := throttled + " + " + rate("mooring_instance_cpu_usage_seconds_total", "", byInstance, "5m")
 	return []Rule{
 		alert("DBFsyncSlow", warning, 10*time.Minute,
 			// With few calls, one outlier determines the p99. Require a minimum rate, unless the calls
@@ -40,9 +43,9 @@ func resourceAlerts() []Rule {
 			"Enlarge the volume now. Never delete files from a data or log directory manually. Then see what is "+
 				"growing in row \"Disk\" of dashboard Mooring / Instance."),
 		alert("DBThrottled", warning, 15*time.Minute,
-			share(periods("container_cpu_cfs_throttled_periods_total"), periods("container_cpu_cfs_periods_total"))+" > 0.25",
-			"{{ $labels.instance }} is throttled in {{ $value | humanizePercentage }} of CPU periods",
-			"For 15 minutes, the CPU limit has throttled the instance in more than 25% of quota periods. Running "+
+			fmt.Sprintf("%s >= %g", share(throttled, demand), state.ThrottledAbove),
+			"{{ $labels.instance }} is throttled for {{ $value | humanizePercentage }} of its CPU demand",
+			"For 15 minutes, throttled time has been at least 10% of the instance's throttled and used CPU time. Running "+
 				"statements wait for the next period.",
 			"Raise the limit with an InstanceResize or `mooringctl resize` (see docs/resizing.md). "+
 				"Alternatively, find the expensive statement in panel \"Load by digest\" of dashboard Mooring / "+

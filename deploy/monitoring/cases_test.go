@@ -100,9 +100,8 @@ func resourceCases() []alertCase {
 	space := func(available, size string) series {
 		return join(of("mooring_instance_directory_available_bytes", dir, available), of("mooring_instance_directory_size_bytes", dir, size))
 	}
-	periods := func(throttled float64, job string) series {
-		labels := and(id, `job="`+job+`"`)
-		return join(of("container_cpu_cfs_periods_total", labels, growing(600)), of("container_cpu_cfs_throttled_periods_total", labels, growing(throttled)))
+	throttled := func(seconds float64) series {
+		return join(of("mooring_instance_cpu_usage_seconds_total", id, growing(60)), of("mooring_instance_cpu_throttled_seconds_total", id, growing(seconds)))
 	}
 	local := func(version string, share float64) series {
 		return join(of("mooring_instance_numa_local_ratio", id, steady(share)), of("mooring_instance_info", and(id, `cgroup_version="`+version+`"`), steady(1)))
@@ -115,7 +114,7 @@ func resourceCases() []alertCase {
 		{"DBDiskSpace", 400, space("1400-1x600", steady(10000)), space("1040-0.1x600", steady(10000))},
 		{"DBDiskNearlyFull", 30, space(steady(400), steady(10000)), space(steady(600), steady(10000))},
 		// cAdvisor's series of the same names are another job's.
-		{"DBThrottled", 60, periods(300, "mooring-agent"), join(periods(60, "mooring-agent"), periods(300, "cadvisor"))},
+		{"DBThrottled", 60, throttled(7), throttled(6)},
 		{"DBOOMKilled", 30, of("mooring_instance_oom_kills_total", id, "0x25 1x100"), of("mooring_instance_oom_kills_total", id, "0x5 1x100")},
 		// The container ended by it: its own count begins at 0 again.
 		{"DBOOMKilled", 30,

@@ -441,16 +441,17 @@ groups:
       severity: critical
   - alert: DBThrottled
     annotations:
-      description: For 15 minutes, the CPU limit has throttled the instance in more
-        than 25% of quota periods. Running statements wait for the next period.
+      description: For 15 minutes, throttled time has been at least 10% of the instance's
+        throttled and used CPU time. Running statements wait for the next period.
       runbook: Raise the limit with an InstanceResize or `mooringctl resize` (see
         docs/resizing.md). Alternatively, find the expensive statement in panel "Load
         by digest" of dashboard Mooring / Instance.
-      summary: '{{ $labels.instance }} is throttled in {{ $value | humanizePercentage
-        }} of CPU periods'
-    expr: (sum by (node, namespace, pod, container, instance) (rate(container_cpu_cfs_throttled_periods_total{job="mooring-agent"}[5m])))
-      / ((sum by (node, namespace, pod, container, instance) (rate(container_cpu_cfs_periods_total{job="mooring-agent"}[5m])))
-      > 0) > 0.25
+      summary: '{{ $labels.instance }} is throttled for {{ $value | humanizePercentage
+        }} of its CPU demand'
+    expr: (sum by (node, namespace, pod, container, instance) (rate(mooring_instance_cpu_throttled_seconds_total[5m])))
+      / ((sum by (node, namespace, pod, container, instance) (rate(mooring_instance_cpu_throttled_seconds_total[5m]))
+      + sum by (node, namespace, pod, container, instance) (rate(mooring_instance_cpu_usage_seconds_total[5m])))
+      > 0) >= 0.1
     for: 15m
     labels:
       db_cluster: '{{ $r := printf "group by (db_cluster) (pod:mooring_routing:info{namespace=''%s'',pod=''%s''})"
