@@ -66,6 +66,7 @@ type Agent struct {
 	resizes    *resize.Manager
 	autoscale  autoscale.Monitor
 	volumes    autoscale.Volumes
+	idle       *autoscale.IdleVolumes
 	findings   *findings.Monitor
 	faults     *fault.Manager
 	isolation  *isolation.Manager
@@ -214,7 +215,9 @@ func (a *Agent) wire(systemd resize.Systemd, history resize.History) {
 		Host: h, Snapshots: a.snapshots, Kubelet: a.kubelet, Writer: a.writer, Watcher: a.watcher, Log: log,
 		Runtime: a.runtime, RuntimeSync: a.runtimeSync, Capacity: a.capacity, Profiles: a.profiles,
 		Faults: restrictions, Logins: prober, Statements: a.probe, History: history, Systemd: systemd,
+		Pods: a.sources.running,
 	})
+	a.idle = autoscale.NewIdleVolumes(h)
 	a.placement = placement.New(placement.Config{
 		Host: h, Snapshots: a.snapshots, Kubelet: a.kubelet, Writer: a.writer, Watcher: a.watcher, Log: log,
 		Runtime: a.runtime, RuntimeSync: a.runtimeSync, Capacity: a.capacity, Profiles: a.profiles,
@@ -277,6 +280,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		a.reconcile(ctx)
 	})
 	wg.Go(func() { a.resizes.Run(ctx) })
+	wg.Go(func() { a.snapshots.Watch(ctx, a.idle.Measure) })
 	wg.Go(func() { a.isolation.Run(ctx, a.snapshots.Watch) })
 	wg.Go(func() { a.followRuntime(ctx) })
 	wg.Go(func() { a.snapshots.Watch(ctx, a.findings.Update) })

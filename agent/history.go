@@ -117,6 +117,7 @@ func roleToPB(x trend.RoleStep) *agentpb.RoleStep {
 // statusToPB converts a snapshot and adds each instance's current load and resize progress.
 func (a *Agent) statusToPB(snap *state.Snapshot) *agentpb.StatusReply {
 	r := snapshotToPB(snap)
+	r.FixedResources, r.IdleVolumes = a.kubelet.FixedResources(), a.idle.All()
 	for i := range snap.Instances {
 		in := &snap.Instances[i]
 		r.Instances[i].Recent = recentToPB(in, a.trends.Since(in.ID, snap.Time.Add(-recentPeriod)))

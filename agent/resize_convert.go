@@ -89,3 +89,17 @@ func resizingToPB(r *resize.Operation) *agentpb.Resizing {
 func sizeToPB(s cgroup.Size) *agentpb.Size {
 	return &agentpb.Size{CpuMillicores: s.CPUMillicores, MemoryBytes: s.MemoryBytes}
 }
+
+func (s *Server) applyStartSize(
+	ctx context.Context, r *agentpb.ApplyRequest, d *agentpb.StartSize,
+) (*agentpb.ApplyReply, error) {
+	size := func(s *agentpb.Size) cgroup.Size {
+		s = cmp.Or(s, &agentpb.Size{})
+		return cgroup.Size{CPUMillicores: s.CpuMillicores, MemoryBytes: s.MemoryBytes}
+	}
+	want := resize.StartSize{From: size(d.GetFrom()), To: size(d.GetTo()), Pod: size(d.GetPod())}
+	out, err := s.agent.resizes.SetStartSize(ctx, r.GetInstance(), want, ResizeOptions{
+		AboveRed: r.GetAboveRed(), GivesBack: r.GetGivesBack(), DryRun: r.GetDryRun(), PodUID: r.GetPodUid(),
+	})
+	return outcomeToPB(out), err
+}

@@ -142,8 +142,11 @@ func (s *Server) apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.A
 		return s.applyResize(ctx, r, d.Resize)
 	case *agentpb.ApplyRequest_Fit:
 		want := Fit{MemoryBytes: d.Fit.GetMemoryBytes(), CacheBytes: d.Fit.GetCacheBytes(), Sized: d.Fit.CacheBytes != nil}
+		want.KeepKeys = d.Fit.GetKeepKeys()
 		f, err := s.agent.Fit(ctx, r.GetInstance(), want, FitOptions{DryRun: r.GetDryRun(), PodUID: r.GetPodUid()})
 		return fittingToPB(f), err
+	case *agentpb.ApplyRequest_StartSize:
+		return s.applyStartSize(ctx, r, d.StartSize)
 	case *agentpb.ApplyRequest_Burst:
 		out, err := s.agent.Burst(ctx, r.GetInstance(), d.Burst.GetPercent(), ResizeOptions{DryRun: r.GetDryRun(), PodUID: r.GetPodUid()})
 		return outcomeToPB(out), err
@@ -171,7 +174,8 @@ func (s *Server) apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.A
 		}
 		return &agentpb.ApplyReply{}, nil
 	}
-	return nil, reject.Invalid(errors.New("the request contains no placement, size, burst, resize, fit, cache, reserve, fault or policy that this agent knows"))
+	return nil, reject.Because(agentpb.Rejection_UNSUPPORTED, "", reject.Invalid(errors.New(
+		"the request contains no placement, size, burst, resize, fit, cache, reserve, fault or policy that this agent knows")))
 }
 
 func (s *Server) applyFault(ctx context.Context, r *agentpb.ApplyRequest, d *agentpb.FaultSpec) (*agentpb.ApplyReply, error) {
@@ -257,6 +261,11 @@ func statusOf(err error) error {
 		code = codes.DeadlineExceeded
 	case errors.Is(err, context.Canceled):
 		code = codes.Canceled
+	}
+	if r, ok := errors.AsType[reject.Reasoned](err); ok {
+		if detailed, failed := status.New(code, sanitizeUTF8(err.Error())).WithDetails(r.Detail); failed == nil {
+			return detailed.Err()
+		}
 	}
 	return status.Error(code, err.Error())
 }

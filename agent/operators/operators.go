@@ -52,6 +52,9 @@ type Operator struct {
 	ResizeThrough string
 	// Template is used instead of ResizeThrough if a single patch can change the resources.
 	Template Template
+	// ExpandThrough is set if the operator can stop reconciling when a claim is larger than it specified. It completes
+	// the sentence "To expand it, ...".
+	ExpandThrough string
 }
 
 // Server recognizes the pods of one engine.

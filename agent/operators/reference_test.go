@@ -29,6 +29,12 @@ func TestReferenceDocs(t *testing.T) {
 	for _, op := range All() {
 		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s |\n", op.Name, roleCell(op), limitCell(op), resizeCell(op), tls[op.TLS])
 	}
+	b.WriteString("\n## Operators that reject larger claims\n\n| Operator | To expand a volume |\n|---|---|\n")
+	for _, op := range All() {
+		if op.ExpandThrough != "" {
+			fmt.Fprintf(&b, "| %s | %s |\n", op.Name, op.ExpandThrough)
+		}
+	}
 	b.WriteString("\n## How pods are recognized\n\n")
 	b.WriteString("| Operator | Pod labels | Pod owner | Container | Cluster labels |\n|---|---|---|---|---|\n")
 	for _, op := range All() {

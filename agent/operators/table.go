@@ -61,6 +61,7 @@ var table = []Operator{
 		ClusterLabels: []string{instance},
 		Topology:      MultiPrimary,
 		Template:      Template{"perconaxtradbclusters.pxc.percona.com", instance, "spec.pxc.resources"},
+		ExpandThrough: "raise spec.pxc.volumeSpec of the PerconaXtraDBCluster",
 	},
 	{
 		Name: "Percona Operator for MySQL",
@@ -75,6 +76,7 @@ var table = []Operator{
 		PrimaryValue:  "true",
 		TLS:           TLSOffered,
 		Template:      Template{"perconaservermysqls.ps.percona.com", instance, "spec.mysql.resources"},
+		ExpandThrough: "raise spec.mysql.volumeSpec of the PerconaServerMySQL",
 	},
 	{
 		Name: "Oracle MySQL Operator",
@@ -183,6 +185,7 @@ var table = []Operator{
 		NonVoters:     Labels{component: "nonVoting"},
 		TLS:           TLSOffered,
 		ResizeThrough: "change the resources of its replica set in the PerconaServerMongoDB",
+		ExpandThrough: "raise the volumeSpec of its replica set in the PerconaServerMongoDB",
 	},
 	{
 		Name:          "Spotahome Redis Operator",

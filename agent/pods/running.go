@@ -16,6 +16,8 @@ type Running struct {
 	HostNetwork bool
 	// Cgroups returns the possible paths of the pod's cgroup.
 	Cgroups func() []string
+	// Container returns the name of the container that has a cgroup and a process, or "" if it is unknown.
+	Container func(cgroup string, pid int) string
 }
 
 // Running lists the running pods from the cache.
@@ -30,9 +32,19 @@ func (k *Kubernetes) Running() []Running {
 		all = append(all, Running{
 			Namespace: pod.Namespace, Name: pod.Name, UID: string(pod.UID), System: isSystem(pod),
 			HostNetwork: pod.Spec.HostNetwork, Cgroups: func() []string { return k.podCgroups(pod) },
+			Container: func(cgroup string, pid int) string { return k.containerWith(pod, cgroup, pid) },
 		})
 	}
 	return all
+}
+
+func (k *Kubernetes) containerWith(pod *corev1.Pod, cgroup string, pid int) string {
+	for _, s := range pod.Status.ContainerStatuses {
+		if strings.HasSuffix(s.ContainerID, "://"+ContainerID(cgroup)) {
+			return s.Name
+		}
+	}
+	return (&view{scanner: k.scanner}).containerName(pid, podCgroupUID(pod)) // the status follows about a second later
 }
 
 func (k *Kubernetes) podCgroups(pod *corev1.Pod) (paths []string) {

@@ -28,9 +28,6 @@ type instance struct {
 	scans   scans
 	history sizing.History
 	result  state.Autoscale
-
-	forecast sizing.Forecast
-	surveyed time.Time
 }
 
 // Report sets Autoscale for the instances whose policy requests it. The snapshot must have its intervals.
@@ -64,28 +61,5 @@ func (t *instance) update(next *state.Snapshot, in *state.InstanceStatus) {
 	var d sizing.Decision
 	d, t.history = sizing.Decide(config, t.history, s)
 	t.last, t.pending = *in, state.Interval{}
-
-	switch data, at := dataDirectory(in); {
-	case d.CPU.Reason == state.DemandExperiment:
-		t.result, t.surveyed = state.Autoscale{Volume: d.CPU}, at
-	case data.SizeBytes <= 0 || next.Time.Sub(at) > maxAge:
-		t.result = state.Autoscale{Volume: state.Demand{
-			Reason: state.DemandNotMeasured, Evidence: "the agent has no current measurements of the data directory",
-		}}
-	case at.After(t.surveyed):
-		t.result.Volume, t.result.VolumeFullAt = t.forecast.Add(at, data)
-		t.result.VolumeBytes, t.surveyed = data.SizeBytes, at
-	}
 	t.result.CPU, t.result.Memory = d.CPU, d.Memory
-}
-
-func dataDirectory(in *state.InstanceStatus) (_ state.Directory, measured time.Time) {
-	if in.Usage != nil && in.Usage.Survey != nil {
-		for _, d := range in.Usage.Survey.Directories {
-			if d.Name == "data" {
-				return d, in.Usage.Survey.Time
-			}
-		}
-	}
-	return state.Directory{}, time.Time{}
 }

@@ -12,6 +12,7 @@ import (
 
 func TestMonitor(t *testing.T) {
 	var m Monitor
+	var volumes Volumes
 	var intervals trend.Intervals
 	var in state.InstanceStatus
 	in.ID, in.Resources.CPUMillicores, in.Resources.MemoryLimitBytes = "db", 1000, 1<<30
@@ -25,6 +26,7 @@ func TestMonitor(t *testing.T) {
 			snap := &state.Snapshot{Time: now, Instances: []state.InstanceStatus{in}, Faults: faults}
 			intervals.Report(snap)
 			m.Report(snap)
+			volumes.Add(snap)
 			last = snap.Instances[0].Autoscale
 		}
 		return last

@@ -12,6 +12,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
+// dataDirectory is the name of the directory whose volume is expanded.
+const dataDirectory = "data"
+
 // Volumes forecasts the free space of all directories of declared instances, whether or not they autoscale. The zero
 // value is ready for concurrent use.
 type Volumes struct {
@@ -25,9 +28,12 @@ type volume struct {
 	// surveyed is the time of the last survey that was used or skipped.
 	surveyed time.Time
 	result   *agentpb.Volume
+	demand   state.Demand
+	fullAt   time.Time
 }
 
-// Add records the surveys of a snapshot. It skips those during a fault, which may be filling the disk.
+// Add records the surveys of a snapshot, and completes what Monitor has reported. It skips surveys during a fault,
+// which may be filling the disk.
 func (v *Volumes) Add(next *state.Snapshot) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -54,17 +60,32 @@ func (v *Volumes) Add(next *state.Snapshot) {
 				t.add(survey.Time, d)
 			}
 		}
+		if in.Autoscale != nil {
+			v.known[in.ID][dataDirectory].report(in.Autoscale, next.Time)
+		}
+	}
+}
+
+// report sets the wanted size of the data volume. t may be nil.
+func (t *volume) report(a *state.Autoscale, now time.Time) {
+	switch {
+	case a.CPU.Reason == state.DemandExperiment:
+		a.Volume = a.CPU
+	case t == nil || t.result == nil || now.Sub(t.surveyed) > maxAge:
+		a.Volume = state.Demand{Reason: state.DemandNotMeasured, Evidence: "the agent has no current measurements of the data directory"}
+	default:
+		a.Volume, a.VolumeBytes, a.VolumeFullAt = t.demand, t.result.SizeBytes, t.fullAt
 	}
 }
 
 func (t *volume) add(at time.Time, d state.Directory) {
-	_, fullAt := t.forecast.Add(at, d)
+	t.demand, t.fullAt = t.forecast.Add(at, d)
 	t.surveyed, t.result = at, &agentpb.Volume{
 		Directory: d.Name, SizeBytes: d.SizeBytes, AvailableBytes: d.AvailableBytes,
 		Observed: durationpb.New(at.Sub(t.forecast.Start())),
 	}
-	if !fullAt.IsZero() {
-		t.result.FullIn = durationpb.New(fullAt.Sub(at))
+	if !t.fullAt.IsZero() {
+		t.result.FullIn = durationpb.New(t.fullAt.Sub(at))
 	}
 }
 

@@ -38,3 +38,17 @@ func TestVolumesAreForecastWithoutAutoscalingAndIgnoreFaults(t *testing.T) {
 	v.Add(snap)
 	require.Equal(t, 2*time.Hour, v.Of(in)[0].Observed.AsDuration())
 }
+
+func TestVolumeDemandCountsInodes(t *testing.T) {
+	for _, c := range []struct{ inodes, free, wanted int64 }{{0, 0, 0}, {1000, 500, 0}, {1000, 50, 15 << 30}} {
+		snap := &state.Snapshot{Time: time.Unix(1e9, 0), Instances: make([]state.InstanceStatus, 1)}
+		in := &snap.Instances[0]
+		in.Declared, in.Autoscale = &state.Declared{}, &state.Autoscale{}
+		in.Usage = &state.Usage{Survey: &state.Survey{Time: snap.Time, Directories: []state.Directory{
+			{Name: "data", SizeBytes: 10 << 30, AvailableBytes: 6 << 30, Inodes: c.inodes, FreeInodes: c.free},
+		}}}
+		new(Volumes).Add(snap)
+		require.Equal(t, c.wanted, in.Autoscale.Volume.Wanted)
+		require.EqualValues(t, 10<<30, in.Autoscale.VolumeBytes)
+	}
+}

@@ -2,7 +2,9 @@ package capacity
 
 import (
 	"fmt"
+	"slices"
 
+	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/internal/format"
 	"github.com/mooring-dev/mooring/agent/internal/host"
@@ -75,10 +77,19 @@ func (le *Ledger) CheckGrowth(snap *state.Snapshot, in *state.InstanceStatus, wa
 		if node, ok := p.Elsewhere(le.grown(in, want)); ok && c.room.Node != state.AllNodes {
 			room += fmt.Sprintf("; NUMA node %d has enough capacity", node)
 		}
-		return reject.NoRoom(fmt.Errorf("resize %q: a %s limit of %s would put %s above its red line threshold of %.0f%%: %s; "+
-			"see `mooringctl pool`, or pass --above-red to override", in.ID, c.of, c.text(*c.want), format.Place(c.room.Node), 100*c.room.Red, room))
+		return reject.Because(agentpb.Rejection_ABOVE_RED_LINE, "; see `mooringctl pool`, or pass --above-red to override",
+			reject.NoRoom(fmt.Errorf("resize %q: a %s limit of %s would put %s above its red line threshold of %.0f%%: %s",
+				in.ID, c.of, c.text(*c.want), format.Place(c.room.Node), 100*c.room.Red, room)))
 	}
 	return checkNUMACapacity(snap.Nodes, in, want, grows)
+}
+
+// CheckStart is CheckGrowth for a container in which no server runs, and which the pool therefore does not count yet.
+func (le *Ledger) CheckStart(snap *state.Snapshot, in state.InstanceStatus, want cgroup.Size, o GrowthOptions) error {
+	with := *snap
+	others := slices.DeleteFunc(slices.Clone(snap.Instances), func(old state.InstanceStatus) bool { return old.ID == in.ID })
+	with.Instances = append(others, in)
+	return le.CheckGrowth(&with, &in, want, o)
 }
 
 // grown is like Member, but raises the instance's limits to the requested size.
@@ -116,7 +127,9 @@ func checkSize(snap *state.Snapshot, in *state.InstanceStatus, want cgroup.Size,
 		case *c < 10 && !(allowUnlimited && *c == 0):
 			return reject.Invalid(fmt.Errorf("resize %q: a CPU limit of %dm is below the kernel's minimum of 10m", in.ID, *c))
 		case *c > cpus*1000 && !restoring:
-			return reject.NoRoom(fmt.Errorf("resize %q: a limit of %s is more than this machine has (%s)", in.ID, format.CPU(*c), format.CPU(cpus*1000)))
+			return noRoom(agentpb.Rejection_ABOVE_NODE,
+				fmt.Errorf("resize %q: a limit of %s is more than this machine has (%s)",
+					in.ID, format.CPU(*c), format.CPU(cpus*1000)))
 		}
 	}
 	if m := want.MemoryBytes; m != nil {
@@ -124,7 +137,9 @@ func checkSize(snap *state.Snapshot, in *state.InstanceStatus, want cgroup.Size,
 		case *m < 0, *m == 0 && !allowUnlimited:
 			return reject.Invalid(fmt.Errorf("resize %q: a memory limit of %d bytes is invalid", in.ID, *m))
 		case *m > memory && !restoring:
-			return reject.NoRoom(fmt.Errorf("resize %q: a memory limit of %s is more than this machine has (%s)", in.ID, format.Memory(*m), format.Memory(memory)))
+			return noRoom(agentpb.Rejection_ABOVE_NODE,
+				fmt.Errorf("resize %q: a memory limit of %s is more than this machine has (%s)",
+					in.ID, format.Memory(*m), format.Memory(memory)))
 		}
 	}
 	return nil
@@ -156,8 +171,13 @@ func checkNUMACapacity(nodes []state.Node, in *state.InstanceStatus, want cgroup
 	default:
 		return nil
 	}
-	return reject.NoRoom(fmt.Errorf("resize %q: a limit of %s exceeds the %s of %s, where it is: set numa: MinimalNodes in its DatabasePolicy, "+
-		"or unpin it (`mooringctl pin --node all`), resize it, and pin it with the minimal-nodes policy", in.ID, asked, has, "NUMA "+format.Nodes(on)))
+	return noRoom(agentpb.Rejection_ABOVE_NUMA_NODE, fmt.Errorf(
+		"resize %q: a limit of %s exceeds the %s of %s, where it is: set numa: MinimalNodes in its DatabasePolicy, "+
+			"or unpin it (`mooringctl pin --node all`), resize it, and pin it with the minimal-nodes policy", in.ID, asked, has, "NUMA "+format.Nodes(on)))
+}
+
+func noRoom(reason agentpb.Rejection_Reason, err error) error {
+	return reject.Because(reason, "", reject.NoRoom(err))
 }
 
 // larger reports whether a limit grows. For an unlimited instance (0), any limit is a reduction.

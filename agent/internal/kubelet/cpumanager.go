@@ -59,6 +59,8 @@ type Assignments struct {
 	seen bool
 	// Static is set if the kubelet uses the static CPU manager policy.
 	Static bool
+	// staticMemory is the same for the memory manager.
+	staticMemory bool
 	// Shared is the CPU pool of pods without exclusive CPUs. reserved is the part of it that the kubelet
 	// reserves for the system. No pod is pinned to reserved CPUs or gets them exclusively.
 	Shared, reserved numa.CPUSet
@@ -76,7 +78,8 @@ func (mo *Monitor) Assignments() (Assignments, error) {
 		Entries       map[string]json.RawMessage `json:"entries"`
 	}
 	var memory struct {
-		Entries map[string]json.RawMessage `json:"entries"`
+		PolicyName string                     `json:"policyName"`
+		Entries    map[string]json.RawMessage `json:"entries"`
 	}
 	dir, err := mo.kubeletDir()
 	if err == nil {
@@ -100,6 +103,7 @@ func (mo *Monitor) Assignments() (Assignments, error) {
 		return Assignments{}, err
 	}
 	m := Assignments{seen: seen, Static: cpus.PolicyName == "static" || len(given.Allocatable) > 0, owners: maps.Clone(given.Owners)}
+	m.staticMemory = memory.PolicyName == "Static"
 	if m.owners == nil {
 		m.owners = map[string]bool{}
 	}
@@ -229,6 +233,21 @@ func (k State) CheckCPUResize(cpus string, assignments func() (Assignments, erro
 			"resize only its memory, or change the CPU limit in the pod template", has)
 	}
 	return nil
+}
+
+// FixedResources lists what the kubelet does not resize in a Guaranteed pod, even in one with fractional CPUs
+// (canResizePod in pkg/kubelet). In Kubernetes 1.33, either static manager prevents every resize.
+func (mo *Monitor) FixedResources() (fixed []string) {
+	k := mo.State()
+	cpu := k.Static != nil && *k.Static
+	both := (cpu || k.staticMemory) && mo.MinorVersion() == 33
+	if cpu || both {
+		fixed = append(fixed, "cpu")
+	}
+	if k.staticMemory || both {
+		fixed = append(fixed, "memory")
+	}
+	return fixed
 }
 
 // HasExclusive reports whether the kubelet has assigned exclusive CPUs or memory nodes to the instance's pod.

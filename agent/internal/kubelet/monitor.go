@@ -51,7 +51,7 @@ func (mo *Monitor) Refresh() {
 			mo.log.Info("the kubelet's CPU manager policy changed", "component", "agent", "static", m.Static)
 			k.Since = time.Now()
 		}
-		k.Static, k.Reserved, k.PinDetail = &m.Static, m.reserved, ""
+		k.Static, k.staticMemory, k.Reserved, k.PinDetail = &m.Static, m.staticMemory, m.reserved, ""
 		if m.Static {
 			k.PinDetail = "; pods are limited to CPUs " + m.Shared.Minus(m.reserved).String() + ", the shared pool of the kubelet's static CPU manager"
 		}

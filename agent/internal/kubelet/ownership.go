@@ -17,6 +17,8 @@ type State struct {
 	resizes *bool
 	// Static reports whether the kubelet uses the static CPU manager policy.
 	Static *bool
+	// staticMemory is the same for the memory manager.
+	staticMemory bool
 	// Since is when Static last changed. It is zero if Static has not changed since the agent started.
 	Since time.Time
 	// Reserved holds the CPUs that the kubelet reserves for the system. Pods can still run on them.

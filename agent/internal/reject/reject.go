@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/change"
 )
@@ -79,4 +80,19 @@ func IfCanceled(ctx context.Context) (context.Context, error) {
 		return nil, fmt.Errorf("the caller canceled the request while it was queued (nothing was changed): %w", err)
 	}
 	return context.WithoutCancel(ctx), nil
+}
+
+// Reasoned is an error with a reason that the controller acts on.
+type Reasoned struct {
+	error
+	Detail *agentpb.Rejection
+}
+
+func (r Reasoned) Error() string { return r.error.Error() + r.Detail.GetCliAdvice() }
+
+func (r Reasoned) Unwrap() error { return r.error }
+
+// Because adds a reason to an error. cliAdvice ends the message, except where the controller shows it.
+func Because(reason agentpb.Rejection_Reason, cliAdvice string, err error) error {
+	return Reasoned{err, &agentpb.Rejection{Reason: reason, CliAdvice: cliAdvice}}
 }

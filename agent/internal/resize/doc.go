@@ -4,6 +4,7 @@
 //   - stepper drives a stepwise resize, which operationStore saves in resizes.json before each step.
 //   - fitter shrinks the server's cache and reclaims page cache before a limit is lowered.
 //   - enforcer reapplies the sizes and bursts that sizeStore saves in sizes.json. unitSync passes them to systemd.
+//   - startSizer raises the limits of containers in which no server runs yet.
 //   - cacheKeeper restores cache sizes after a server restart, from caches.json.
 //
 // The shared node lock (package writer) guards sizeStore. The other parts with mutable state synchronize

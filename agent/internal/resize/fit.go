@@ -1,6 +1,7 @@
 package resize
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/change"
 	"github.com/mooring-dev/mooring/agent/internal/format"
@@ -27,6 +29,17 @@ type Fit struct {
 	// CacheBytes is the size of the server's cache. The agent contacts the server only if Sized is set.
 	CacheBytes int64
 	Sized      bool
+	// KeepKeys rejects a cache size at which the server would evict keys.
+	KeepKeys bool
+}
+
+// checkEviction enforces KeepKeys. It leaves a fifth of the cache free, or the next writes would evict keys.
+func (f Fit) checkEviction(engine state.Engine, c servercache.Cache) error {
+	if !f.KeepKeys || engine.Wire() != state.WireRedis || f.CacheBytes >= min(c.Bytes, c.UsedBytes/4*5) {
+		return nil
+	}
+	return reject.Because(agentpb.Rejection_WOULD_EVICT, "", fmt.Errorf(
+		"the server holds %dMi, so it could evict keys at a maxmemory of %dMi", c.UsedBytes>>20, f.CacheBytes>>20))
 }
 
 // FitOptions modifies Fit and KeepCache.
@@ -232,7 +245,7 @@ func (ft *fitter) dryRun(ctx context.Context, in *state.Instance, g *cgroup.Grou
 		}
 		c, err := servercache.Read(server, in.Engine)
 		if err == nil && want.CacheBytes > 0 {
-			err = c.Check(want.CacheBytes)
+			err = cmp.Or(c.Check(want.CacheBytes), want.checkEviction(in.Engine, c))
 		}
 		if errors.Is(err, servercache.ErrHeld) {
 			return nil, reject.Later(fmt.Errorf("resize the cache of %q: %w", in.ID, errors.Join(err, server.Close())))
@@ -381,7 +394,15 @@ func (ft *fitter) sizeCache(ctx context.Context, f *fitAttempt, in *state.Instan
 	}
 	stop := context.AfterFunc(ctx, func() { _ = server.Abort() })
 	f.update(func(n *Fitting) { n.Step = fmt.Sprintf("resizing the server's cache to %dMi", f.want.CacheBytes>>20) })
-	c, err := servercache.Set(ctx, server, in.Engine, f.want.CacheBytes)
+	var c servercache.Cache
+	if f.want.KeepKeys { // the data may have grown since the dry run
+		if c, err = servercache.Read(server, in.Engine); err == nil {
+			err = f.want.checkEviction(in.Engine, c)
+		}
+	}
+	if err == nil {
+		c, err = servercache.Set(ctx, server, in.Engine, f.want.CacheBytes)
+	}
 	if stop() {
 		err = errors.Join(err, server.Close())
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/kubelet"
 	"github.com/mooring-dev/mooring/agent/internal/snapshot"
 	"github.com/mooring-dev/mooring/agent/internal/writer"
+	"github.com/mooring-dev/mooring/agent/pods"
 	"github.com/mooring-dev/mooring/agent/service"
 	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -65,6 +66,8 @@ type Config struct {
 	Logins      Logins
 	History     History
 	Systemd     Systemd
+	// Pods is nil outside Kubernetes.
+	Pods func() []pods.Running
 }
 
 // Manager combines the parts of this package. Its methods are safe for concurrent use unless noted otherwise.
@@ -75,6 +78,7 @@ type Manager struct {
 	*stepper
 	*enforcer
 	*unitSync
+	*startSizer
 }
 
 // New loads the saved sizes, caches and resizes in progress, and returns a Manager.
@@ -116,6 +120,10 @@ func New(c Config) *Manager {
 			host: c.Host, kubelet: c.Kubelet, writer: c.Writer, watcher: c.Watcher, faults: c.Faults,
 			resizer: resizer, caches: caches, sizes: sizes, operations: operations, log: c.Log,
 		},
+		startSizer: &startSizer{
+			host: c.Host, snapshots: c.Snapshots, kubelet: c.Kubelet, writer: c.Writer, capacity: c.Capacity, sizes: sizes,
+			log: c.Log, pods: c.Pods,
+		},
 		unitSync: &unitSync{
 			host: c.Host, writer: c.Writer, faults: c.Faults, sizes: sizes, log: c.Log, systemd: c.Systemd,
 		},
@@ -129,6 +137,7 @@ func (m *Manager) Run(ctx context.Context) {
 	snapshots := m.stepper.snapshots
 	wg.Go(func() { snapshots.Watch(ctx, m.syncUnits) })
 	wg.Go(func() { snapshots.Watch(ctx, m.RestoreCaches) })
+	wg.Go(func() { snapshots.Watch(ctx, m.awaitStarts) })
 	snapshots.Watch(ctx, func(ctx context.Context, _ *state.Snapshot) {
 		for _, id := range m.InProgress() {
 			wg.Go(func() { m.Advance(ctx, id) })

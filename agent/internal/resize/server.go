@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/mooring-dev/mooring/agent/active"
+	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/internal/host"
 	"github.com/mooring-dev/mooring/agent/internal/reject"
@@ -55,7 +56,8 @@ func (si *serverInspector) checkShrink(in *state.Instance, g *cgroup.Group, s cg
 }
 
 func busyError(why string, inUse int64) error {
-	return reject.Later(fmt.Errorf("%s, so the server might need more than the %dMi in use: retry later, or use --force", why, inUse>>20))
+	return reject.Because(agentpb.Rejection_SERVER_BUSY, ": retry later, or use --force",
+		reject.Later(fmt.Errorf("%s, so the server might need more than the %dMi in use", why, inUse>>20)))
 }
 
 // activity describes a server activity that might need extra memory, or returns "". It inspects

@@ -76,6 +76,8 @@ type savedSize struct {
 	// the earliest time at which the pod's limits are raised again.
 	adopted  bool
 	podRetry time.Time
+	// raised is the ID of the last cgroup whose memory limit was raised before its server was found.
+	raised uint64
 }
 
 // sizeStore holds the saved sizes. It has no lock of its own: the shared node lock (package writer)
@@ -169,7 +171,10 @@ func (ss *sizeStore) record(in *state.Instance, was cgroup.Stat, want cgroup.Siz
 	// If the agent stored the size in systemd, a restarted unit already has it. Keep the original limits
 	// then.
 	if has := host.ResourcesOf(was); s.CgroupID != in.Cgroup.ID && (s.Unit == nil || s.changed(&has, ss.host.BootID())) {
-		s.WasCPU, s.WasMemory, s.Unit = was.CPUMillicores, was.MemoryLimitBytes, nil
+		s.WasCPU, s.Unit = was.CPUMillicores, nil
+		if s.raised != in.Cgroup.ID {
+			s.WasMemory = was.MemoryLimitBytes
+		}
 	}
 	s.CgroupID, s.Seen, s.wait, s.nextUnitSync, s.applied = in.Cgroup.ID, time.Now(), 0, time.Time{}, true
 	s.AboveRed = s.AboveRed || aboveRed

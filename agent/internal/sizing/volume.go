@@ -3,6 +3,7 @@ package sizing
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/state"
@@ -14,6 +15,8 @@ const (
 	// minFreePercent is twice the threshold of the alert DBDiskNearlyFull.
 	minFreePercent        = 10
 	minTrend, maxForecast = 5 * time.Minute, 365 * 24 * time.Hour
+
+	unknownRate = "; the growth rate is not known yet"
 )
 
 // Forecast predicts when a file system will be full. The zero value has no measurements.
@@ -38,7 +41,7 @@ func (f *Forecast) Add(now time.Time, d state.Directory) (_ state.Demand, fullAt
 	free := 100 * d.AvailableBytes / d.SizeBytes
 	evidence := fmt.Sprintf("%d%% is free", free)
 	if len(f.used) < 2 || now.Sub(f.used[0].at) < minTrend {
-		evidence += "; the growth rate is not known yet"
+		evidence += unknownRate
 	} else if used, perSecond := f.regression(now); perSecond > 0 {
 		if left := max(0, float64(d.UsedBytes+d.AvailableBytes)-used) / perSecond; left < maxForecast.Seconds() {
 			fullAt = now.Add(time.Duration(left) * time.Second)
@@ -51,10 +54,30 @@ func (f *Forecast) Add(now time.Time, d state.Directory) (_ state.Demand, fullAt
 	} else if f.fillingSince.IsZero() {
 		f.fillingSince = now
 	}
+	if 100*d.FreeInodes < minFreePercent*d.Inodes { // ext4 and XFS get more inodes when they grow
+		free = 100 * d.FreeInodes / d.Inodes
+		evidence = fmt.Sprintf("%d%% of the inodes are free", free)
+	}
 	if free < minFreePercent || filling && now.Sub(f.fillingSince) >= fillingFor {
-		return want(roundUp(d.SizeBytes*3/2, 1<<30), state.DemandFillingUp, "%s", evidence), fullAt
+		return expanded(d, evidence), fullAt
 	}
 	return keep(state.DemandSteady, evidence), fullAt
+}
+
+func expanded(d state.Directory, evidence string) state.Demand {
+	return want(roundUp(d.SizeBytes*3/2, 1<<30), state.DemandFillingUp, "%s", evidence)
+}
+
+// IdleVolume returns the size that the file system of a stopped server needs.
+func IdleVolume(d state.Directory) state.Demand {
+	// A server removes a log segment that it could not finish, so a small volume does not look full.
+	const logSegments = 32 << 20
+	demand, _ := new(Forecast).Add(time.Time{}, d)
+	demand.Evidence = "no server runs, and " + strings.TrimSuffix(demand.Evidence, unknownRate)
+	if d.AvailableBytes < logSegments {
+		return expanded(d, demand.Evidence)
+	}
+	return demand
 }
 
 // Start returns the time of the oldest measurement. Add must have been called.
