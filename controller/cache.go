@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"time"
+
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -44,7 +46,7 @@ func cacheOptions() cache.Options {
 
 // strip reduces a pod to its identity, location and readiness before it is cached. A resize reads the
 // containers from the API server instead. An unready pod keeps its containers' resources, because its
-// agent may not have found it yet.
+// agent may not have found it yet. Autoscaling needs pending resizes and OOM kills.
 func strip(o any) (any, error) {
 	pod, ok := o.(*corev1.Pod)
 	if !ok {
@@ -73,6 +75,16 @@ func strip(o any) (any, error) {
 	if len(out.Status.Conditions) == 0 || out.Status.Conditions[0].Status != corev1.ConditionTrue {
 		for _, c := range pod.Spec.Containers {
 			out.Spec.Containers = append(out.Spec.Containers, corev1.Container{Name: c.Name, Resources: c.Resources})
+		}
+	}
+	if c := kube.PendingResize(pod); c != nil {
+		out.Status.Conditions = append(out.Status.Conditions, corev1.PodCondition{Type: c.Type, Status: c.Status})
+	}
+	for _, s := range pod.Status.ContainerStatuses {
+		if kube.OOMKilled(&s, time.Now()) {
+			out.Status.ContainerStatuses = append(out.Status.ContainerStatuses, corev1.ContainerStatus{
+				Name: s.Name, RestartCount: s.RestartCount, State: s.State, LastTerminationState: s.LastTerminationState,
+			})
 		}
 	}
 	return out, nil

@@ -314,6 +314,8 @@ func (a *fakeAgents) Apply(_ context.Context, node string, session uint64, r *ag
 		what = "fit"
 	case r.GetReserve() != nil:
 		what = "reserve"
+	case r.GetStartSize() != nil:
+		what = "start"
 	case r.GetKeepCache() != nil:
 		what = "keep"
 	case r.GetPlacement() != nil:
@@ -397,7 +399,7 @@ func (a *fakeAgents) carryOut(n *fakeNode, r *agentpb.ApplyRequest) (*agentpb.Ap
 		return &agentpb.ApplyReply{Resources: n.reply.Instances[0].Resources}, nil
 	case r.GetFit() != nil:
 		return a.fit(n, r)
-	case r.GetKeepCache() != nil:
+	case r.GetKeepCache() != nil, r.GetStartSize() != nil:
 		return &agentpb.ApplyReply{}, nil
 	case r.GetReserve() != nil:
 		n.reserved = r.GetReserve()

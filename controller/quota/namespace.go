@@ -3,6 +3,7 @@
 package quota
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 
@@ -100,4 +101,13 @@ func (l Limits) podSize(pod *corev1.Pod, name corev1.ResourceName) size {
 		sum = size{sum.request + s.request, sum.limit + s.limit}
 	}
 	return size{max(sum.request, startup.request), max(sum.limit, startup.limit)}
+}
+
+// PodTotal returns a pod's request and limit as its node counts them, in millicores or bytes.
+func PodTotal(pod *corev1.Pod, name corev1.ResourceName) (request, limit int64) {
+	s, overhead := Limits{}.podSize(pod, name), amount(name, pod.Spec.Overhead[name])
+	if own := pod.Spec.Resources; own != nil {
+		s = size{cmp.Or(amount(name, own.Requests[name]), s.request), cmp.Or(amount(name, own.Limits[name]), s.limit)}
+	}
+	return s.request + overhead, s.limit + overhead
 }

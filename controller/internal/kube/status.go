@@ -17,6 +17,8 @@ type Rejection struct {
 	// Busy means that other work blocks the request. A request with a startingDeadline waits for that
 	// work to finish.
 	Busy bool
+	// Fits is the largest limit that would be accepted, in millicores or bytes, or 0 if it is unknown.
+	Fits int64
 }
 
 // Reject returns a Rejection that waiting does not resolve.

@@ -34,3 +34,17 @@ func RunsAlongside(z, other *v1alpha1.InstanceResize) bool {
 	overlap := a.CPU != nil && b.CPU != nil || a.Memory != nil && b.Memory != nil
 	return AutomaticGrowth(z) && (!overlap || AutomaticGrowth(other) && z.Spec.Target.Pods[0] != other.Spec.Target.Pods[0])
 }
+
+// CacheAnnotation gives automatic growth with cache: Follow the desired cache size of its cluster, in bytes.
+const CacheAnnotation = "mooring.dev/autoscale-cache"
+
+// ResizedCache returns the size that a resize gives a target's cache, or 0 if it leaves the cache alone.
+func ResizedCache(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) int64 {
+	switch {
+	case x.Cache == nil || x.From == nil || x.From.Memory == nil || x.From.Memory.IsZero() || z.Spec.Resources.Memory == nil:
+		return 0
+	case x.NewCache != nil:
+		return x.NewCache.Value()
+	}
+	return int64(float64(x.Cache.Value()) * (float64(z.Spec.Resources.Memory.Value()) / float64(x.From.Memory.Value())))
+}

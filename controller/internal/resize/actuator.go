@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"google.golang.org/grpc/codes"
@@ -18,9 +20,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/controller/fleet"
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
+	"github.com/mooring-dev/mooring/controller/internal/lifecycle"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -45,6 +49,9 @@ type actuator struct {
 // for a permanent failure. Memory is reclaimed before the limit is lowered, and the server's cache grows
 // after the limit is raised.
 func (ac *actuator) apply(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, old, want *v1alpha1.ResizeResources) (done bool, message, final string, err error) {
+	if ac.observer.withoutServer(z, x, pod) {
+		return ac.applyLimits(ctx, z, x, pod, old, want)
+	}
 	less := shrinks(old, want)
 	if there, _ := ac.observer.readBack(x, want); less && !there {
 		fits, message, final := ac.fit(ctx, z, x, want)
@@ -70,6 +77,11 @@ func (ac *actuator) apply(ctx context.Context, z *v1alpha1.InstanceResize, x *v1
 func (ac *actuator) applyLimits(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, _, want *v1alpha1.ResizeResources) (done bool, message, final string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
+	down := ac.observer.withoutServer(z, x, pod)
+	if down && (x.Method == methodAgent || hasLimits(pod, x.Container, want)) {
+		done, message, final = ac.applyWithoutServer(ctx, z, x, pod, want)
+		return done, message, final, nil
+	}
 	if x.Method == methodAgent {
 		// Always send a rollback to the agent. Otherwise it would apply the size that it has stored when
 		// the container restarts.
@@ -89,8 +101,11 @@ func (ac *actuator) applyLimits(ctx context.Context, z *v1alpha1.InstanceResize,
 	}
 	if !hasLimits(pod, x.Container, want) {
 		// Other pods may have used the capacity since the dry run.
-		no := ac.capacity.check(ctx, z, x, want)
-		if no == nil {
+		var no *kube.Rejection
+		if down { // the kubelet restarts the container immediately, so the pod's cgroup must grow first
+			_, err := ac.setStartSize(ctx, z, x, pod, want, false)
+			no = ac.capacity.rejection(ctx, x, want, err)
+		} else if no = ac.capacity.check(ctx, z, x, want); no == nil {
 			no = ac.capacity.reserveGrowth(ctx, z, x, want)
 		}
 		if no != nil && no.Transient {
@@ -99,9 +114,9 @@ func (ac *actuator) applyLimits(ctx context.Context, z *v1alpha1.InstanceResize,
 			return false, no.Message, no.Reason, nil
 		}
 		first := requestsLast(x, pod)
-		err := ac.patchLimits(ctx, pod, x.Container, want, first, false)
+		err := ac.patchLimits(ctx, pod, x, want, first, false)
 		if first && rejectedByAPI(err) { // a LimitRange can restrict the ratio of limit to request
-			err = ac.patchLimits(ctx, pod, x.Container, want, false, false)
+			err = ac.patchLimits(ctx, pod, x, want, false, false)
 		}
 		switch {
 		case rejectedByAPI(err):
@@ -112,6 +127,7 @@ func (ac *actuator) applyLimits(ctx context.Context, z *v1alpha1.InstanceResize,
 		x.Asked = want
 		return false, requestedFromKubelet, "", nil
 	}
+	ac.raisePod(ctx, z, x, pod, want)
 	there, kernel := ac.observer.readBack(x, want)
 	ok, kubelet, infeasible := actuated(pod, x.Container, want, x.StartedAt.Time)
 	switch {
@@ -125,23 +141,21 @@ func (ac *actuator) applyLimits(ctx context.Context, z *v1alpha1.InstanceResize,
 	return there, kernel, "", nil
 }
 
-// patchLimits sets new limits through the pod's resize subresource. A resource request that equals its
-// limit changes too, so that the pod keeps its QoS class. If limitsFirst is true, resource requests are
-// never raised.
-func (ac *actuator) patchLimits(ctx context.Context, pod *corev1.Pod, container string, want *v1alpha1.ResizeResources, limitsFirst, dryRun bool) error {
-	c := containerOf(pod, container)
+// patchLimits sets new limits, and the requests that follow them, through the pod's resize subresource. If limitsFirst
+// is true, requests are never raised.
+func (ac *actuator) patchLimits(
+	ctx context.Context, pod *corev1.Pod, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources, limitsFirst, dryRun bool,
+) error {
+	c := kube.Container(pod, x.Container)
 	if c == nil {
-		return fmt.Errorf("pod %q has no container %q", pod.Name, container)
+		return fmt.Errorf("pod %q has no container %q", pod.Name, x.Container)
 	}
-	limits, requests := corev1.ResourceList{}, corev1.ResourceList{}
-	for name, q := range resourceList(want) {
-		limits[name] = q
-		request, has := c.Resources.Requests[name]
-		if limit := c.Resources.Limits[name]; has && request.Cmp(limit) == 0 && (!limitsFirst || q.Cmp(request) < 0) {
-			requests[name] = q
-		}
-	}
-	return ac.patchResources(ctx, pod, container, corev1.ResourceRequirements{Limits: limits, Requests: requests}, dryRun)
+	requests := requestsFor(c, x, want)
+	maps.DeleteFunc(requests, func(name corev1.ResourceName, q resource.Quantity) bool {
+		return limitsFirst && q.Cmp(c.Resources.Requests[name]) >= 0
+	})
+	return ac.patchResources(ctx, pod, x.Container,
+		corev1.ResourceRequirements{Limits: resourceList(want), Requests: requests}, dryRun)
 }
 
 // patchResources patches the given resources. It fails if the pod has changed since it was read.
@@ -201,25 +215,15 @@ func requestsLast(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod) bool {
 
 // requestsWait reports whether a pod has its original limits, while its requests wait for capacity.
 func requestsWait(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, want *v1alpha1.ResizeResources) bool {
-	s := statusOf(pod, x.Container)
-	return requestsLast(x, pod) && s != nil && s.Resources != nil && reported(s.Resources.Limits, want) && pending(pod) != nil
-}
-
-// pending returns the kubelet's condition for a resize that it has not started, or nil.
-func pending(pod *corev1.Pod) *corev1.PodCondition {
-	i := slices.IndexFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Type == corev1.PodResizePending && c.Status == corev1.ConditionTrue
-	})
-	if i < 0 {
-		return nil
-	}
-	return &pod.Status.Conditions[i]
+	s := kube.ContainerStatus(pod, x.Container)
+	return requestsLast(x, pod) && s != nil && s.Resources != nil && reported(s.Resources.Limits, want) &&
+		kube.PendingResize(pod) != nil
 }
 
 // restoreRequests restores a pod's resource requests after its limits were rolled back. done is false if
 // it has just patched the pod.
 func (ac *actuator) restoreRequests(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, had string) (done bool, message string, err error) {
-	c := containerOf(pod, x.Container)
+	c := kube.Container(pod, x.Container)
 	if x.Method != methodKubelet || !requestsLast(x, pod) || c == nil {
 		return true, had, nil
 	}
@@ -227,7 +231,11 @@ func (ac *actuator) restoreRequests(ctx context.Context, z *v1alpha1.InstanceRes
 	for name, q := range resourceList(x.From) {
 		// Restore only the requests that the resize lowered. All others are below the resize's limit;
 		// see resizable.
-		if now, has := c.Resources.Requests[name]; has && now.Cmp(q) < 0 && now.Cmp(lower[name]) >= 0 {
+		original, scaled := resourceList(x.Requests)[name]
+		if scaled {
+			q = original
+		}
+		if now, has := c.Resources.Requests[name]; has && now.Cmp(q) < 0 && (scaled || now.Cmp(lower[name]) >= 0) {
 			requests[name] = q
 		}
 	}
@@ -249,34 +257,38 @@ func (ac *actuator) restoreRequests(ctx context.Context, z *v1alpha1.InstanceRes
 // retryNote returns a suffix for the failure message if the kubelet has deferred the resize and will
 // retry it.
 func retryNote(pod *corev1.Pod) string {
-	if c := pending(pod); c == nil || c.Reason != corev1.PodReasonDeferred {
+	if c := kube.PendingResize(pod); c == nil || c.Reason != corev1.PodReasonDeferred {
 		return ""
 	}
 	return "; the kubelet will retry when the node has capacity"
 }
 
-// cacheFor scales the server's cache size in proportion to the new memory limit.
-func cacheFor(x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) int64 {
-	had, of := x.Cache.Value(), x.From.Memory.Value()
-	if of <= 0 || want.Memory.Cmp(*x.From.Memory) == 0 {
-		return had
+// cacheFor returns the size that a target's cache must get now.
+func cacheFor(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) int64 {
+	if x.State == v1alpha1.TargetRollingBack {
+		return x.Cache.Value()
 	}
-	return int64(float64(had) * (float64(want.Memory.Value()) / float64(of)))
+	return lifecycle.ResizedCache(z, x)
 }
 
 // requestFit asks the agent to reclaim memory until the instance fits the new limit. cache is the new
 // size of the server's cache, or nil to keep the size.
 func (ac *actuator) requestFit(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources, cache *int64, dryRun bool) (*agentpb.Fitting, error) {
+	p, err := policyOf(ctx, ac.kube, z)
+	if err != nil {
+		return nil, err
+	}
+	keepKeys := lifecycle.Automatic(z) && cache != nil && state.Engine(p.Spec.Engine).Wire() == state.WireRedis &&
+		(p.Spec.Autoscale == nil || !p.Spec.Autoscale.EvictKeys)
 	reply, err := ac.agents.Apply(ctx, x.Node, 0, &agentpb.ApplyRequest{
 		Uid: string(z.UID), Instance: z.Namespace + "/" + x.Pod + "/" + x.Container, PodUid: x.UID, DryRun: dryRun,
-		Desired: &agentpb.ApplyRequest_Fit{Fit: &agentpb.Fit{MemoryBytes: want.Memory.Value(), CacheBytes: cache}},
+		Desired: &agentpb.ApplyRequest_Fit{Fit: &agentpb.Fit{MemoryBytes: want.Memory.Value(), CacheBytes: cache, KeepKeys: keepKeys}},
 	})
+	if err == nil && keepKeys && shrinks(x.From, want) && !reply.GetFitting().GetKeepsKeys() {
+		return nil, status.Error(codes.FailedPrecondition,
+			"its agent is too old to check that no keys are evicted: upgrade it")
+	}
 	return reply.GetFitting(), err
-}
-
-// unsupportedRequest reports whether an agent is too old to know a request.
-func unsupportedRequest(err error) bool {
-	return status.Code(err) == codes.InvalidArgument && strings.Contains(fleet.Text(err), "that this agent knows")
 }
 
 // dryRunFit checks that a target can fit its new limit, records its cache size in x, and returns the agent's plan.
@@ -304,18 +316,18 @@ func (ac *actuator) dryRunFit(ctx context.Context, z *v1alpha1.InstanceResize, x
 		return "", errors.New("the agent did not report the size of the server's cache")
 	}
 	x.Cache = resource.NewQuantity(now.GetCacheBytes(), resource.BinarySI)
-	to := cacheFor(x, want)
+	if desired, err := strconv.ParseInt(z.Annotations[lifecycle.CacheAnnotation], 10, 64); err == nil &&
+		lifecycle.AutomaticGrowth(z) {
+		x.NewCache = resource.NewQuantity(max(desired, now.GetCacheBytes()), resource.BinarySI)
+	}
+	to := cacheFor(z, x)
 	return dryRunResult(ac.requestFit(ctx, z, x, want, &to, true))
 }
 
 // dryRunResult turns a temporary rejection into a note, because the resize can wait for it.
 func dryRunResult(f *agentpb.Fitting, err error) (string, error) {
 	if temporary(err) {
-		// Remove the agent's advice, which applies only to mooringctl on the node. Older agents word it
-		// differently.
-		cause := strings.TrimSuffix(inventory.AgentCause(err), ": retry later, or use --force")
-		cause = strings.TrimSuffix(cause, ": try again then, or use --force")
-		return cause + "; the resize will wait for this to clear", nil
+		return causeOf(err) + "; the resize will wait for this to clear", nil
 	}
 	return f.GetStep(), err
 }
@@ -329,7 +341,7 @@ func temporary(err error) bool { return status.Code(err) == codes.Aborted }
 func (ac *actuator) fit(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) (done bool, message, final string) {
 	var cache *int64
 	if x.Cache != nil {
-		to := cacheFor(x, want)
+		to := cacheFor(z, x)
 		cache = &to
 	}
 	f, err := ac.requestFit(ctx, z, x, want, cache, false)
@@ -356,7 +368,7 @@ func (ac *actuator) keepCaches(ctx context.Context, z *v1alpha1.InstanceResize) 
 		}
 		_, err := ac.agents.Apply(ctx, x.Node, 0, &agentpb.ApplyRequest{
 			Uid: string(z.UID), Instance: z.Namespace + "/" + x.Pod + "/" + x.Container, PodUid: x.UID,
-			Desired: &agentpb.ApplyRequest_KeepCache{KeepCache: &agentpb.KeepCache{FromBytes: x.Cache.Value(), ToBytes: cacheFor(x, &z.Spec.Resources)}},
+			Desired: &agentpb.ApplyRequest_KeepCache{KeepCache: &agentpb.KeepCache{FromBytes: x.Cache.Value(), ToBytes: cacheFor(z, x)}},
 		})
 		if err != nil {
 			untold[i] = x.Pod

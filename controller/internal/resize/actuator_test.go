@@ -90,7 +90,7 @@ func TestAPodKeepsItsQualityOfServiceAtEachStep(t *testing.T) {
 		}
 		from, no := sizeOf(pod, "server", want)
 		require.Nil(rt, no)
-		if no := resizable(pod, "server", from, want); no != nil {
+		if no := resizable(pod, &v1alpha1.ResizeTargetStatus{Container: "server", From: from}, want); no != nil {
 			require.Equal(rt, "BelowRequest", no.Reason)
 			return
 		}
@@ -106,12 +106,13 @@ func TestAPodKeepsItsQualityOfServiceAtEachStep(t *testing.T) {
 		}
 		steps := stepsTo(from, want)
 		for _, to := range steps[:rapid.IntRange(1, len(steps)).Draw(rt, "steps")] {
-			require.NoError(rt, ac.patchLimits(t.Context(), current(), "server", to, false, false))
+			require.NoError(rt, ac.patchLimits(t.Context(), current(),
+				&v1alpha1.ResizeTargetStatus{Container: "server"}, to, false, false))
 			looks()
 			require.True(rt, hasLimits(current(), "server", to))
 		}
 		x := &v1alpha1.ResizeTargetStatus{Pod: "pg-1", Container: "server", State: v1alpha1.TargetRollingBack, Method: methodKubelet, From: from}
-		require.NoError(rt, ac.patchLimits(t.Context(), current(), "server", from, requestsLast(x, current()), false))
+		require.NoError(rt, ac.patchLimits(t.Context(), current(), x, from, requestsLast(x, current()), false))
 		looks()
 		z := &v1alpha1.InstanceResize{}
 		z.Spec.Resources = *want

@@ -11,8 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
@@ -31,6 +29,8 @@ const (
 	// reasonAboveNUMA means that a size exceeds the NUMA nodes that the instance is pinned to.
 	reasonAboveNUMA   = "AboveNUMANode"
 	aboveRedForbidden = "; the node's NodePool forbids aboveRed"
+	// maxCandidates bounds the requests to the API server for naming other nodes.
+	maxCandidates = 6
 	// reserveFor is long enough for a reservation to survive a change of leader.
 	reserveFor = 10 * time.Minute
 	// reserveEvery is the renewal interval, and reserveAgain the retry interval.
@@ -43,6 +43,7 @@ const (
 // NodePool. For a shrink, it reserves the original size in case of a rollback. For an increase, it
 // reserves the new size, which the kubelet may not have applied yet.
 type capacity struct {
+	kube      *kube.Client
 	agents    Agents
 	inventory *inventory.Inventory
 	log       *slog.Logger
@@ -67,40 +68,33 @@ func (cp *capacity) check(ctx context.Context, z *v1alpha1.InstanceResize, x *v1
 		Uid: string(z.UID), Instance: z.Namespace + "/" + x.Pod + "/" + x.Container, PodUid: x.UID, DryRun: true, Raw: true, Force: true,
 		AboveRed: z.Spec.AboveRed && !forbidden, Desired: &agentpb.ApplyRequest_Size{Size: sizeToPB(more)},
 	})
-	if err == nil {
-		return nil
-	}
-	text := inventory.AgentCause(err)
 	if inventory.Unanswered(err) {
-		return kube.RejectTransient("NotChecked", "could not check the node's capacity for pod %q: %s", x.Pod, text)
+		return kube.RejectTransient("NotChecked", "could not check the node's capacity for pod %q: %s", x.Pod, causeOf(err))
 	}
-	above := capacityReason(err)
-	switch above {
-	case "":
-		return nil // the agent's other errors do not matter if the kubelet writes the limits
-	case reasonAboveNUMA:
-		return kube.Reject(above, "pod %q: %s", x.Pod, text)
-	}
-	no := kube.Reject(above, "pod %q: %s", x.Pod, withoutCLIAdvice(text))
-	if all := cp.alternatives(ctx, x, want); len(all) > 0 {
-		no.Message += "; capacity is available on " + strings.Join(all, ", ")
-	} else if above == reasonAboveRed {
-		no.Message += "; no other node in the pool is known to have capacity"
-	}
-	if above == reasonAboveRed && forbidden {
-		no.Message += aboveRedForbidden
-	} else if above == reasonAboveRed {
-		no.Message += aboveRedAdvice
-	}
-	return no
+	return cp.rejection(ctx, x, want, err) // the agent's other errors do not matter if the kubelet writes the limits
 }
 
-const aboveRedAdvice = "; set aboveRed to resize anyway"
-
-// withoutCLIAdvice removes the advice that is for users of the node's CLI. Older agents word it differently.
-func withoutCLIAdvice(text string) string {
-	text = strings.TrimSuffix(text, "; see `mooringctl pool`, or pass --above-red to override")
-	return strings.TrimSuffix(text, "; see `mooringctl pool`, or --above-red to do it all the same")
+// rejection converts an agent's capacity error to a rejection with advice. It returns nil for other errors.
+func (cp *capacity) rejection(
+	ctx context.Context, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources, err error,
+) *kube.Rejection {
+	above := capacityReason(err)
+	if above == "" {
+		return nil
+	}
+	no := kube.Reject(above, "pod %q: %s", x.Pod, causeOf(err))
+	switch above {
+	case reasonAboveNode:
+		no.Message += cp.alternatives(ctx, x, want)
+	case reasonAboveRed:
+		no.Message += cmp.Or(cp.alternatives(ctx, x, want), "; no other node in the pool is known to have capacity")
+		if cp.forbidsAboveRed(ctx, x.Node) {
+			no.Message += aboveRedForbidden
+		} else {
+			no.Message += "; set aboveRed to resize anyway"
+		}
+	}
+	return no
 }
 
 // forbidsAboveRed reports whether the NodePool of a node forbids aboveRed, or cannot be read.
@@ -109,36 +103,9 @@ func (cp *capacity) forbidsAboveRed(ctx context.Context, node string) bool {
 	return err != nil || pool != nil && pool.Spec.ForbidAboveRed
 }
 
-// redLineRejection converts an agent's error that the resize would exceed the node's red capacity threshold into a
-// rejection with advice. It returns nil for other errors.
-func redLineRejection(forbidden bool, pod string, err error) *kube.Rejection {
-	if capacityReason(err) != reasonAboveRed {
-		return nil
-	}
-	advice := aboveRedAdvice
-	if forbidden {
-		advice = aboveRedForbidden
-	}
-	return kube.Reject(reasonAboveRed, "pod %q: %s%s", pod, withoutCLIAdvice(inventory.AgentCause(err)), advice)
-}
-
-// capacityReason returns the condition reason for an agent's capacity error, or "" for other errors. It
-// matches the message, because older agents set no status code.
-func capacityReason(err error) string {
-	switch text := fleet.Text(err); {
-	case strings.Contains(text, ", where it is: "): // the agent's check of a pinned instance
-		return reasonAboveNUMA
-	case strings.Contains(text, "red line"):
-		return reasonAboveRed
-	case status.Code(err) == codes.OutOfRange, strings.Contains(text, "more than this machine has"):
-		return reasonAboveNode
-	}
-	return ""
-}
-
 // alternatives names up to three other nodes in the pool that could fit the new size, sorted by free
-// capacity in descending order.
-func (cp *capacity) alternatives(ctx context.Context, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) []string {
+// capacity in descending order. The result is a suffix for a message, or "".
+func (cp *capacity) alternatives(ctx context.Context, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) string {
 	here, _ := cp.agents.Status(x.Node)
 	size := sizeToPB(want)
 	cpu, memory := size.GetCpuMillicores(), size.GetMemoryBytes()
@@ -149,7 +116,7 @@ func (cp *capacity) alternatives(ctx context.Context, x *v1alpha1.ResizeTargetSt
 	}
 	pods, err := cp.inventory.AgentPods(ctx)
 	if err != nil {
-		return nil // it is only a hint
+		return "" // it is only a hint
 	}
 	type candidate struct {
 		node string
@@ -180,10 +147,19 @@ func (cp *capacity) alternatives(ctx context.Context, x *v1alpha1.ResizeTargetSt
 	}
 	slices.SortFunc(all, func(a, b candidate) int { return cmp.Or(cmp.Compare(b.room, a.room), cmp.Compare(a.node, b.node)) })
 	var names []string
-	for _, c := range all[:min(3, len(all))] {
-		names = append(names, fmt.Sprintf("node %q", c.node))
+	from, _ := cp.readNode(ctx, x.Node)
+	pod := resized(from.pod(x), x, want)
+	for _, c := range all[:min(maxCandidates, len(all))] {
+		if n, err := cp.readNode(ctx, c.node); err == nil && n.holds(pod) {
+			if names = append(names, fmt.Sprintf("node %q", c.node)); len(names) == 3 {
+				break
+			}
+		}
 	}
-	return names
+	if len(names) == 0 {
+		return ""
+	}
+	return "; capacity is available on " + strings.Join(names, ", ")
 }
 
 // reservation records when a capacity reservation must be renewed. It is also renewed when the agent's

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
@@ -63,7 +64,7 @@ func (dd *driftDetector) detect(ctx context.Context, z *v1alpha1.InstanceResize)
 			continue
 		}
 		if known && (x.OwnerPatch == "" || sizeText(x.TemplateSize) != sizeText(z.Status.Targets[i].TemplateSize)) {
-			if x.OwnerPatch, err = ownerPatch(ctx, dd.kube.Live, pod, x.Container, lostSize(z, x)); err != nil {
+			if x.OwnerPatch, err = ownerPatch(ctx, dd.kube.Live, pod, x, lostSize(z, x)); err != nil {
 				return 0, err
 			}
 		}
@@ -110,6 +111,10 @@ func (dd *driftDetector) compare(
 		return nil, true, nil
 	}
 	now := dd.observer.kernelSize(&v1alpha1.ResizeTargetStatus{UID: string(pod.UID), Container: x.Container, Node: pod.Spec.NodeName})
+	if c := kube.Container(&pod, x.Container); now == nil && c != nil && crashLoops(&pod, x.Container, dd.status.now()) {
+		limits := c.Resources.Limits
+		now = &agentpb.Resources{CpuMillicores: limits.Cpu().MilliValue(), MemoryLimitBytes: limits.Memory().Value()}
+	}
 	if now == nil {
 		return &pod, false, nil
 	}

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/internal/lifecycle"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -27,8 +28,9 @@ const (
 
 // observer reads the current state of a target from the API server and its agent.
 type observer struct {
-	kube   *kube.Client
-	agents Agents
+	kube      *kube.Client
+	agents    Agents
+	inventory *inventory.Inventory
 }
 
 // targetPod reads a target's pod, and returns a rejection if the pod was deleted or recreated. It reads
@@ -56,8 +58,10 @@ func (ob *observer) unchangedPod(ctx context.Context, z *v1alpha1.InstanceResize
 	if no != nil || err != nil {
 		return nil, no, err
 	}
-	if why := restarted(x, pod); why != "" && x.State != v1alpha1.TargetRollingBack {
-		return nil, kube.Reject(reasonRestarted, "%s", why), nil
+	// Stopping before the kubelet has granted a request would leave it in the pod.
+	if why := restarted(x, pod); why != "" && !isRollingBack(*x) && !expectsRestarts(z, x) &&
+		!ungranted(x, pod, &z.Spec.Resources) {
+		return pod, kube.Reject(reasonRestarted, "%s", why), nil
 	}
 	return pod, ob.compare(x, pod, &z.Spec.Resources), nil
 }
@@ -111,7 +115,7 @@ func (ob *observer) sizeNow(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, wan
 		return has, no
 	}
 	kernel := ob.kernelSize(x)
-	if kernel == nil {
+	if kernel == nil || x.Down { // each new container starts with the limits of the spec
 		return nil, nil
 	}
 	return effectiveSize(kernel, has, want, x.From, x.Asked), nil
@@ -166,7 +170,7 @@ func actuated(pod *corev1.Pod, container string, want *v1alpha1.ResizeResources,
 			return false, message, true
 		}
 	}
-	s := statusOf(pod, container)
+	s := kube.ContainerStatus(pod, container)
 	if message == "" && s != nil && s.Resources != nil && reported(s.Resources.Limits, want) {
 		return true, "", false
 	}
@@ -185,7 +189,7 @@ func lacksObservedGeneration(pod *corev1.Pod) bool {
 
 // restarted describes a restart of a target's container since its resize started, or returns "".
 func restarted(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod) string {
-	s := statusOf(pod, x.Container)
+	s := kube.ContainerStatus(pod, x.Container)
 	if s == nil || s.RestartCount <= x.Restarts {
 		return ""
 	}
@@ -203,7 +207,7 @@ func (ob *observer) containerReplaced(x *v1alpha1.ResizeTargetStatus, pod *corev
 		return true
 	}
 	s, _ := ob.agents.Status(x.Node)
-	found, told := instanceIn(s.Reply, x).GetContainerId(), statusOf(pod, x.Container)
+	found, told := instanceIn(s.Reply, x).GetContainerId(), kube.ContainerStatus(pod, x.Container)
 	return found != "" && told != nil && told.ContainerID != "" && !strings.HasSuffix(told.ContainerID, "//"+found)
 }
 

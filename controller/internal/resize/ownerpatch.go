@@ -14,29 +14,24 @@ import (
 )
 
 // ownerPatch returns a command that writes a size to the pod template in the pod's owner, or "" if there
-// is none. A resource request that equals its limit is changed too, as in a resize.
+// is none. Requests change as in the resize.
 func ownerPatch(
-	ctx context.Context, live client.Reader, cached *corev1.Pod, container string, size *v1alpha1.ResizeResources,
+	ctx context.Context, live client.Reader, cached *corev1.Pod, x *v1alpha1.ResizeTargetStatus, size *v1alpha1.ResizeResources,
 ) (string, error) {
-	if operators.TemplatePatch(cached, container, nil) == "" {
+	if operators.TemplatePatch(cached, x.Container, nil) == "" {
 		return "", nil
 	}
 	var pod corev1.Pod // the cache omits containers
 	if err := live.Get(ctx, client.ObjectKeyFromObject(cached), &pod); client.IgnoreNotFound(err) != nil {
 		return "", fmt.Errorf("read pod %q: %w", cached.Name, err)
 	}
-	c := containerOf(&pod, container)
+	c := kube.Container(&pod, x.Container)
 	if c == nil {
 		return "", nil
 	}
-	want := corev1.ResourceRequirements{Limits: resourceList(size), Requests: corev1.ResourceList{}}
-	for name, limit := range want.Limits {
-		if request, ok := c.Resources.Requests[name]; ok && request.Equal(c.Resources.Limits[name]) {
-			want.Requests[name] = limit
-		}
-	}
+	want := corev1.ResourceRequirements{Limits: resourceList(size), Requests: requestsFor(c, x, size)}
 	resources, err := json.Marshal(want)
-	if patch := operators.TemplatePatch(&pod, container, resources); patch == kube.Clip(patch) {
+	if patch := operators.TemplatePatch(&pod, x.Container, resources); patch == kube.Clip(patch) {
 		return patch, err
 	}
 	return "", err

@@ -102,6 +102,9 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 	if no := mergeRejections(refusals); no != nil {
 		return targets, no, nil
 	}
+	if no := pl.capacity.checkRequests(ctx, targets, &z.Spec.Resources); no != nil {
+		return targets, no, nil
+	}
 	planned := z.DeepCopy()
 	planned.Status.Targets = targets
 	return targets, checkQuota(ctx, pl.kube.Live, pl.agents.Status, planned), nil
@@ -145,9 +148,11 @@ func mergeRejections(all []*kube.Rejection) *kube.Rejection {
 // planTarget checks one target with a dry run by the API server or the agent.
 func (pl *planner) planTarget(ctx context.Context, z *v1alpha1.InstanceResize, p *v1alpha1.DatabasePolicy, m inventory.Member) (v1alpha1.ResizeTargetStatus, *kube.Rejection) {
 	none := v1alpha1.ResizeTargetStatus{}
-	in, no := pl.inventory.InstanceOf(p, m)
-	if no != nil {
-		return none, no
+	in, missing := pl.inventory.InstanceOf(p, m)
+	if pl.inventory.ServerAbsent(m.Pod) {
+		missing = cmp.Or(missing, kube.RejectTransient("Unresolved", "no server is running in pod %q", m.Pod.Name))
+	} else if missing != nil {
+		return none, missing
 	}
 	if s := in.GetShared(); s != "" {
 		return none, kube.Reject("Shared", "pod %q does not have its own cgroup: %s", m.Pod.Name, s)
@@ -167,42 +172,35 @@ func (pl *planner) planTarget(ctx context.Context, z *v1alpha1.InstanceResize, p
 		no.Transient = true // nothing has started, and the cache may be stale
 		return none, no
 	}
+	if missing != nil {
+		if no := pl.planDown(z, p, &x, pod, missing); no != nil {
+			return none, no
+		}
+	}
 	from, no := sizeOf(pod, x.Container, &z.Spec.Resources)
 	if no != nil {
 		return none, no
 	}
 	x.From = from
-	if no := resizable(pod, x.Container, from, &z.Spec.Resources); no != nil {
+	if d := p.Spec.Resize; d != nil && d.ScaleRequests {
+		x.Requests = lowRequests(kube.Container(pod, x.Container), from)
+	}
+	if no := resizable(pod, &x, &z.Spec.Resources); no != nil {
 		return none, no
 	}
 	if no := withoutCPUQuota(m.Pod.Name, pl.observer.kernelSize(&x), &z.Spec.Resources); no != nil {
 		return none, no
 	}
-	err = pl.actuator.patchLimits(ctx, pod, x.Container, &z.Spec.Resources, false, true)
-	if notServed(err) || kubeletTooOld(err) {
-		x.Method = methodAgent
-		var now *agentpb.Resources
-		if now, err = pl.actuator.applyByAgent(ctx, z, &x, &z.Spec.Resources, true); temporary(err) {
-			now, err = pl.observer.kernelSize(&x), nil
-		}
-		if err == nil {
-			x.From = effectiveSize(now, from)
-		} else if no := redLineRejection(pl.capacity.forbidsAboveRed(ctx, x.Node), x.Pod, err); no != nil {
-			return none, no
-		}
+	if no := pl.planMethod(ctx, z, &x, pod); no != nil {
+		return none, no
 	}
-	if err == nil && x.Method == methodKubelet {
-		if x.ObservedOwner, no = checkOwner(pod, z.Spec.IgnoreOperator); no != nil {
-			return none, no
-		}
-		if no := pl.capacity.check(ctx, z, &x, &z.Spec.Resources); no != nil {
-			return none, no
-		}
+	if !smaller(x.From, &z.Spec.Resources) {
+		x.Down = x.Down || crashLoops(pod, x.Container, pl.now())
+	} else if x.Down {
+		missing.Message += "; without a server, it can only grow"
+		return none, missing
 	}
-	detail := ""
-	if err == nil {
-		detail, err = pl.actuator.dryRunFit(ctx, z, &x)
-	}
+	detail, err := pl.actuator.dryRunFit(ctx, z, &x)
 	if err != nil {
 		return none, rejected(m.Pod.Name, err)
 	}
@@ -219,8 +217,48 @@ func (pl *planner) planTarget(ctx context.Context, z *v1alpha1.InstanceResize, p
 	if detail != "" {
 		x.Message += ": " + detail
 	}
+	if x.Warning = unreserved(kube.Container(pod, x.Container), &x, &z.Spec.Resources); x.Warning != "" {
+		x.Message += "; " + x.Warning
+	}
 	x.Message = kube.Clip(x.Message + mayWait(&x, pod, &z.Spec.Resources))
 	return x, nil
+}
+
+// planMethod determines which component writes a target's limits, and checks the size with it.
+func (pl *planner) planMethod(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod,
+) (no *kube.Rejection) {
+	want, agent := &z.Spec.Resources, pl.inventory.AgentOf(pod).Reply
+	err := pl.actuator.patchLimits(ctx, pod, x, want, false, true)
+	// The API server recognizes an old kubelet only by a running container.
+	if notServed(err) || kubeletTooOld(err) || x.Down && agent.GetLimitsWriter() == methodAgent {
+		x.Method, x.Requests = methodAgent, nil
+	} else if err != nil {
+		return rejected(x.Pod, err)
+	} else if x.ObservedOwner, no = checkOwner(pod, z.Spec.IgnoreOperator); no != nil {
+		return no
+	} else if no := checkStaticManagers(agent, pod, x.From, want); no != nil {
+		return no
+	}
+	var now *agentpb.Resources
+	switch {
+	case x.Down:
+		now, err = pl.actuator.setStartSize(ctx, z, x, pod, want, true)
+	case x.Method == methodKubelet:
+		return pl.capacity.check(ctx, z, x, want)
+	default:
+		if now, err = pl.actuator.applyByAgent(ctx, z, x, want, true); temporary(err) {
+			now, err = pl.observer.kernelSize(x), nil
+		}
+	}
+	if err != nil {
+		return cmp.Or(pl.capacity.rejection(ctx, x, want, err), rejected(x.Pod, err))
+	}
+	if x.Method == methodAgent {
+		no = resizable(pod, x, want) // an agent cannot scale requests
+		x.From = effectiveSize(now, x.From)
+	}
+	return no
 }
 
 // rejected converts a dry run's error to a rejection. It distinguishes a denied request from a failure
@@ -231,6 +269,10 @@ func rejected(pod string, err error) *kube.Rejection {
 	switch {
 	case errors.As(err, &unsent):
 		return inventory.AgentRejection(pod, err)
+	case reasonOf(err) == agentpb.Rejection_WOULD_EVICT:
+		return kube.Reject("WouldEvict", "pod %q: %s; to allow that, set spec.autoscale.evictKeys", pod, causeOf(err))
+	case unsupportedRequest(err):
+		return kube.Reject("Rejected", "the agent of pod %q is too old for this resize: upgrade it", pod)
 	case errors.As(err, &answer) && answer.Status().Code < 500 && answer.Status().Code != 429, status.Code(err) != codes.Unknown && !fleet.Uncertain(err):
 		return kube.Reject("Rejected", "pod %q cannot be resized: %s", pod, inventory.AgentCause(err))
 	}
@@ -238,24 +280,24 @@ func rejected(pod string, err error) *kube.Rejection {
 }
 
 // resizable rejects a change that would restart the container or could not be rolled back.
-func resizable(pod *corev1.Pod, container string, from, want *v1alpha1.ResizeResources) *kube.Rejection {
-	c := containerOf(pod, container)
-	limits := resourceList(from)
+func resizable(pod *corev1.Pod, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) *kube.Rejection {
+	c := kube.Container(pod, x.Container)
+	limits := resourceList(x.From)
 	for name, new := range resourceList(want) {
 		if new.Sign() <= 0 {
 			return kube.Reject("InvalidSize", "the new %s limit %s must be greater than 0", name, new.String())
 		}
 		for _, p := range c.ResizePolicy {
 			if p.ResourceName == name && p.RestartPolicy == corev1.RestartContainer {
-				return kube.Reject("WouldRestart", "container %q of pod %q restarts when its %s changes (resizePolicy RestartContainer): set NotRequired in the pod template", container, pod.Name, name)
+				return kube.Reject("WouldRestart", "container %q of pod %q restarts when its %s changes (resizePolicy RestartContainer): set NotRequired in the pod template", x.Container, pod.Name, name)
 			}
 		}
 		request, has := c.Resources.Requests[name]
 		old := limits[name]
 		// The original request is not recorded, so a rollback could not restore a request that was
 		// lowered to fit the limit.
-		if has && request.Cmp(old) != 0 && request.Cmp(new) >= 0 {
-			return kube.Reject("BelowRequest", "the new %s limit %s of pod %q must be greater than the request of %s: a resize changes a request only if it equals the limit", name, new.String(), pod.Name, request.String())
+		if has && x.Requests == nil && request.Cmp(old) != 0 && request.Cmp(new) >= 0 {
+			return kube.Reject("BelowRequest", "the new %s limit %s of pod %q must be greater than the request of %s: a resize changes a request only if it equals the limit, or with spec.resize.scaleRequests in the policy", name, new.String(), pod.Name, request.String())
 		}
 	}
 	return nil

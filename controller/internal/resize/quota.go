@@ -7,7 +7,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -120,7 +119,7 @@ func addCgroupLimits(
 				continue
 			}
 			key := quota.Container{PodUID: string(pod.UID), Name: c.Name}
-			spec := &v1alpha1.ResizeResources{CPU: specLimit(&c, corev1.ResourceCPU), Memory: specLimit(&c, corev1.ResourceMemory)}
+			spec := sizeFrom(c.Resources.Limits)
 			ns.Limits.Raise(key, resourceList(effectiveSize(in.GetResources(), spec)))
 			measured[key] = s.At
 		}
@@ -144,13 +143,6 @@ func addPromisedLimits(limits quota.Limits, z *v1alpha1.InstanceResize, self boo
 			limits.Raise(key, resourceList(x.Asked))
 		}
 	}
-}
-
-func specLimit(c *corev1.Container, name corev1.ResourceName) *resource.Quantity {
-	if limit, ok := c.Resources.Limits[name]; ok {
-		return &limit
-	}
-	return nil
 }
 
 func selectedByAny(policies []v1alpha1.DatabasePolicy, pod *corev1.Pod) bool {

@@ -220,7 +220,8 @@ func (re *reapplier) start(
 		}
 		return started, nil
 	}
-	if !r.known || !kube.PodReady(r.pod) {
+	crashing := crashLoops(r.pod, r.target.Container, re.planner.now())
+	if !r.known || !kube.PodReady(r.pod) && !crashing {
 		return waits + "the pod is not ready", nil
 	}
 	for i := range all {
@@ -229,6 +230,9 @@ func (re *reapplier) start(
 		}
 	}
 	attempt := newAttempt(z, r)
+	if crashing {
+		attempt.Spec.Cache = v1alpha1.CacheLeave
+	}
 	targets, no, err := re.planner.plan(ctx, attempt.DeepCopy())
 	effect, _, _ := operators.OnResize(r.pod)
 	switch {

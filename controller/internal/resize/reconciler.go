@@ -82,8 +82,8 @@ func NewReconciler(
 	log *slog.Logger, now func() time.Time,
 ) *Reconciler {
 	r := &Reconciler{kube: c, agents: agents, inventory: inv, gate: gate, term: term, requesters: requesters, now: now}
-	r.observer = &observer{kube: c, agents: agents}
-	r.capacity = &capacity{agents: agents, inventory: inv, log: log, now: now, reserved: map[string]reservation{}}
+	r.observer = &observer{kube: c, agents: agents, inventory: inv}
+	r.capacity = &capacity{kube: c, agents: agents, inventory: inv, log: log, now: now, reserved: map[string]reservation{}}
 	r.actuator = &actuator{kube: c, agents: agents, observer: r.observer, capacity: r.capacity, log: log}
 	r.planner = &planner{kube: c, agents: agents, inventory: inv, observer: r.observer, actuator: r.actuator, capacity: r.capacity, now: now}
 	r.status = &statusWriter{kube: c, agents: agents, requesters: requesters, log: log, now: now}
@@ -282,11 +282,20 @@ func (r *Reconciler) nextTarget(ctx context.Context, z *v1alpha1.InstanceResize)
 		if role := roles[x.UID]; role != "" || !told {
 			x.Role = string(role)
 		}
-		if best < 0 || cmp.Or(cmp.Compare(inventory.RoleOrder(v1alpha1.Role(x.Role)), inventory.RoleOrder(v1alpha1.Role(z.Status.Targets[best].Role))), cmp.Compare(x.Pod, z.Status.Targets[best].Pod)) < 0 {
+		if best < 0 || precedes(x, &z.Status.Targets[best]) {
 			best = i
 		}
 	}
 	return best, v1alpha1.TargetResizing
+}
+
+// precedes orders targets. One that is down comes first, because the others wait until it is ready.
+func precedes(a, b *v1alpha1.ResizeTargetStatus) bool {
+	if a.Down != b.Down {
+		return a.Down
+	}
+	byRole := cmp.Compare(inventory.RoleOrder(v1alpha1.Role(a.Role)), inventory.RoleOrder(v1alpha1.Role(b.Role)))
+	return cmp.Or(byRole, cmp.Compare(a.Pod, b.Pod)) < 0
 }
 
 // lastVerified returns the index of the most recently verified target, or -1.
@@ -350,8 +359,11 @@ func (r *Reconciler) prepareTarget(ctx context.Context, z *v1alpha1.InstanceResi
 	if x.Cache != nil && x.From != nil && from.Memory.Cmp(*x.From.Memory) != 0 {
 		return kube.Reject("Changed", "the memory limit of pod %q was %s when its cache was measured, but is now %s", x.Pod, x.From.Memory, from.Memory)
 	}
-	if s := statusOf(pod, x.Container); s != nil {
+	if s := kube.ContainerStatus(pod, x.Container); s != nil {
 		x.Restarts = s.RestartCount
+	}
+	if x.Requests != nil {
+		x.Requests = lowRequests(kube.Container(pod, x.Container), from)
 	}
 	x.From, x.Asked, x.Message = from, from, "from "+sizeText(from)+" to "+sizeText(&z.Spec.Resources)
 	// Use a current baseline instead of the one from the start of the whole resize.
@@ -524,7 +536,7 @@ func (r *Reconciler) finish(ctx context.Context, z *v1alpha1.InstanceResize) {
 	st.Progress = progress(st.Targets)
 	if !lifecycle.RollingBack(z) {
 		st.Phase = v1alpha1.ResizeDone
-		message := fmt.Sprintf("all %d instances have the new size, verified in their cgroups", len(st.Targets))
+		message := completionMessage(st.Targets)
 		if z.Spec.Cache == v1alpha1.CacheFollow {
 			message += r.actuator.keepCaches(ctx, z)
 		}

@@ -198,26 +198,10 @@ func memoryText(bytes int64) string {
 	return resource.NewQuantity(bytes, resource.BinarySI).String()
 }
 
-func containerOf(pod *corev1.Pod, name string) *corev1.Container {
-	i := slices.IndexFunc(pod.Spec.Containers, func(c corev1.Container) bool { return c.Name == name })
-	if i < 0 {
-		return nil
-	}
-	return &pod.Spec.Containers[i]
-}
-
-func statusOf(pod *corev1.Pod, name string) *corev1.ContainerStatus {
-	i := slices.IndexFunc(pod.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool { return c.Name == name })
-	if i < 0 {
-		return nil
-	}
-	return &pod.Status.ContainerStatuses[i]
-}
-
 // sizeOf returns a container's current limits for the resources in want. It rejects a missing limit,
 // because adding one could not be rolled back and would change the pod's QoS class.
 func sizeOf(pod *corev1.Pod, container string, want *v1alpha1.ResizeResources) (*v1alpha1.ResizeResources, *kube.Rejection) {
-	c := containerOf(pod, container)
+	c := kube.Container(pod, container)
 	if c == nil {
 		return nil, kube.Reject("Unresolved", "pod %q has no container %q", pod.Name, container)
 	}
@@ -238,7 +222,7 @@ func sizeOf(pod *corev1.Pod, container string, want *v1alpha1.ResizeResources) (
 }
 
 func hasLimits(pod *corev1.Pod, container string, want *v1alpha1.ResizeResources) bool {
-	c := containerOf(pod, container)
+	c := kube.Container(pod, container)
 	return c != nil && sameSize(c.Resources.Limits, want)
 }
 
@@ -246,4 +230,39 @@ func hasLimits(pod *corev1.Pod, container string, want *v1alpha1.ResizeResources
 func reported(have corev1.ResourceList, want *v1alpha1.ResizeResources) bool {
 	return (want.CPU == nil || soak.SameCPU(have.Cpu().MilliValue(), want.CPU.MilliValue())) &&
 		(want.Memory == nil || sameMemory(have.Memory().Value(), want.Memory.Value()))
+}
+
+// sizeFrom is the inverse of resourceList.
+func sizeFrom(list corev1.ResourceList) *v1alpha1.ResizeResources {
+	var size v1alpha1.ResizeResources
+	if q, ok := list[corev1.ResourceCPU]; ok {
+		size.CPU = &q
+	}
+	if q, ok := list[corev1.ResourceMemory]; ok {
+		size.Memory = &q
+	}
+	return &size
+}
+
+// amount converts a quantity to millicores or bytes.
+func amount(name corev1.ResourceName, q resource.Quantity) int64 {
+	if name == corev1.ResourceCPU {
+		return q.MilliValue()
+	}
+	return q.Value()
+}
+
+func quantity(name corev1.ResourceName, n int64) resource.Quantity {
+	if name == corev1.ResourceCPU {
+		return *resource.NewMilliQuantity(n, resource.DecimalSI)
+	}
+	return *resource.NewQuantity(n, resource.BinarySI)
+}
+
+// stepUnit is the precision of a computed limit.
+func stepUnit(name corev1.ResourceName) int64 {
+	if name == corev1.ResourceCPU {
+		return 10
+	}
+	return 1 << 20
 }

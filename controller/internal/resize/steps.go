@@ -34,6 +34,9 @@ func (r *Reconciler) resizeTarget(ctx context.Context, z *v1alpha1.InstanceResiz
 		return 0, err
 	}
 	if no != nil {
+		if no.Reason == reasonRestarted {
+			r.actuator.raisePod(ctx, z, x, pod, &z.Spec.Resources)
+		}
 		return r.fail(ctx, z, i, no)
 	}
 	late := r.now().Sub(x.StartedAt.Time) > timeout(z)
@@ -55,6 +58,14 @@ func (r *Reconciler) resizeTarget(ctx context.Context, z *v1alpha1.InstanceResiz
 		if done, detail, final, err = bring(ctx, z, x, pod, x.From, to); err != nil {
 			return 0, err
 		}
+	}
+	if done {
+		x.Exits = kube.Exits(kube.ContainerStatus(pod, x.Container))
+		if restarted(x, pod) != "" || r.observer.withoutServer(z, x, pod) {
+			x.Cache = nil // it was not resized
+		}
+	} else if final == "" && r.deferredTooLong(ctx, z, x, pod) {
+		final = corev1.PodReasonDeferred
 	}
 	switch {
 	case done && (soakPlan(z, x).Monitored() || observesOwner(after, x)):
@@ -228,6 +239,7 @@ func (r *Reconciler) rollBackTarget(ctx context.Context, z *v1alpha1.InstanceRes
 	switch {
 	case done:
 		x.State, x.FinishedAt, x.Message = v1alpha1.TargetRolledBack, kube.MicroTime(r.now()), kube.Clip("rolled back: "+detail)
+		x.Exits = kube.Exits(kube.ContainerStatus(pod, x.Container))
 	case final != "" || late:
 		x.State, x.FinishedAt, x.Message = v1alpha1.TargetFailed, kube.MicroTime(r.now()), kube.Clip("failed to roll back to "+sizeText(x.From)+": "+detail+retryNote(pod))
 	default:
@@ -247,6 +259,9 @@ func inProgress(s v1alpha1.ResizeState) bool {
 // soakPlan describes how a target is monitored. It falls back to spec.soak, because older controllers
 // did not write status.soak.
 func soakPlan(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) soak.Plan {
+	if x.Down {
+		return soak.Plan{}
+	}
 	want := &z.Spec.Resources
 	return soak.Plan{Soak: cmp.Or(z.Status.Soak, z.Spec.Soak), LowersCPU: lessCPU(x.From, want), LowersMemory: shrinks(x.From, want)}
 }

@@ -1,0 +1,127 @@
+package resize
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/controller/internal/inventory"
+	"github.com/mooring-dev/mooring/controller/internal/kube"
+	"github.com/mooring-dev/mooring/controller/internal/lifecycle"
+	"github.com/mooring-dev/mooring/controller/quota"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+// A server that lacks memory may never start, so growth does not depend on one. Nothing can be read from the
+// container's cgroup then, and the target is verified when its next start is certain to have the size.
+
+// planDown sets the container of a target without a server. It returns missing if the resize needs a server.
+func (pl *planner) planDown(
+	z *v1alpha1.InstanceResize, p *v1alpha1.DatabasePolicy, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, missing *kube.Rejection,
+) *kube.Rejection {
+	c := cmp.Or(kube.Container(pod, x.Container), inventory.ServerContainer(p, pod))
+	// The server of a ready pod is about to be found, and a manual resize should monitor it.
+	healthy := kube.PodReady(pod) && (c == nil || !kube.OOMKilled(kube.ContainerStatus(pod, c.Name), pl.now()))
+	switch {
+	case healthy && !lifecycle.AutomaticGrowth(z):
+	case c == nil:
+		missing.Message += "; to resize it without a server, set spec.container in the policy"
+	case z.Spec.Cache == v1alpha1.CacheFollow:
+		missing.Message += "; without a server, it can be resized only without its cache"
+	default:
+		x.Container, x.Down = c.Name, true
+		return nil
+	}
+	return missing
+}
+
+// crashLoops reports whether a pod has not recovered from an OOM kill.
+func crashLoops(pod *corev1.Pod, container string, now time.Time) bool {
+	return !kube.PodReady(pod) && kube.OOMKilled(kube.ContainerStatus(pod, container), now)
+}
+
+// expectsRestarts reports whether a target's resize continues after a restart, because the size is the remedy.
+func expectsRestarts(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) bool {
+	return x.Down || lifecycle.AutomaticGrowth(z)
+}
+
+// withoutServer reports whether a target has no server now, and is resized regardless.
+func (ob *observer) withoutServer(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod) bool {
+	ended := restarted(x, pod) != "" || kube.Stopped(kube.ContainerStatus(pod, x.Container))
+	return (expectsRestarts(z, x) || isRollingBack(*x) && ended) && ob.inventory.ServerAbsent(pod)
+}
+
+// setStartSize sends a StartSize request. It returns the limits that the agent had saved for the container.
+func (ac *actuator) setStartSize(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod,
+	want *v1alpha1.ResizeResources, dryRun bool,
+) (*agentpb.Resources, error) {
+	total := corev1.ResourceList{}
+	for name := range resourceList(want) {
+		_, limit := quota.PodTotal(resized(pod, x, want), name)
+		total[name] = quantity(name, limit)
+	}
+	spec := cmp.Or(kube.Container(pod, x.Container), &corev1.Container{}).Resources.Limits
+	reply, err := ac.agents.Apply(ctx, x.Node, 0, &agentpb.ApplyRequest{
+		Uid: string(z.UID), Instance: z.Namespace + "/" + x.Pod + "/" + x.Container, PodUid: x.UID, DryRun: dryRun,
+		GivesBack: isRollingBack(*x), AboveRed: z.Spec.AboveRed && !ac.capacity.forbidsAboveRed(ctx, x.Node),
+		Desired: &agentpb.ApplyRequest_StartSize{StartSize: &agentpb.StartSize{
+			From: sizeToPB(sizeFrom(spec)), To: sizeToPB(want), Pod: sizeToPB(sizeFrom(total)),
+		}},
+	})
+	return reply.GetResources(), err
+}
+
+// raisePod has the agent raise the pod's cgroup if the kubelet may have granted a size between two containers.
+func (ac *actuator) raisePod(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, want *v1alpha1.ResizeResources,
+) {
+	if x.Method != methodKubelet || !x.Down && restarted(x, pod) == "" || !hasLimits(pod, x.Container, want) {
+		return
+	}
+	if _, err := ac.setStartSize(ctx, z, x, pod, want, false); err != nil {
+		ac.log.Warn("the pod's cgroup may still have its previous limits", "component", "resize", "pod", x.Pod, "err", err)
+	}
+}
+
+// applyWithoutServer is applyLimits for a target without a server, once the kubelet has the request.
+func (ac *actuator) applyWithoutServer(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, want *v1alpha1.ResizeResources,
+) (done bool, message, final string) {
+	if _, err := ac.setStartSize(ctx, z, x, pod, want, false); inventory.Unanswered(err) || unsupportedRequest(err) {
+		return false, causeOf(err), ""
+	} else if err != nil {
+		return false, causeOf(err), cmp.Or(capacityReason(err), "Rejected")
+	}
+	x.Asked = want
+	if x.Method == methodKubelet {
+		granted, message, infeasible := actuated(pod, x.Container, want, x.StartedAt.Time)
+		if s := kube.ContainerStatus(pod, x.Container); s != nil && s.Resources == nil { // it has never started
+			seen := pod.Status.ObservedGeneration // 0 before Kubernetes 1.34
+			granted = kube.PendingResize(pod) == nil && (seen == 0 || seen >= pod.Generation)
+		}
+		if infeasible {
+			return false, message, corev1.PodReasonInfeasible
+		} else if !granted {
+			return false, message, ""
+		}
+	}
+	return true, "no server is running; the container gets " + sizeText(want), ""
+}
+
+// completionMessage describes a resize whose targets are all verified.
+func completionMessage(targets []v1alpha1.ResizeTargetStatus) string {
+	how, warning := ", verified in their cgroups", ""
+	for i := range targets {
+		if targets[i].Down {
+			how = "; check that the servers that were down have started"
+		}
+		warning = cmp.Or(warning, targets[i].Warning)
+	}
+	return strings.TrimSuffix(fmt.Sprintf("all %d instances have the new size%s; %s", len(targets), how, warning), "; ")
+}
