@@ -98,6 +98,9 @@ func (s *source) event(old, new any) {
 		s.owner(o)
 	case *v1alpha1.InstanceResize:
 		s.add.Add(keyOf(kindResize, o))
+		if o.Status.Phase == v1alpha1.ResizeDone { // a manual resize also sets the desired size
+			s.add.Add(key{kindAutoscale, o.Namespace, o.Spec.Target.Policy})
+		}
 		s.owner(o)
 	case *v1alpha1.MooringConfig:
 		s.add.Add(keyOf(kindConfig, o))
@@ -188,6 +191,9 @@ func (s *source) pod(was, is *corev1.Pod, gone bool) {
 		p := &all[i]
 		if inventory.Matches(p, is) || was != nil && inventory.Matches(p, was) || gone {
 			matched = true
+			if autoscale.Configured(p) && !gone {
+				s.add.Add(keyOf(kindAutoscale, p))
+			}
 			s.add.Add(keyOf(kindPolicy, p))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/controller/fleet"
+	"github.com/mooring-dev/mooring/controller/internal/autoscale"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/internal/policy"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -93,6 +94,7 @@ func (g *gauges) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{g.queue, g.byState, g.experiments, g.resizes, g.percent, g.lost, g.policies, g.dead, g.unconfirmed, g.certificate, g.killSwitch, g.underTest} {
 		out <- d
 	}
+	autoscale.DescribeMetrics(out)
 }
 
 // Collect implements prometheus.Collector.
@@ -162,6 +164,7 @@ func (g *gauges) Collect(out chan<- prometheus.Metric) {
 		nodes := map[string]bool{}
 		for i := range policies.Items {
 			p := &policies.Items[i]
+			autoscale.CollectMetrics(p, out)
 			gauge(g.dead, policy.ReportedDead(p), p.Namespace, p.Name)
 			gauge(g.unconfirmed, policy.ReportedUnconfirmed(p), p.Namespace, p.Name)
 			for _, in := range p.Status.Instances {

@@ -14,22 +14,24 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/agent/operators"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
 // claimOf reads the PersistentVolumeClaim that contains a member's data directory.
-func (p *pass) claimOf(ctx context.Context, m *member) (*corev1.PersistentVolumeClaim, *kube.Rejection) {
+func (p *pass) claimOf(ctx context.Context, c *cluster, m *member) (*corev1.PersistentVolumeClaim, *kube.Rejection) {
 	var pod corev1.Pod // the cache omits volumes
 	if err := p.kube.Live.Get(ctx, client.ObjectKeyFromObject(m.Pod), &pod); err != nil {
 		return nil, notChecked(fmt.Errorf("read pod %q: %w", m.Pod.Name, err))
 	}
-	dir := m.instance.GetDataDir()
+	dir := cmp.Or(m.instance.GetDataDir(), c.size.DataDirectory)
 	for _, d := range p.policy.Spec.Directories {
 		if d.Name == "data" { // the agent measures this one instead
 			dir = path.Clean(d.Path)
 		}
 	}
-	name := claimName(&pod, cmp.Or(m.instance.GetContainer(), p.policy.Spec.Container), dir)
+	name := claimName(&pod, cmp.Or(m.container(), p.policy.Spec.Container), dir)
 	if name == "" && m.missing != nil { // a server with a full volume may be unable to start
 		claims := slices.DeleteFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.PersistentVolumeClaim == nil })
 		if len(claims) != 1 {
@@ -87,4 +89,15 @@ func (p *pass) checkExpandable(ctx context.Context, claim *corev1.PersistentVolu
 		return kube.Reject(reason, "storage class %q of claim %q does not set allowVolumeExpansion: %s", name, claim.Name, advice)
 	}
 	return nil
+}
+
+// checkClaimOwner rejects a claim whose operator may fail when it is larger than the operator specified.
+func checkClaimOwner(spec *v1alpha1.DatabasePolicySpec, m *member) *kube.Rejection {
+	op, a := operators.Of(m.Pod), spec.Autoscale
+	if op.ExpandThrough == "" || spec.Volume != nil && spec.Volume.IgnoreOperator ||
+		a != nil && a.Volume != nil && a.Volume.IgnoreOperator {
+		return nil
+	}
+	return kube.Reject("ManagedByOperator", "%s may stop reconciling a cluster with a larger claim. To expand it, %s. If "+
+		"external volume autoscaling is enabled in the operator, set volume.ignoreOperator", op.Name, op.ExpandThrough)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
@@ -41,6 +42,11 @@ func (d dimension) of(size *v1alpha1.ResizeResources) int64 {
 	return 0
 }
 
+// amount returns 0 for nil.
+func (d dimension) amount(q *resource.Quantity) int64 {
+	return d.of(&v1alpha1.ResizeResources{CPU: q, Memory: q})
+}
+
 // quantity returns nil for 0.
 func (d dimension) quantity(n int64) *resource.Quantity {
 	if n <= 0 {
@@ -55,9 +61,13 @@ func (d dimension) less(a, b int64) bool { return b-a >= pick[int64](d, 10, 64<<
 // A member is an instance with its agent's report.
 type member struct {
 	inventory.Member
-	// instance is empty if missing is set.
+	// instance has only the agent's status if missing is set.
 	instance inventory.Instance
 	missing  *kube.Rejection
+	// down is the container of a scheduled pod in which no server runs, if it is known.
+	down *corev1.Container
+	// killed is true after an OOM kill at the current limit.
+	killed bool
 }
 
 // demand converts a part of the agent's report.
@@ -68,7 +78,24 @@ func (m *member) demand(d *agentpb.Demand) state.Demand {
 	case d == nil:
 		return state.Demand{Reason: state.DemandNotMeasured, Evidence: "the agent has not applied the policy yet, or is too old"}
 	}
-	return state.Demand{Wanted: d.GetWanted(), Reason: state.DemandReason(d.GetReason()), Evidence: d.GetEvidence()}
+	return demandOf(d)
+}
+
+func demandOf(d *agentpb.Demand) state.Demand {
+	return state.Demand{Wanted: d.GetWanted(), Reason: state.DemandReason(d.GetReason()), Evidence: d.GetEvidence(), Need: d.GetNeed()}
+}
+
+// isNew reports whether a member's first measurements and login are due. Neither triggers a reconciliation.
+func (m *member) isNew(now time.Time) bool {
+	return now.Sub(m.Pod.CreationTimestamp.Time) < time.Minute
+}
+
+// container returns the name of the server's container, or "".
+func (m *member) container() string {
+	if m.down != nil {
+		return m.down.Name
+	}
+	return m.instance.GetContainer()
 }
 
 // A cluster is the state of one database cluster of a policy.
@@ -78,6 +105,8 @@ type cluster struct {
 	members []*member
 	resizes history
 	now     time.Time
+	// size is the stored size, updated with what has happened since.
+	size v1alpha1.ClusterSize
 }
 
 // clustersOf reads the database clusters of a policy from the cache and the agents' status. An invalid policy has none.
@@ -95,7 +124,10 @@ func (r *Reconciler) clustersOf(ctx context.Context, p *v1alpha1.DatabasePolicy,
 		if m.Cluster == "" {
 			missing = kube.Reject("NoCluster", "the pod has no label %q to identify its database cluster", p.Spec.ClusterLabel)
 		}
-		c.members = append(c.members, &member{m, in, missing})
+		if missing != nil {
+			in.Status = r.inventory.AgentOf(m.Pod)
+		}
+		c.members = append(c.members, &member{Member: m, instance: in, missing: missing})
 	}
 	for _, c := range all {
 		c.resizes = resizes.where(func(z *v1alpha1.InstanceResize) bool {
@@ -103,6 +135,14 @@ func (r *Reconciler) clustersOf(ctx context.Context, p *v1alpha1.DatabasePolicy,
 			return t.Cluster == c.name ||
 				slices.ContainsFunc(c.members, func(m *member) bool { return inventory.InTarget(m.Member, t.Cluster, "", t.Pods) })
 		})
+		if c.name == "" {
+			continue
+		}
+		for _, m := range c.members {
+			m.down = r.downContainer(ctx, p, m)
+			m.killed = c.killedAtLimit(m) && !r.nodeLackedMemory(ctx, m)
+		}
+		c.updateSize()
 	}
 	return all, err
 }
@@ -114,17 +154,17 @@ const statusLag = 5 * time.Second
 func (c *cluster) sizeOf(m *member, d dimension) int64 {
 	limits := m.instance.GetResources()
 	size := pick(d, limits.GetCpuMillicores(), limits.GetMemoryLimitBytes())
-	for _, z := range c.resizes.of(d) {
-		for _, x := range z.Status.Targets {
-			if x.UID != string(m.Pod.UID) || m.instance.Status.At.Sub(kube.TimeOf(x.FinishedAt)) > statusLag {
-				continue
-			}
-			switch x.State {
-			case v1alpha1.TargetVerified:
-				size = d.of(&z.Spec.Resources)
-			case v1alpha1.TargetRolledBack:
-				size = d.of(x.From)
-			}
+	if m.down != nil {
+		size = pick(d, m.down.Resources.Limits.Cpu().MilliValue(), m.down.Resources.Limits.Memory().Value())
+	}
+	for z, x := range c.resizes.of(d).targets(m) {
+		// The spec never shows what an agent has written.
+		current := m.instance.Status.At.Sub(kube.TimeOf(x.FinishedAt)) <= statusLag || m.down != nil && x.Method == "agent"
+		switch {
+		case current && x.State == v1alpha1.TargetVerified:
+			size = d.of(&z.Spec.Resources)
+		case current && x.State == v1alpha1.TargetRolledBack, m.down != nil && x.State == v1alpha1.TargetResizing:
+			size = d.of(x.From)
 		}
 	}
 	return size

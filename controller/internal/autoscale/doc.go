@@ -2,9 +2,9 @@
 // bounds and schedule. It owns status.autoscale of DatabasePolicies.
 //
 // Growth is one resize per pod, so that a member that cannot grow does not roll back the starved one. The size of a
-// database cluster is that of its largest member, and the others follow one at a time. A decrease is one ordinary
-// resize of the whole cluster.
+// database cluster is stored in status.sizes, and the other members and recreated pods follow it. A decrease is one
+// ordinary resize of the whole cluster.
 //
-// The resizes and an annotation on each expanding claim are the only durable state. Each is created by one write, so
-// the controller can be killed at any point.
+// The other durable state is the resizes and an annotation on each expanding claim. Each is created by one write, and
+// the stored sizes are updated from them, so the controller can be killed at any point.
 package autoscale

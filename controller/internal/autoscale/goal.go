@@ -2,7 +2,7 @@ package autoscale
 
 import (
 	"fmt"
-	"slices"
+	"strings"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/state"
@@ -17,6 +17,7 @@ const (
 	reasonScheduleEnded state.DemandReason = "ScheduleEnded"
 	reasonFollow        state.DemandReason = "FollowsCluster"
 	reasonRequested     state.DemandReason = "Requested"
+	reasonNeed          state.DemandReason = "MeasuredNeed"
 )
 
 // A goal is the size that one member should have in one dimension.
@@ -29,9 +30,12 @@ type goal struct {
 	// current is 0 if it is unknown.
 	current  int64
 	obstacle *kube.Rejection
+	// onlyCache is true if the member has its limit, but not the cache of its cluster.
+	onlyCache bool
+	warning   string
 }
 
-func (g *goal) grows() bool   { return g.less(g.current, g.Wanted) }
+func (g *goal) grows() bool   { return g.less(g.current, g.Wanted) || g.onlyCache }
 func (g *goal) shrinks() bool { return g.less(g.Wanted, g.current) }
 
 // starved reports whether the member's own measurements call for the growth.
@@ -40,7 +44,9 @@ func (g *goal) starved() bool {
 }
 
 // urgent reports whether the growth interrupts a decrease.
-func (g *goal) urgent() bool { return g.starved() || g.grows() && g.Reason == reasonSchedule }
+func (g *goal) urgent() bool {
+	return g.starved() || g.grows() && (g.Reason == reasonSchedule || g.down != nil)
+}
 
 // goals returns a goal for each member, or nil if the dimension is not scaled. It has no side effects.
 func (c *cluster) goals(d dimension) []*goal {
@@ -58,24 +64,30 @@ func (c *cluster) goals(d dimension) []*goal {
 		lower.Wanted = max(lower.Wanted, soon.Wanted)
 	}
 	// Members differ during a decrease, and need not grow just before one.
+	desired := state.Demand{Wanted: min(d.amount(c.desired(d).Limit), high), Reason: reasonFollow,
+		Evidence: fmt.Sprintf("the cluster's size is %s (%s)", c.desired(d).Limit, c.desired(d).Reason)}
 	follows := !c.resizes.shrinking(d) &&
-		(lower.Wanted == 0 || !d.less(lower.Wanted, largest.current) || c.mayShrink(d, lower.Reason) != nil)
+		(lower.Reason != state.DemandLowUsage || !d.less(lower.Wanted, largest.current) || c.mayShrink(d, lower.Reason) != nil)
 	for _, g := range goals {
 		if g.current == 0 {
 			continue
 		}
-		behind := follows && d.less(g.current, min(largest.current, high))
+		g.warning = c.warning(g)
+		if d == memory && follows && g.current <= high && c.restoreCache(g, least) {
+			continue
+		}
+		behind := follows && d.less(g.current, desired.Wanted)
 		if lower.Wanted > 0 && d.less(lower.Wanted, g.current) && !behind {
 			if g.Demand, g.obstacle = lower, nil; g.measured.Reason == lower.Reason {
 				g.Evidence = g.measured.Evidence
 			}
 			continue
 		}
-		g.raise(least)
-		if follows {
-			g.raise(state.Demand{Wanted: min(largest.current, high), Reason: reasonFollow,
-				Evidence: fmt.Sprintf("pod %q has %s", largest.Pod.Name, d.quantity(largest.current))})
-			g.raise(c.lostSize(d, high))
+		if g.down == nil || g.killed { // otherwise the minimum can wait for a server whose cache follows it
+			g.raise(least)
+		}
+		if follows || g.down != nil {
+			g.raise(desired)
 		}
 		switch {
 		case err != nil:
@@ -92,17 +104,29 @@ func (c *cluster) goals(d dimension) []*goal {
 	return goals
 }
 
-// lostSize returns the size of the last resize if all its pods have been replaced, and so have their template's size.
-func (c *cluster) lostSize(d dimension, high int64) state.Demand {
-	z := c.resizes.completed().of(d).last()
-	exists := func(x v1alpha1.ResizeTargetStatus) bool {
-		return slices.ContainsFunc(c.members, func(m *member) bool { return string(m.Pod.UID) == x.UID })
+// restoreCache makes a goal restore the cache of a member that has the limit of its cluster, and reports whether it has.
+// Evidence from the smaller cache does not count, but other growth comes first.
+func (c *cluster) restoreCache(g *goal, least state.Demand) bool {
+	cache := c.missingCache(g.member, g.current)
+	fromCache := g.Reason == state.DemandCacheFull || g.Reason == state.DemandCacheTooSmall
+	if cache == 0 || g.Reason.Grows() && !fromCache || g.less(g.current, least.Wanted) {
+		return false
 	}
-	if z == nil || slices.ContainsFunc(z.Status.Targets, exists) {
-		return state.Demand{}
+	g.Wanted = max(g.current, g.amount(c.size.Memory.Limit)) // the kernel rounds limits down
+	g.onlyCache, g.Reason, g.Evidence = true, reasonFollow, fmt.Sprintf("the cluster's cache is %dMi", cache>>20)
+	return true
+}
+
+// warning says what a user should change although the member has, or will get, its size.
+func (c *cluster) warning(g *goal) string {
+	text := c.templateWarning(g.member, g.dimension)
+	changes := c.resizes.completed().of(g.dimension).where(func(z *v1alpha1.InstanceResize) bool {
+		return g.of(z.Status.Targets[0].From) != g.of(&z.Spec.Resources)
+	})
+	if _, x := changes.lastTarget(g.member); x != nil {
+		text = strings.Trim(x.Warning+"; "+text, "; ")
 	}
-	return state.Demand{Wanted: min(d.of(&z.Spec.Resources), high), Reason: reasonFollow,
-		Evidence: fmt.Sprintf("the pods of InstanceResize %q were recreated", z.Name)}
+	return text
 }
 
 func (g *goal) raise(to state.Demand) {
@@ -114,14 +138,13 @@ func (g *goal) raise(to state.Demand) {
 // measuredGoals returns goals with the growth that each member's measurements call for, and the largest member's goal.
 func (c *cluster) measuredGoals(d dimension, high int64) (goals []*goal, largest *goal) {
 	for _, m := range c.members {
-		report := m.instance.GetAutoscale()
-		g := &goal{member: m, dimension: d, measured: m.demand(pick(d, report.GetCpu(), report.GetMemory()))}
-		if !g.measured.Reason.HidesSize() {
-			g.current = c.sizeOf(m, d)
-		}
+		g := &goal{member: m, dimension: d}
+		g.measured, g.current = c.measured(m, d)
 		g.Demand = g.measured
 		g.Wanted = g.current
 		switch undone := c.resizes.because(state.DemandCacheIneffective).last(); {
+		case g.Reason == state.DemandCacheFull && g.measured.Wanted == 0:
+			g.obstacle = kube.Reject("CacheFixed", "raise the server's maxmemory, or set spec.autoscale.cache to Follow")
 		case !g.Reason.Grows() || g.measured.Wanted <= g.current:
 		case !d.less(g.current, high):
 			g.obstacle = kube.Reject("AtMaximum", "the instance needs more than %s.max of %s", d, d.quantity(high))
@@ -146,6 +169,11 @@ func (c *cluster) decrease(goals []*goal, largest *goal) (lower state.Demand, bl
 		lower = c.revertedMemory(largest.current)
 	}
 	reverts := lower.Wanted > 0
+	if largest.dimension == memory && !reverts && c.killedRecently() {
+		return lower, kube.Reject(string(state.DemandOOMKilled),
+			"memory does not shrink before %s, because a member was OOM-killed",
+			c.size.OOMKilledAt.Add(killBlocksDecrease).Format(time.DateOnly))
+	}
 	for _, g := range goals {
 		switch reason := g.measured.Reason; {
 		case reverts && c.toleratesRevert(g, lower):

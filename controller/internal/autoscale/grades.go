@@ -80,7 +80,7 @@ func (r *Reconciler) competes(c *cluster, first, g *goal) bool {
 		return node || namespace
 	case no.Reason == obstacleResizing: // a resize reserves capacity when it starts
 		return (node || namespace) && !slices.ContainsFunc(c.resizes, lifecycle.ResizeInProgress)
-	case no.Reason == "AboveRedLine":
+	case no.Reason == "AboveRedLine", no.Reason == "NodeFull":
 		return node
 	default:
 		return namespace && (no.Reason == "ExceedsQuota" || strings.Contains(no.Message, "exceeded quota"))

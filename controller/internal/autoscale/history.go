@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
@@ -62,6 +63,10 @@ func (h history) because(reason state.DemandReason) history {
 	return h.where(func(z *v1alpha1.InstanceResize) bool { return reasonOf(z) == reason })
 }
 
+func (h history) withCache() history {
+	return h.where(func(z *v1alpha1.InstanceResize) bool { return z.Spec.Cache == v1alpha1.CacheFollow })
+}
+
 func (h history) completed() history {
 	return h.where(func(z *v1alpha1.InstanceResize) bool {
 		return z.Status.Phase == v1alpha1.ResizeDone && len(z.Status.Targets) > 0
@@ -78,6 +83,27 @@ func (h history) active() history {
 // shrinking reports whether a decrease is the reason why members differ.
 func (h history) shrinking(d dimension) bool {
 	return slices.ContainsFunc(h.active().of(d), isDecrease)
+}
+
+// targets yields the resizes of a member's pod, each with its target.
+func (h history) targets(m *member) iter.Seq2[*v1alpha1.InstanceResize, *v1alpha1.ResizeTargetStatus] {
+	return func(yield func(*v1alpha1.InstanceResize, *v1alpha1.ResizeTargetStatus) bool) {
+		for _, z := range h {
+			for i := range z.Status.Targets {
+				if x := &z.Status.Targets[i]; x.UID == string(m.Pod.UID) && !yield(z, x) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// lastTarget returns the last result of targets, or nils.
+func (h history) lastTarget(m *member) (last *v1alpha1.InstanceResize, target *v1alpha1.ResizeTargetStatus) {
+	for z, x := range h.targets(m) {
+		last, target = z, x
+	}
+	return last, target
 }
 
 func (h history) last() *v1alpha1.InstanceResize {
@@ -133,8 +159,16 @@ func describe(z *v1alpha1.InstanceResize) string {
 }
 
 // obsolete returns the finished automatic resizes that neither users nor later decisions need. Decisions need the
-// latest one for each reason and outcome, and each distinct scheduled change of memory.
-func (h history) obsolete() (old history) {
+// latest one for each reason and outcome, each distinct scheduled change of memory, and those that gave a member its
+// limits and its cache.
+func (h history) obsolete(members []*member) (old history) {
+	current, done := map[*v1alpha1.InstanceResize]bool{}, h.completed()
+	for _, some := range []history{done.of(cpu), done.of(memory), done.withCache()} {
+		for _, m := range members {
+			z, _ := some.lastTarget(m)
+			current[z] = true
+		}
+	}
 	seen := map[string]bool{}
 	own := h.where(lifecycle.Automatic)
 	for i, z := range slices.Backward(own) {
@@ -142,7 +176,7 @@ func (h history) obsolete() (old history) {
 		if reasonOf(z) == reasonSchedule && len(z.Status.Targets) > 0 {
 			kind += fmt.Sprint(memory.of(z.Status.Targets[0].From), memory.of(&z.Spec.Resources))
 		}
-		if seen[kind] && i < len(own)-keptResizes && lifecycle.ResizeFinished(z.Status.Phase) {
+		if seen[kind] && !current[z] && i < len(own)-keptResizes && lifecycle.ResizeFinished(z.Status.Phase) {
 			old = append(old, z)
 		}
 		seen[kind] = true

@@ -28,6 +28,7 @@ const (
 	// These are the delays after a resize that did not complete. They double with each further one.
 	firstRetry, abortRetry                = time.Minute, 15 * time.Minute
 	cpuDecreaseRetry, memoryDecreaseRetry = time.Hour, 24 * time.Hour
+	urgentRetry                           = 10 * time.Second
 	maxDoublings                          = 4
 )
 
@@ -50,7 +51,8 @@ func notChecked(err error) *kube.Rejection { return kube.RejectTransient("NotChe
 // on a replica, but automatic growth may start with the primary.
 func (m *member) checkOperator() *kube.Rejection {
 	effect, _, owner := operators.OnResize(m.Pod)
-	if effect == operators.ResizeIgnored || m.missing != nil || m.instance.Status.Reply.GetLimitsWriter() == "agent" {
+	if effect == operators.ResizeIgnored || m.missing != nil && m.down == nil ||
+		m.instance.Status.Reply.GetLimitsWriter() == "agent" {
 		return nil
 	}
 	return kube.Reject("WouldRestart", "%s %q may restart or stop managing a resized pod: resize it through its operator",
@@ -60,7 +62,8 @@ func (m *member) checkOperator() *kube.Rejection {
 // checkFaults rejects changes during a fault on any member, because it shifts load to the others.
 func (c *cluster) checkFaults() *kube.Rejection {
 	for _, m := range c.members {
-		if m.instance.GetAutoscale().GetCpu().GetReason() == string(state.DemandExperiment) {
+		if m.instance.GetAutoscale().GetCpu().GetReason() == string(state.DemandExperiment) ||
+			m.missing != nil && m.faultedAt(c.now) {
 			return kube.Reject(string(state.DemandExperiment), "a fault affects pod %q or has just ended", m.Pod.Name)
 		}
 	}
@@ -85,7 +88,8 @@ func (c *cluster) mayShrink(d dimension, reason state.DemandReason) *kube.Reject
 // failedGrowth returns the unsuccessful attempts of the last hour to grow a member.
 func (c *cluster) failedGrowth(g *goal) history {
 	return c.resizes.of(g.dimension).where(func(z *v1alpha1.InstanceResize) bool {
-		return lifecycle.AutomaticGrowth(z) && z.Spec.Target.Pods[0] == g.Pod.Name && c.now.Sub(lastChange(z)) < time.Hour
+		return lifecycle.AutomaticGrowth(z) && z.Spec.Target.Pods[0] == g.Pod.Name && c.now.Sub(lastChange(z)) < time.Hour &&
+			(len(z.Status.Targets) == 0 || z.Status.Targets[0].UID == string(g.Pod.UID))
 	}).failures()
 }
 
@@ -99,11 +103,12 @@ func (c *cluster) backOff(failures history, delay time.Duration) *kube.Rejection
 	return nil
 }
 
-// checkIdle rejects a change while the cluster is being resized. Only starved members grow concurrently.
+// checkIdle rejects a change while the cluster is being resized. Only members that are starved or down grow
+// concurrently.
 func (c *cluster) checkIdle(g *goal) *kube.Rejection {
 	next := c.newResize(g, g.Wanted, []string{g.Pod.Name})
 	for _, z := range c.resizes.active() {
-		if !lifecycle.RunsAlongside(next, z) || lifecycle.AutomaticGrowth(z) && !g.starved() {
+		if !lifecycle.RunsAlongside(next, z) || lifecycle.AutomaticGrowth(z) && !g.starved() && g.down == nil {
 			return kube.Reject(obstacleResizing, "%s", describe(z))
 		}
 	}

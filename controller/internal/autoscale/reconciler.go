@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -23,9 +24,10 @@ const (
 	retryInterval = 2 * time.Second
 )
 
-// Validator checks a resize with a dry run; see resize.Reconciler.
+// Validator checks a resize with a dry run, and withdraws the requests that would block it; see resize.Reconciler.
 type Validator interface {
 	Validate(context.Context, *v1alpha1.InstanceResize) (*kube.Rejection, error)
+	Withdraw(ctx context.Context, pod *corev1.Pod, container string, names []corev1.ResourceName) (bool, error)
 }
 
 // Gate reports what a resize must wait for; see disruption.Gate.
@@ -104,7 +106,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	errs := []error{p.abortUnwanted(ctx)}
 	if !Configured(p.policy) {
 		r.memos.Delete(name)
-		return 0, errors.Join(append(errs, p.writeStatus(ctx, nil))...)
+		return 0, errors.Join(append(errs, p.writeStatus(ctx, nil, nil))...)
 	}
 	if m := r.memoOf(name); m.generation == p.policy.Generation {
 		p.before = m
@@ -130,13 +132,16 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 		}
 		errs = append(errs, p.prune(ctx, c))
 	}
-	errs = append(errs, p.writeStatus(ctx, rows))
+	errs = append(errs, p.writeStatus(ctx, rows, sizesOf(p.policy, clusters)))
 	r.memos.Store(name, p.after)
 	return p.requeue, errors.Join(errs...)
 }
 
 func (p *pass) recordObstacles(goals []*goal) {
 	for _, g := range goals {
+		if g.isNew(p.now()) {
+			p.requeue = retryInterval
+		}
 		if g.grows() {
 			p.after.growth[g.key()] = g.obstacle
 			if g.obstacle.Transient {
@@ -147,7 +152,7 @@ func (p *pass) recordObstacles(goals []*goal) {
 }
 
 func (p *pass) prune(ctx context.Context, c *cluster) error {
-	for _, z := range c.resizes.obsolete() {
+	for _, z := range c.resizes.obsolete(c.members) {
 		if err := p.kube.Delete(ctx, z.DeepCopy()); client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("delete resize %q: %w", z.Name, err)
 		}

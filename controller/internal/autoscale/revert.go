@@ -18,6 +18,7 @@ func (c *cluster) toleratesRevert(g *goal, to state.Demand) bool {
 	default:
 		return false
 	}
+	// With Follow, the dry run checks the usage with the smaller cache, and that no key is evicted.
 	return c.policy.Spec.Autoscale.Cache == v1alpha1.CacheFollow ||
 		g.instance.GetResources().GetMemoryInUseBytes() <= to.Wanted/100*85
 }

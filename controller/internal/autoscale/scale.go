@@ -55,18 +55,42 @@ func (p *pass) scale(ctx context.Context, c *cluster, goals []*goal) error {
 }
 
 func (p *pass) grow(ctx context.Context, c *cluster, g *goal) *kube.Rejection {
-	failed := c.failedGrowth(g)
-	if no := cmp.Or(c.checkIdle(g), c.backOff(failed, firstRetry)); no != nil {
+	failed, delay := c.failedGrowth(g), firstRetry
+	if g.starved() || g.down != nil {
+		delay = urgentRetry
+	}
+	if no := cmp.Or(c.checkIdle(g), c.backOff(failed, delay)); no != nil {
 		return no
 	}
 	if no := p.checkGrades(ctx, c, g); no != nil {
 		return no
 	}
+	if no := p.withdrawPending(ctx, c, g); no != nil {
+		return no
+	}
 	size := g.Wanted
-	if z := failed.last(); z != nil && g.starved() { // a dry run does not show whether the kubelet has capacity
+	// The kubelet may count more than the dry run does.
+	if z := failed.last(); z != nil && g.starved() && z.Status.Phase == v1alpha1.ResizeRolledBack {
 		size = min(size, cmp.Or(g.halfway(max(g.current, g.of(&z.Spec.Resources))), size))
 	}
 	return p.attempt(ctx, c, g, size, []string{g.Pod.Name})
+}
+
+// withdrawPending removes an abandoned request from a pod, because the kubelet grants nothing else while it is pending.
+// Growth of CPU leaves a request for memory, which is more urgent.
+func (p *pass) withdrawPending(ctx context.Context, c *cluster, g *goal) *kube.Rejection {
+	_, x := c.resizes.active().lastTarget(g.member)
+	if kube.PendingResize(g.Pod) == nil || x != nil && x.State == v1alpha1.TargetResizing {
+		return nil // a running resize withdraws its own request
+	}
+	names := []corev1.ResourceName{corev1.ResourceCPU, corev1.ResourceName(g.dimension)}
+	if changed, err := p.validator.Withdraw(ctx, g.Pod, g.container(), names); err != nil {
+		return notChecked(fmt.Errorf("withdraw the pending resize of pod %q: %w", g.Pod.Name, err))
+	} else if changed {
+		p.event(g.Pod, corev1.EventTypeWarning, "RequestWithdrawn",
+			"a pending resize of pod %q blocked the growth of its %s", g.Pod.Name, g.dimension)
+	}
+	return nil
 }
 
 // shrink starts one decrease for goals of the same dimension and size.
@@ -109,11 +133,11 @@ func (g *goal) halfway(size int64) int64 {
 
 // attempt calls start, unless that was rejected recently.
 func (p *pass) attempt(ctx context.Context, c *cluster, g *goal, size int64, pods []string) *kube.Rejection {
-	key := g.key() + "/" + string(g.Reason)
+	key := fmt.Sprint(g.key(), g.Reason, g.down != nil, g.onlyCache)
 	last, known := p.before.rejections[key]
 	if !known || !c.now.Before(last.until) {
 		last = rejection{p.start(ctx, c, g, size, pods), c.now.Add(rejectionLasts)}
-		if last.Transient {
+		if last.Transient || g.onlyCache && g.isNew(c.now) {
 			last.until = c.now.Add(retryInterval)
 		}
 	}
@@ -132,9 +156,18 @@ func (p *pass) start(ctx context.Context, c *cluster, g *goal, size int64, pods 
 	}
 	z := c.newResize(g, size, pods)
 	no := p.dryRun(ctx, z)
+	if no != nil && g.Reason == reasonFollow && !g.onlyCache && z.Spec.Cache == v1alpha1.CacheFollow {
+		z.Spec.Cache = v1alpha1.CacheLeave // the limit must not wait for a login
+		no = p.dryRun(ctx, z)
+	}
 	// A measured size is an estimate, so a part of the change also helps.
 	for estimate := g.starved() || g.Reason == state.DemandLowUsage; no != nil; no = p.dryRun(ctx, z) {
-		if size = g.halfway(size); !estimate || size == 0 || no.Transient || no.Busy {
+		if no.Fits > 0 {
+			if size <= no.Fits || no.Fits < g.current+g.current/20 {
+				return no
+			}
+			size = no.Fits
+		} else if size = g.halfway(size); !estimate && g.down == nil || size == 0 || no.Transient || no.Busy {
 			return no
 		}
 		z = c.newResize(g, size, pods)
@@ -204,21 +237,20 @@ func (c *cluster) newResize(g *goal, size int64, pods []string) *v1alpha1.Instan
 	if g.dimension == cpu {
 		z.Spec.Resources.CPU = cpu.quantity(size)
 	} else {
-		z.Spec.Resources.Memory, z.Spec.Cache = memory.quantity(size), c.cacheHandling(g.Reason, size)
+		z.Spec.Resources.Memory, z.Spec.Cache = memory.quantity(size), c.cacheHandling(g)
+		if g.Reason == reasonFollow && c.missingCache(g.member, size) > 0 {
+			z.Spec.Cache, z.Annotations[lifecycle.CacheAnnotation] = v1alpha1.CacheFollow, fmt.Sprint(c.size.Cache.Value())
+		}
 	}
 	return z
 }
 
 // cacheHandling keeps the cache's size in changes that unreclaimable memory causes. The cache is unreclaimable too, so
 // it would use up the new headroom and cause further growth.
-func (c *cluster) cacheHandling(reason state.DemandReason, size int64) v1alpha1.CacheHandling {
-	switch reason {
-	case state.DemandNearLimit, state.DemandLowUsage:
+func (c *cluster) cacheHandling(g *goal) v1alpha1.CacheHandling {
+	keeps := []state.DemandReason{state.DemandNearLimit, state.DemandOOMKilled, state.DemandLowUsage, reasonFollow}
+	if g.down != nil || slices.Contains(keeps, g.Reason) {
 		return v1alpha1.CacheLeave
-	case reasonFollow:
-		if z := c.resizes.completed().of(memory).last(); z != nil && !memory.less(memory.of(&z.Spec.Resources), size) {
-			return z.Spec.Cache
-		}
 	}
 	return c.policy.Spec.Autoscale.Cache
 }

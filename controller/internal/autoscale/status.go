@@ -28,7 +28,8 @@ func statusRows(clusters []*cluster, goals []*goal) map[*member]*v1alpha1.Autosc
 	}
 	for _, g := range goals {
 		row := rows[g.member]
-		*pick(g.dimension, &row.CPU, &row.Memory) = scalingStatus(g.dimension, g.current, g.Demand, g.obstacle)
+		s := scalingStatus(g.dimension, g.current, g.Demand, g.obstacle)
+		s.Warning, *pick(g.dimension, &row.CPU, &row.Memory) = kube.Clip(g.warning), s
 	}
 	return rows
 }
@@ -44,22 +45,30 @@ func scalingStatus(unit dimension, current int64, d state.Demand, obstacle *kube
 	return s
 }
 
-func (p *pass) writeStatus(ctx context.Context, byMember map[*member]*v1alpha1.AutoscaleStatus) error {
+func (p *pass) writeStatus(
+	ctx context.Context, byMember map[*member]*v1alpha1.AutoscaleStatus, sizes []v1alpha1.ClusterSize,
+) error {
 	var rows []v1alpha1.AutoscaleStatus
 	for _, row := range byMember {
 		rows = append(rows, *row)
 	}
 	slices.SortFunc(rows, func(a, b v1alpha1.AutoscaleStatus) int { return cmp.Compare(a.Pod, b.Pod) })
+	for i := len(rows) - 1; i >= 0 && len(rows) > v1alpha1.MaxTargets; i-- {
+		if !suffers(rows[i].CPU) && !suffers(rows[i].Memory) && !suffers(rows[i].Volume) { // the alert needs the others
+			rows = slices.Delete(rows, i, i+1)
+		}
+	}
 	rows = rows[:min(len(rows), v1alpha1.MaxTargets)]
+	sameSizes := equality.Semantic.DeepEqual(p.policy.Status.Sizes, sizes)
 	switch old, age := p.policy.Status.Autoscale, p.now().Sub(p.before.statusAt); {
-	case equality.Semantic.DeepEqual(old, rows), outline(old) == outline(rows) && age < evidencePause:
+	case sameSizes && (equality.Semantic.DeepEqual(old, rows) || outline(old) == outline(rows) && age < evidencePause):
 		return nil
 	case age < statusPause:
 		p.requeue = statusPause
 		return nil
 	}
 	after := p.policy.DeepCopy()
-	after.Status.Autoscale = rows
+	after.Status.Autoscale, after.Status.Sizes = rows, sizes
 	if err := p.kube.WriteStatus(ctx, p.policy, after); err != nil {
 		return err
 	}
@@ -76,7 +85,7 @@ func outline(rows []v1alpha1.AutoscaleStatus) string {
 			if s == nil {
 				continue
 			}
-			fmt.Fprintln(&b, s.Current, s.Reason, s.Obstacle)
+			fmt.Fprintln(&b, s.Current, s.Reason, s.Obstacle, s.Warning)
 			if s.Reason != string(state.DemandLowUsage) {
 				fmt.Fprintln(&b, s.Wanted)
 			}

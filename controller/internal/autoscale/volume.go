@@ -27,6 +27,8 @@ const (
 	expansionTimeout = 10 * time.Minute
 	// claimInterval is how often a claim is read while it needs no change.
 	claimInterval = 10 * time.Minute
+	// newClaimAge is how long a claim is brought up to the size of its cluster.
+	newClaimAge = 24 * time.Hour
 	// claimsPerPass keeps growth from waiting behind many requests.
 	claimsPerPass = 8
 )
@@ -42,8 +44,11 @@ type expansion struct {
 type claimCheck struct {
 	wanted, fileSystem int64
 	capacity           int64
-	obstacle           *kube.Rejection
-	until              time.Time
+	// volume is the name of the PersistentVolume, and created is when the claim was created.
+	volume   string
+	created  time.Time
+	obstacle *kube.Rejection
+	until    time.Time
 }
 
 // scaleVolume reports the forecast for a member's data volume, and expands the volume if the policy calls for it.
@@ -52,18 +57,21 @@ func (p *pass) scaleVolume(ctx context.Context, c *cluster, m *member, row *v1al
 	if at := report.GetVolumeFullAt(); at.IsValid() {
 		row.VolumeFullAt = new(metav1.NewTime(at.AsTime().Truncate(time.Minute)))
 	}
-	measured, size := m.demand(report.GetVolume()), report.GetVolumeBytes()
+	check := p.before.claims[m.Pod.UID]
+	measured, size := m.volumeDemand(check.volume)
+	if peer := p.peerVolume(c, m, check); peer.Wanted > measured.Wanted {
+		measured = peer
+	}
 	wanted, apply, limited := volumeGoal(&p.policy.Spec, measured, c.checkFaults())
-	if a := p.policy.Spec.Autoscale; p.policy.Spec.Volume == nil && (a.Volume == nil || size <= 0) {
+	if a := p.policy.Spec.Autoscale; p.policy.Spec.Volume == nil && a.Volume == nil {
 		row.Volume = scalingStatus(memory, size>>20<<20, measured, limited)
 		return
 	}
-	check := p.before.claims[m.Pod.UID]
 	switch {
 	case check.wanted == apply.Wanted && check.fileSystem == size && c.now.Before(check.until):
 	case p.claimsRead < claimsPerPass:
 		p.claimsRead++
-		check = p.checkClaim(ctx, m, apply, check)
+		check = p.checkClaim(ctx, c, m, apply, size)
 	default:
 		p.requeue = retryInterval
 	}
@@ -71,11 +79,43 @@ func (p *pass) scaleVolume(ctx context.Context, c *cluster, m *member, row *v1al
 	if wanted.Wanted <= check.capacity {
 		wanted = measured
 		wanted.Wanted = check.capacity
-		if measured.Wanted > 0 && limited == nil {
+		if measured.Reason.Grows() && limited == nil {
 			limited = kube.Reject(obstacleNotGrown, "the file system is much smaller than its claim: check the storage driver")
 		}
 	}
 	row.Volume = scalingStatus(memory, check.capacity, wanted, cmp.Or(check.obstacle, limited))
+}
+
+// volumeDemand returns what a member's data volume needs, and the size of its file system if that is measured.
+func (m *member) volumeDemand(volume string) (state.Demand, int64) {
+	report := m.instance.GetAutoscale()
+	for _, v := range m.instance.Status.Reply.GetIdleVolumes() {
+		if report.GetVolumeBytes() == 0 && v.GetPodUid() == string(m.Pod.UID) && (v.GetName() == "" || v.GetName() == volume) {
+			return demandOf(v.GetDemand()), v.GetSizeBytes()
+		}
+	}
+	return m.demand(report.GetVolume()), report.GetVolumeBytes()
+}
+
+// peerVolume returns the size of another member's claim, if a copy of its data would fill half of a new claim.
+// Without that condition, Mooring would undo a deliberate move to smaller volumes.
+func (p *pass) peerVolume(c *cluster, m *member, own claimCheck) (want state.Demand) {
+	if c.name == "" || own.capacity == 0 || c.now.Sub(own.created) > newClaimAge ||
+		strings.HasSuffix(m.Pod.Labels["app.kubernetes.io/component"], "arbiter") {
+		return want
+	}
+	for _, peer := range c.members {
+		claim := p.before.claims[peer.Pod.UID]
+		for _, v := range peer.instance.GetVolumes() {
+			used, shared := v.GetSizeBytes()-v.GetAvailableBytes(), v.GetSizeBytes() > claim.capacity/10*11
+			if v.GetDirectory() == "data" && !shared && used > own.capacity/2 &&
+				claim.capacity > max(own.capacity, want.Wanted) {
+				want = state.Demand{Wanted: claim.capacity, Reason: reasonFollow,
+					Evidence: fmt.Sprintf("pod %q holds %dMi", peer.Pod.Name, used>>20)}
+			}
+		}
+	}
+	return want
 }
 
 // volumeGoal returns the size to report, the size to apply, and what limits automatic expansion.
@@ -95,7 +135,9 @@ func volumeGoal(
 	default:
 		apply = wanted
 	}
-	if v := spec.Volume; v != nil && v.Size.Value() > apply.Wanted {
+	if v, a := spec.Volume, spec.Autoscale; v != nil && a != nil && a.Volume != nil && v.Size.Cmp(a.Volume.Max) > 0 {
+		limited = kube.Reject("AboveMaximum", "spec.volume.size of %s exceeds spec.autoscale.volume.max of %s: change one of them", &v.Size, &a.Volume.Max)
+	} else if v != nil && v.Size.Value() > apply.Wanted {
 		apply = state.Demand{Wanted: v.Size.Value(), Reason: reasonRequested, Evidence: "spec.volume.size is " + v.Size.String()}
 	}
 	if apply.Wanted > wanted.Wanted {
@@ -105,17 +147,21 @@ func volumeGoal(
 }
 
 // checkClaim verifies the previous expansion of a member's claim, and starts the next one.
-func (p *pass) checkClaim(ctx context.Context, m *member, want state.Demand, last claimCheck) claimCheck {
+func (p *pass) checkClaim(ctx context.Context, c *cluster, m *member, want state.Demand, fileSystem int64) claimCheck {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
-	check := claimCheck{wanted: want.Wanted, fileSystem: m.instance.GetAutoscale().GetVolumeBytes()}
-	claim, no := p.claimOf(ctx, m)
+	last, check := p.before.claims[m.Pod.UID], claimCheck{wanted: want.Wanted, fileSystem: fileSystem}
+	claim, no := p.claimOf(ctx, c, m)
 	if no == nil {
 		check.capacity = claim.Status.Capacity.Storage().Value()
+		check.volume, check.created = claim.Spec.VolumeName, claim.CreationTimestamp.Time
 		no = p.verify(ctx, claim, check.fileSystem)
 		if want.Reason == reasonRequested && want.Wanted > max(check.capacity, claim.Spec.Resources.Requests.Storage().Value()) {
 			no = nil // a request does not wait for an earlier expansion
 		}
+	}
+	if no == nil && want.Wanted > check.capacity {
+		no = checkClaimOwner(&p.policy.Spec, m)
 	}
 	if no == nil {
 		no = p.checkExpandable(ctx, claim)

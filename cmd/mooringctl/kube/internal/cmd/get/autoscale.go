@@ -29,11 +29,15 @@ func printAutoscale(c *plugin.Client, all []*instance) error {
 	}
 	fmt.Fprintln(c.Out)
 	t := display.Table(c.Out, "NAMESPACE", "POD", "RESOURCE", "CURRENT", "WANTED", "REASON", "EVIDENCE", "OBSTACLE")
+	var warnings []string
 	for _, in := range all {
 		row := func(name string, s *v1alpha1.ScalingStatus, format func(*resource.Quantity) string, note string) {
 			if s != nil {
 				obstacle := strings.TrimSuffix(s.Obstacle+": "+s.Message, ": ")
 				display.Row(t, in.Namespace, in.Pod, name, format(s.Current), format(s.Wanted), s.Reason, s.Evidence+note, obstacle)
+				if s.Warning != "" {
+					warnings = append(warnings, fmt.Sprintf("Warning: %s/%s: %s", in.Namespace, in.Pod, s.Warning))
+				}
 			}
 		}
 		forecast := ""
@@ -43,6 +47,9 @@ func printAutoscale(c *plugin.Client, all []*instance) error {
 		row("cpu", in.Autoscale.CPU, display.Quantity, "")
 		row("memory", in.Autoscale.Memory, display.MemoryQuantity, "")
 		row("volume", in.Autoscale.Volume, display.MemoryQuantity, forecast)
+	}
+	for _, w := range warnings {
+		display.Row(t, w)
 	}
 	if err := t.Flush(); err != nil {
 		return fmt.Errorf("print: %w", err)

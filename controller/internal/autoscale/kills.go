@@ -1,0 +1,101 @@
+package autoscale
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/controller/internal/inventory"
+	"github.com/mooring-dev/mooring/controller/internal/kube"
+	"github.com/mooring-dev/mooring/controller/internal/lifecycle"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
+)
+
+const (
+	// killBlocksDecrease covers a statement that runs once a month.
+	killBlocksDecrease = 35 * 24 * time.Hour
+	// faultRecovery is how long a fault explains a server's state after it has ended.
+	faultRecovery = 30 * time.Second
+)
+
+// downContainer returns the container of a member in which no server runs, or nil.
+func (r *Reconciler) downContainer(ctx context.Context, p *v1alpha1.DatabasePolicy, m *member) *corev1.Container {
+	if !r.inventory.ServerAbsent(m.Pod) {
+		return nil
+	}
+	pod := m.Pod
+	if len(pod.Spec.Containers) == 0 { // the cache omits those of a ready pod
+		if pod = new(corev1.Pod); r.kube.Live.Get(ctx, client.ObjectKeyFromObject(m.Pod), pod) != nil || pod.UID != m.Pod.UID {
+			return nil
+		}
+	}
+	return inventory.ServerContainer(p, pod)
+}
+
+// killedAtLimit reports whether a member's container was OOM-killed since its memory was last resized, and not by a
+// fault. Agents report only the kills that a container survives, because its cgroup ends with it.
+func (c *cluster) killedAtLimit(m *member) bool {
+	s := kube.ContainerStatus(m.Pod, m.container())
+	if !kube.OOMKilled(s, c.now) {
+		return false
+	}
+	at := kube.LastExit(s).FinishedAt.Time
+	for z, x := range c.resizes.of(memory).targets(m) {
+		from, to := memory.of(x.From), memory.of(&z.Spec.Resources)
+		grew := x.State == v1alpha1.TargetVerified && to > from || x.State == v1alpha1.TargetRolledBack && to < from
+		if grew && (kube.Exits(s) <= x.Exits || !at.IsZero() && at.Before(kube.TimeOf(x.StartedAt).Add(-time.Second))) {
+			return false
+		}
+	}
+	return !m.faultedAt(cmp.Or(at, c.now))
+}
+
+// faultedAt reports whether a fault affected a member's pod at a time.
+func (m *member) faultedAt(at time.Time) bool {
+	return slices.ContainsFunc(m.instance.Status.Reply.GetFaults(), func(f *agentpb.Fault) bool {
+		affects := strings.HasPrefix(f.GetInstance(), m.Pod.Namespace+"/"+m.Pod.Name+"/")
+		return affects && at.Add(lifecycle.MaxClockSkew).After(f.GetStarted().AsTime()) &&
+			(f.GetEnded() == nil || at.Sub(f.GetEnded().AsTime()) < faultRecovery)
+	})
+}
+
+// nodeLackedMemory reports whether a member's node has been under memory pressure since the member was killed. A higher
+// limit would then make the shortage worse.
+func (r *Reconciler) nodeLackedMemory(ctx context.Context, m *member) bool {
+	var node corev1.Node
+	if err := r.kube.Live.Get(ctx, types.NamespacedName{Name: m.Pod.Spec.NodeName}, &node); err != nil {
+		return client.IgnoreNotFound(err) != nil // the next pass checks again
+	}
+	at := kube.LastExit(kube.ContainerStatus(m.Pod, m.container())).FinishedAt
+	return slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
+		return c.Type == corev1.NodeMemoryPressure &&
+			(c.Status == corev1.ConditionTrue || !at.IsZero() && c.LastTransitionTime.After(at.Time))
+	})
+}
+
+// measured returns what a member's own state calls for, and its current limit if that is known.
+func (c *cluster) measured(m *member, d dimension) (need state.Demand, current int64) {
+	report := m.instance.GetAutoscale()
+	if need = m.demand(pick(d, report.GetCpu(), report.GetMemory())); need.Reason.HidesSize() && m.down == nil {
+		return need, 0
+	}
+	current = c.sizeOf(m, d)
+	if d == memory && m.killed && current > 0 {
+		// A kill does not show how much was missing, unless the cluster is known to need more.
+		need = state.Demand{Wanted: 2 * current, Reason: state.DemandOOMKilled,
+			Evidence: fmt.Sprintf("the container was OOM-killed at its limit of %s", d.quantity(current))}
+		if desired := d.amount(c.size.Memory.Limit); d.less(current, desired) {
+			need.Wanted = desired
+		}
+	}
+	return need, current
+}
