@@ -64,6 +64,7 @@ func controllerAlerts() []Rule {
 			"An InstanceResize failed. An instance may have neither its new nor its original size.",
 			"Find it with `kubectl get instanceresizes -A`. `kubectl describe` shows the size of each instance "+
 				"and the cause. Create a new InstanceResize with the correct size."),
+		cannotGrowAlert(),
 		// The delay allows for a rolling restart in progress, and for a template update after it.
 		alert("MooringSizeLost", warning, 15*time.Minute,
 			"max by (namespace, policy) (mooring_controller_lost_sizes) > 0",

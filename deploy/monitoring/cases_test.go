@@ -273,6 +273,10 @@ func controllerCases() []alertCase {
 	dead := func(controller, values string) series {
 		return of("mooring_controller_dead_instances", `instance="`+controller+`",namespace="db",policy="shop"`, values)
 	}
+	blocked := func(obstacle string, suffering bool, values string) series {
+		return of("mooring_controller_autoscale_obstacle",
+			fmt.Sprintf(`namespace="db",policy="pg",pod="pg-0",resource="cpu",obstacle=%q,suffering="%t"`, obstacle, suffering), values)
+	}
 	lost := func(controller, values string) series {
 		return of("mooring_controller_lost_sizes", `instance="`+controller+`",namespace="db",policy="shop"`, values)
 	}
@@ -315,6 +319,8 @@ func controllerCases() []alertCase {
 		// It failed ten minutes ago; it did so yesterday, and nobody deleted it.
 		{"MooringResizeFailed", 100, failed("1x90 2x60"), failed(steady(1))},
 		{"MooringResizeFailed", 100, failed("0x90 1x60"), failed("0x20 1x200")},
+		{"MooringCannotGrow", 8, join(blocked("NodeFull", true, "1x3 _x20"), blocked("BackOff", true, "_x4 1x20")),
+			join(blocked("OutsideWindow", false, steady(1)), blocked("Expanding", true, steady(1)))},
 		// Both controllers say so; one whose template has followed meanwhile.
 		{"MooringSizeLost", 20, join(lost("c", steady(1)), lost("d", steady(1))), lost("c", "1x9 _x20")},
 	}

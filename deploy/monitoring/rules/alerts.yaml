@@ -949,6 +949,18 @@ groups:
       > 0
     labels:
       severity: warning
+  - alert: MooringCannotGrow
+    annotations:
+      description: The instance is throttled, or short of memory or disk space, and
+        autoscaling cannot give it more.
+      runbook: '`kubectl mooring instances -n {{ $labels.namespace }}` shows the obstacle
+        and what to change, such as the policy''s maximum, a quota or a full node.'
+      summary: '{{ $labels.namespace }}/{{ $labels.pod }} needs more {{ $labels.resource
+        }} and cannot grow'
+    expr: max by (namespace, policy, pod, resource) (max_over_time(mooring_controller_autoscale_obstacle{suffering="true",obstacle!~"RecommendOnly|Experiment|CacheIneffective|Expanding"}[1m]))
+    for: 5m
+    labels:
+      severity: warning
   - alert: MooringSizeLost
     annotations:
       description: These pods were recreated after an InstanceResize and now have
