@@ -213,7 +213,7 @@ test-release: ## every slow suite, without cached results; takes several hours
 	$(MAKE) e2e E2EFLAGS="-acts less-memory,cri,quiet-hours,clock,stays-down"
 	$(MAKE) e2e E2EFLAGS="-acts isolation"
 	$(MAKE) e2e E2EFLAGS="-acts own-cpus -cpus 6"
-	$(MAKE) e2e E2EFLAGS="-acts autoscale"
+	$(MAKE) e2e E2EFLAGS="-acts autoscale,full-node"
 	$(MAKE) autoscale-test
 	$(MAKE) e2e E2EFLAGS="-outage 10m -timeout 90m"
 	$(MAKE) upgrade-test

@@ -41,6 +41,8 @@ func (s *stage) acts() []act {
 		{name: "clock", title: "a replica's clock is ten minutes ahead", play: s.skewClock, aside: true},
 		{name: "stays-down", title: "a server that ends stays down while nothing can be started in its pod", play: s.keepDown, aside: true},
 		{name: "autoscale", title: "a loaded cluster grows, ignores a lock, shrinks and meets its schedule", play: s.autoscale, aside: true},
+		{name: "crash-loop", title: "a pod that lacks the memory to start grows, and so does its successor", play: s.endCrashLoop, aside: true},
+		{name: "full-node", title: "growth takes the rest of a full node", play: s.growOnFullNode, needs: []string{"crash-loop"}, aside: true},
 		{name: "resize", title: "the cluster is doubled, replicas first", play: s.resize, needs: []string{"metrics"}},
 		{name: "networks", title: "network faults cover every interface of one pod, and nothing else", play: s.breakNetworks},
 		{name: "files", title: "temporary files of one database fail, and its neighbor's do not", play: s.fillDisk},
