@@ -283,12 +283,8 @@ gateways-test: build ## real PgBouncer, Pgpool-II, sharded MongoDB and openGauss
 	@$(SETUP) gateways
 	go test -tags $(TAGS),drivers -count 1 -timeout 20m -v -run '^TestGateways$$' ./cmd/test/drivertest
 
-autoscale-test: autoscale-rig ## automatic growth of MariaDB's memory and of a volume, with a real API server
-	bin/autoscale
-
-autoscale-rig: vm build
-	@$(SETUP) kube
-	$(BUILD) ./cmd/test/autoscale
+autoscale-test: ## the scenarios of autoscaling's evidence and model
+	$(MAKE) scenarios RUN='CPUEvidence|MemoryEvidence|CacheGrowth|SteadyBursts|VolumeExpansion'
 
 loss-test: vm ## commits lost by the canary and by an independent client in 20 failovers with 5 to 50 ms of lag
 	$(KERNEL_TESTS) loss
@@ -321,8 +317,8 @@ bin/mooring-agent-$(RELEASED):
 
 bench-autoscale: ## autoscaling against VPA on generated traces or TRACES=DIR; then, as root, on real PostgreSQL
 	@go run -C agent/internal/sizing/vpabench . -traces '$(abspath $(TRACES))'
-	@$(MAKE) --no-print-directory autoscale-rig >&2
-	@bin/autoscale -only latency $(BENCHFLAGS)
+	@$(MAKE) --no-print-directory testbed >&2
+	@MOORING_TEST_CHART='$(abspath $(CHART))' $(SCENARIO_TEST) -v -run '^TestBenchRecovery$$/$(RUN)'
 
 bench-scale: build ## the controller with 100 and 1,000 simulated nodes
 	@$(SETUP) kube

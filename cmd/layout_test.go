@@ -33,7 +33,6 @@ var arrows = map[string][]string{
 	"agent/internal/sizing":         {},
 	"agent/internal/sizing/replay":  {"agent/internal/sizing"},
 	"controller/internal/autoscale": {"controller/internal/requester", "agent/operators", "controller/internal/disruption", "controller/internal/inventory", "controller/internal/kube", "controller/internal/lifecycle"},
-	"cmd/test/autoscale":            {"bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "cmd/test/e2e/testbed", "cmd/test/internal/figure", "cmd/test/internal/lab"},
 
 	"agent/internal/reject":          {"agent/cgroup"},
 	"agent/internal/format":          {"agent/cgroup", "numa"},
@@ -264,7 +263,7 @@ var owners = map[string][]string{
 
 // starters may start other programs. Everything else that needs one is wrong. Of what
 // is shipped there is one, for the commands that a node's operator allows.
-var starters = []string{"cmd/internal/rig", "cmd/internal/rig/apiserver", "cmd/test/internal/testbed", "agent/command", "cmd/test/isolation", "cmd/test/hosts", "cmd/test/vmtest", "cmd/test/testcache", "cmd/test/demo", "cmd/test/crash", "cmd/test/accuracy", "cmd/test/shrink", "cmd/test/move", "cmd/test/internal/bed", "cmd/test/bench", "cmd/internal/dist", "bpf/kerneltest", "bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "cmd/test/e2e", "cmd/test/e2e/failover", "cmd/test/e2e/node", "cmd/test/e2e/testbed", "cmd/test/internal/lab", "cmd/test/monitorcheck", "cmd/test/scale", "controller/browsing", "cmd/test/autoscale"}
+var starters = []string{"cmd/internal/rig", "cmd/internal/rig/apiserver", "cmd/test/internal/testbed", "agent/command", "cmd/test/isolation", "cmd/test/hosts", "cmd/test/vmtest", "cmd/test/testcache", "cmd/test/demo", "cmd/test/crash", "cmd/test/accuracy", "cmd/test/shrink", "cmd/test/move", "cmd/test/internal/bed", "cmd/test/bench", "cmd/internal/dist", "bpf/kerneltest", "bpf/kerneltest/cgroups", "bpf/kerneltest/dbserver", "cmd/test/e2e", "cmd/test/e2e/failover", "cmd/test/e2e/node", "cmd/test/e2e/testbed", "cmd/test/internal/lab", "cmd/test/monitorcheck", "cmd/test/scale", "controller/browsing"}
 
 type pkg struct {
 	ImportPath string

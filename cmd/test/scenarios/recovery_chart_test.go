@@ -1,4 +1,6 @@
-package main
+//go:build scenario
+
+package scenarios
 
 import (
 	"bytes"

@@ -1,0 +1,78 @@
+//go:build scenario
+
+package scenarios
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+)
+
+// Reaching the CPU limit and waiting are evidence only if the database's work suffers.
+func TestCPUEvidence(t *testing.T) {
+	testbed.Run(t, testbed.Options{}, func(b *testbed.Bed) {
+		b.Together(map[string]func(*testbed.Bed){
+			"side process": sideProcessGrowsNothing, "table lock": tableLockChangesNothing, "runaway query": longQueryGrows,
+			"replica": laggingReplicaGrows, "leader election": waitingSessionAllowsDecrease,
+		})
+	})
+}
+
+const growingCPU = "engine: postgresql, autoscale: {mode: Grow, cpu: {min: 100m, max: 200m}}"
+
+func sideProcessGrowsNothing(b *testbed.Bed) {
+	first, second := b.Postgres("backup-0", testbed.Spec{CPU: "100m"}), b.Postgres("backup-1", testbed.Spec{CPU: "100m"})
+	b.Policy("backup", growingCPU+", "+b.Probe("postgres"))
+	second.Exec("gzip </dev/urandom >/dev/null")
+	defer second.Delete()
+	awaitGrowthStatus(b, second.Name, "BackgroundWork")
+	b.Never("the cluster grows", 20*time.Second, func() bool { return max(first.Millicores(), second.Millicores()) > 100 })
+}
+
+func tableLockChangesNothing(b *testbed.Bed) {
+	db := b.Postgres("locked-0", testbed.Spec{CPU: "300m"})
+	defer db.Delete()
+	db.Query("CREATE TABLE t AS SELECT 1")
+	db.Pgbench("SELECT * FROM t", "-c 40 -R 20")
+	const bounds = "shrinkAfter: 30s, cpu: {min: 100m, max: 1200m}}"
+	b.Policy("locked", "engine: postgresql, autoscale: {"+bounds)
+	awaitGrowthStatus(b, db.Name, "LowUsage")
+	db.Session("migration", "BEGIN; LOCK t;")
+	awaitGrowthStatus(b, db.Name, "LockWaits")
+	b.Policy("locked", "engine: postgresql, autoscale: {mode: Auto, "+bounds)
+	b.Never("the limit changes", 45*time.Second, func() bool { return db.Millicores() != 300 })
+}
+
+func longQueryGrows(b *testbed.Bed) {
+	db := b.Postgres("runaway-0", testbed.Spec{CPU: "100m"})
+	defer db.Delete()
+	b.Policy("runaway", growingCPU)
+	db.Session("report", "SELECT count(*) FROM generate_series(1, 50000) a, generate_series(1, 50000) b;")
+	b.Until("the limit grows before the statement ends", func() bool { return db.Millicores() == 200 })
+}
+
+func laggingReplicaGrows(b *testbed.Bed) {
+	primary := b.Postgres("source-0", testbed.Spec{})
+	primary.Query("CREATE TABLE t (n int)")
+	replica := b.PostgresReplica("standby-0", primary, testbed.Spec{CPU: "50m"})
+	defer replica.Delete()
+	defer primary.Delete()
+	b.Policy("standby", "engine: postgresql, autoscale: {mode: Grow, cpu: {min: 50m, max: 100m}}, "+b.Probe("postgres"))
+	primary.Pgbench("INSERT INTO t SELECT generate_series(1, 100000); TRUNCATE t", "")
+	b.Until("the replica grows", func() bool { return replica.Millicores() == 100 })
+	awaitAutomaticResize(b, "standby", "ReplicaLag", "Complete")
+	require.Zero(b.T, replica.Status().RestartCount)
+}
+
+func waitingSessionAllowsDecrease(b *testbed.Bed) {
+	db := b.Postgres("election-0", testbed.Spec{CPU: "500m"})
+	b.Policy("election", "engine: postgresql")
+	db.Session("one", "SELECT pg_advisory_lock(1);")
+	db.Session("two", "SELECT pg_advisory_lock(1);")
+	b.Policy("election", "engine: postgresql, autoscale: {mode: Auto, shrinkAfter: 30s, cpu: {min: 400m, max: 1}}")
+	b.Until("the idle server shrinks", func() bool { return db.Millicores() == 400 })
+	require.Equal(b.T, "1", db.Query("SELECT count(*) FROM pg_locks WHERE NOT granted"))
+}
