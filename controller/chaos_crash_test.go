@@ -165,6 +165,7 @@ func TestACrashBetweenAnyTwoStepsLeavesNothingBehind(t *testing.T) {
 			require.Greater(t, steps, 6)
 			for n := 1; n <= steps; n++ {
 				t.Run(fmt.Sprintf("%s, step %d, after it took effect: %t", name, n, after), func(t *testing.T) {
+					t.Parallel()
 					w := newWorld(t)
 					mayHitTwo(w)
 					w.experiment(c.change)
