@@ -6,7 +6,10 @@ ARCH     = amd64
 KERNEL  ?= $(if $(filter arm64,$(ARCH)),6.12,6.1)
 # How many virtual machines run kernel tests in parallel.
 VMS     ?= 2
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
+# A commit without a tag has the chart's version and its hash. cmd/internal/buildinfo does the same for go install.
+NEXT     = $(shell sed -n 's/^appVersion: //p' deploy/helm/mooring/Chart.yaml)
+COMMIT   = $(shell git describe --always --dirty --abbrev=12 --exclude '*' 2>/dev/null)
+VERSION ?= $(or $(shell git describe --tags --exact-match --dirty --match 'v[0-9]*' 2>/dev/null),$(NEXT)-dev$(COMMIT:%=-g%))
 # With "off", kernel tests run even if they have passed with the same inputs.
 TESTCACHE ?= on
 
@@ -181,18 +184,20 @@ dist: ## write the release artifacts to dist/ (VERSION=v1.2.3 PLATFORMS=linux/am
 	rm -rf dist
 	$(DIST) build $(DISTFLAGS)
 
-# The versions "dev" and "-dirty" do not identify the sources, so their images are always rebuilt.
+# Versions that end in "dev" or "-dirty" do not identify the sources, so their images are always rebuilt.
 push: ## upload the images of dist/ to REGISTRY=HOST/PATH (REGISTRY_CA=FILE, PLAIN_HTTP=true); builds missing ones
 	@test -n '$(REGISTRY)' || { echo 'No registry specified: run make push REGISTRY=registry.example.com/mooring' >&2; exit 2; }
-	@test -z '$(filter dev %-dirty,$(VERSION))' -a -f 'dist/mooring-controller_$(VERSION).oci.tar' || \
+	@test -z '$(filter %dev %-dirty,$(VERSION))' -a -f 'dist/mooring-controller_$(VERSION).oci.tar' || \
 	  $(MAKE) --no-print-directory dist PLATFORMS='$(or $(PLATFORMS),$(LINUX))'
 	$(DIST) push -version '$(VERSION)' -registry '$(REGISTRY)' -ca '$(REGISTRY_CA)' -plain-http='$(or $(PLAIN_HTTP),false)'
 
 ##@ Before a release
 
 # The upgrade test starts from each release, and bench-cost compares with the last. Both need a clone with those commits.
-RELEASES = 4051edf6 391cc97f
+RELEASES = v0.3.0 v0.4.0 v0.5.0
 RELEASED = $(lastword $(RELEASES))
+# The changelog has the commits of the releases without a tag.
+revision = $(or $(shell sed -n 's/^| $(1) | \([0-9a-f]*\) |$$/\1/p' CHANGELOG.md),$(1))
 
 test-release: TESTCACHE = off
 test-release: GOFLAGS += -count=1
@@ -219,8 +224,8 @@ test-release: ## every slow suite, without cached results; takes several hours
 	$(MAKE) upgrade-test
 	$(MAKE) bench-scale SCALEFLAGS="--kills 100"
 
-upgrade-test: ## upgrade from each release and back during faults and a resize (RELEASES=391cc97f)
-	@for release in $(RELEASES); do $(MAKE) e2e E2EFLAGS="-from $$release" || exit 1; done
+upgrade-test: ## upgrade from each release and back during faults and a resize (RELEASES=v0.5.0)
+	@for release in $(foreach r,$(RELEASES),$(call revision,$(r))); do $(MAKE) e2e E2EFLAGS="-from $$release" || exit 1; done
 
 KUBERNETES = 1.17 1.20 1.24 1.25 1.29 1.30
 
@@ -312,7 +317,7 @@ bench-cost: vm build $(BASELINE) ## BPF time per statement against the last rele
 	bin/bench -only cost,growth -baseline $(BASELINE) $(BENCHFLAGS)
 
 bin/mooring-agent-$(RELEASED):
-	src=$$(mktemp -d) && trap 'rm -rf "$$src"' EXIT && git archive -o "$$src/src.tar" $(RELEASED) && tar -xf "$$src/src.tar" -C "$$src" && \
+	src=$$(mktemp -d) && trap 'rm -rf "$$src"' EXIT && git archive -o "$$src/src.tar" $(call revision,$(RELEASED)) && tar -xf "$$src/src.tar" -C "$$src" && \
 	  go build -C "$$src" -o $(CURDIR)/$@ ./cmd/mooring-agent
 
 bench-autoscale: ## autoscaling against VPA on generated traces or TRACES=DIR; then, as root, on real PostgreSQL

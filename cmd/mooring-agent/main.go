@@ -23,6 +23,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/keeper"
 	"github.com/mooring-dev/mooring/agent/load"
 	"github.com/mooring-dev/mooring/agent/pool"
+	"github.com/mooring-dev/mooring/cmd/internal/buildinfo"
 	"github.com/mooring-dev/mooring/cmd/internal/daemon"
 	"github.com/mooring-dev/mooring/cmd/internal/metricsauth"
 	"github.com/mooring-dev/mooring/exporter"
@@ -34,7 +35,10 @@ var version = "dev"
 // maxClients limits the connections to the metrics port.
 const maxClients = 64
 
-func main() { os.Exit(start(os.Args[1:], os.Stdout, os.Stderr)) }
+func main() {
+	version = buildinfo.Version(version)
+	os.Exit(start(os.Args[1:], os.Stdout, os.Stderr))
+}
 
 // start enters the host's cgroup namespace and calls run.
 func start(args []string, stdout, stderr io.Writer) int {

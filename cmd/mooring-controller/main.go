@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
+	"github.com/mooring-dev/mooring/cmd/internal/buildinfo"
 	"github.com/mooring-dev/mooring/cmd/internal/daemon"
 	"github.com/mooring-dev/mooring/cmd/internal/metricsauth"
 	"github.com/mooring-dev/mooring/controller"
@@ -25,7 +26,10 @@ import (
 // version is set by the linker.
 var version = "dev"
 
-func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
+func main() {
+	version = buildinfo.Version(version)
+	os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
+}
 
 // run returns the exit status: 0 for success, 1 for a failure and 2 for a usage error.
 func run(args []string, stdout, stderr io.Writer) int {

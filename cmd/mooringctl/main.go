@@ -21,6 +21,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/cmd/internal/buildinfo"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
@@ -35,11 +36,11 @@ func start(argv []string, stdout, stderr io.Writer) int {
 	// Match the prefix, because the name ends in .exe on Windows. kubectl accepts both spellings.
 	base := filepath.Base(argv[0])
 	if strings.HasPrefix(base, "kubectl-mooring") || strings.HasPrefix(base, "kubectl_mooring") {
-		return execute(kube.Command("kubectl mooring", programVersion(), stdout, stderr), "kubectl mooring", argv[1:], stderr)
+		return execute(kube.Command("kubectl mooring", buildinfo.Version(version), stdout, stderr), "kubectl mooring", argv[1:], stderr)
 	}
 	// kubectl runs an executable with this name to get shell completions for the plugin.
 	if strings.HasPrefix(base, "kubectl_complete-mooring") {
-		return execute(kube.Command("kubectl mooring", programVersion(), stdout, stderr), "kubectl mooring", append([]string{cobra.ShellCompRequestCmd}, argv[1:]...), stderr)
+		return execute(kube.Command("kubectl mooring", buildinfo.Version(version), stdout, stderr), "kubectl mooring", append([]string{cobra.ShellCompRequestCmd}, argv[1:]...), stderr)
 	}
 	return run(argv[1:], stdout, stderr)
 }
@@ -49,7 +50,7 @@ func start(argv []string, stdout, stderr io.Writer) int {
 func run(args []string, stdout, stderr io.Writer) int {
 	// The plugin's command tree provides the completions for `mooringctl kube`.
 	if len(args) > 2 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) && args[1] == "kube" {
-		return execute(kube.Command("mooringctl kube", programVersion(), stdout, stderr), "mooringctl kube", append([]string{args[0]}, args[2:]...), stderr)
+		return execute(kube.Command("mooringctl kube", buildinfo.Version(version), stdout, stderr), "mooringctl kube", append([]string{args[0]}, args[2:]...), stderr)
 	}
 	c := &client{out: stdout}
 	cmd := c.root()
@@ -66,7 +67,7 @@ func kubeCommand(stdout, stderr io.Writer) *cobra.Command {
 		Short:              "Manage the databases of a cluster (same as kubectl mooring)",
 		DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			k := kube.Command("mooringctl kube", programVersion(), stdout, stderr)
+			k := kube.Command("mooringctl kube", buildinfo.Version(version), stdout, stderr)
 			k.SetArgs(args)
 			return k.ExecuteContext(cmd.Context())
 		},
@@ -134,7 +135,7 @@ func (c *client) root() *cobra.Command {
 			"Exit status: 0 success, 1 the agent rejected the request or failed, 2 invalid command or request.",
 		SilenceErrors: true,
 		SilenceUsage:  true,
-		Version:       programVersion(),
+		Version:       buildinfo.Version(version),
 		Args:          cobra.NoArgs,
 		PersistentPreRunE: func(*cobra.Command, []string) error {
 			if c.format != "table" && c.format != "json" {

@@ -67,5 +67,5 @@ func TestGoInstallFromALocalGitURL(t *testing.T) {
 	revision := run(repository, "git", "rev-parse", "HEAD")
 
 	run(bin, "go", "install", module+"/cmd/mooringctl@"+revision)
-	require.Regexp(t, `\bv0\.0\.0-\d{14}-`+revision[:12]+`$`, run(bin, filepath.Join(bin, "mooringctl"), "--version"))
+	require.Regexp(t, `\bv\d+\.\d+\.\d+-dev-g`+revision[:12]+`$`, run(bin, filepath.Join(bin, "mooringctl"), "--version"))
 }
