@@ -12,6 +12,7 @@ started=0
 
 # start PLACE PACKAGE TEST... runs tests in the background when a slot is free. PLACE is "host" for the
 # guest's tree on the host's kernel, "engines" for the host itself, or a name that starts with "vm".
+# With the PACKAGE "several", tests of any packages share one boot.
 start() {
 	while (($(jobs -pr | wc -l) >= ${VMS:-2})); do
 		wait -n || true
@@ -28,12 +29,13 @@ finish() {
 	wait
 	local passed
 	passed=$(wc -l <"$logs/passed")
-	echo "$passed of $started test binaries passed, $(grep -c cached "$logs/passed") of them cached. Logs: $logs"
+	echo "$passed of $started jobs passed, $(grep -c cached "$logs/passed") of them cached. Logs: $logs"
 	((passed == started))
 }
 
 job() {
-	local place=$1 package=$2 log=$logs/$1${2//[.\/]/-}.log since=$SECONDS result
+	local place=$1 package=$2 name=${2#./} since=$SECONDS result
+	local log=$logs/$place-${name//\//-}.log
 	shift 2
 	if ! go_test "$@" && ! boot_again "$@" && ! rerun $(not_passed "$@"); then
 		printf 'FAIL\t%s\t%s\t%s\n' "$place" "$package" "$(not_passed "$@" | xargs)"
@@ -46,18 +48,33 @@ job() {
 
 # go_test fails unless every named test passes, so a name that matches no test is an error.
 go_test() {
-	local runner= machine
+	local runner= machine run=run_package
+	[[ $package != several ]] || run=run_several
 	case $place in
 	host) runner=$on_host ;;
 	vm*) runner=$vmtest ;;
 	esac
 	machine=$("${runner:-$on_host}" -inputs) || exit
-	if TESTCACHE_INPUTS=$machine$'\n'$inputs GOARCH=$VMTEST_ARCH go test -v -tags "$tags,${TAGS:-}" -count 1 -timeout 60m \
-		-exec "'$PWD/bin/testcache' ${runner:+"'$runner'"}" -run "^($(IFS='|' && echo "$*"))\$" "$package" &>"$log"; then
+	if TESTCACHE_INPUTS=$machine$'\n'$inputs GOARCH=$VMTEST_ARCH "$run" "($(IFS='|' && echo "$*"))" &>"$log"; then
 		[[ $# -eq 0 || -n $(not_passed "$@") ]] || return 0
 	fi
 	grep -vE '^(=== | *--- PASS)' "$log"
 	return 1
+}
+
+# run_package and run_several run the tests whose names match an expression.
+run_package() {
+	go test -v -tags "$tags,${TAGS:-}" -count 1 -timeout 60m \
+		-exec "'$PWD/bin/testcache' ${runner:+"'$runner'"}" -run "^$1\$" "$package"
+}
+
+run_several() {
+	local binaries=bin/test-binaries/$place packages
+	mapfile -t packages < <(packages_with "^func $1\\(")
+	rm -rf "$binaries"
+	go test -c -tags "$tags,${TAGS:-}" -ldflags '-s -w' -o "$binaries/" "${packages[@]}" || return
+	TESTCACHE_INPUTS+=$'\n'$(realpath "$binaries" $(find "${packages[@]}" -maxdepth 1 -name testdata)) \
+		bin/testcache "$runner" "$PWD/cmd/test/vmtest/run-binaries.sh" "$binaries" "^$1\$" "${packages[@]}"
 }
 
 not_passed() {
@@ -79,7 +96,7 @@ boot_again() {
 # An emulated CPU can stall for longer than a fault's lease, so a few failed tests are rerun once.
 # A panic or a kernel warning is final, and a rerun is never cached.
 rerun() {
-	[[ $# -gt 0 && ($place == vm || $place == vm-smoke) ]] || return
+	[[ $# -gt 0 && ($place == vm || $place == vm-core*) ]] || return
 	! grep -qE "^panic: |kernel reported trouble" "$log" || return
 	printf '%s\n' "$@" >>"$logs/reruns"
 	(($(wc -l <"$logs/reruns") <= max_reruns)) || return

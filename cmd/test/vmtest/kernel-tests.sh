@@ -1,7 +1,8 @@
 #!/bin/bash
 # Runs the tests that need a real kernel. See CONTRIBUTING.md.
 #
-#   kernel-tests.sh quick    the tests that run on the host, and the smoke test in the VM
+#   kernel-tests.sh core     one boot per cgroup version, with every class of change
+#   kernel-tests.sh quick    core, and the tests that run on the host
 #   kernel-tests.sh split    quick, and all other tests except the slowest in the VM
 #   kernel-tests.sh vm       every test and every probe mode in the VM; on arm64, a selection
 #   kernel-tests.sh v1       the tests for cgroup v1 in the VM
@@ -23,8 +24,15 @@ readonly host_packages=(./controller/canary ./agent/active ./agent/servercache .
 # These tests of agent/load also need no particular kernel.
 readonly host_tests=(TestSessionsInMariaDB TestSessionsInPostgres TestSessionsInRedis)
 
-# One boot in which the real agent pins, resizes, injects faults and counts statements with fentry.
-readonly smoke_test=TestAgentOnARealKernel
+# CI runs only these tests in the VM. The real agent pins, resizes, applies each class of change, and counts
+# statements with fentry. Each name must be unique in the repository.
+readonly core_tests=(
+	TestAgentOnARealKernel TestEveryChangeClass TestOneProcessOfPostgresHangs TestVerifierHeadroom TestWireConversations
+)
+readonly core_v1_tests=(
+	TestEveryChangeClass TestV1LimitsApplyAndRevert TestV1ParentsAreRaisedFirstAndLoweredLast
+	TestV1PinDoesNotStallAndIsReverted
+)
 
 # In "split", the statement tests run on the host with the tracepoint probe. The VM repeats these with the fentry
 # probe: each protocol, TLS, and the tests that expect different results from the two probes.
@@ -67,8 +75,14 @@ host_is_usable() {
 # The packages and tests that remaining_in_vm leaves out.
 excluded=()
 
+core() {
+	MOORING_TEST_MODES=fentry start vm-core several "${core_tests[@]}"
+	VMTEST_CGROUP=1 tags=kernelv1 start vm-core-v1 several "${core_v1_tests[@]}"
+}
+
 quick() {
 	local package
+	core
 	if host_is_usable; then
 		MOORING_TEST_MODES=tracepoint start host "$probe" $(kernel_tests "$probe")
 		for package in "${host_packages[@]}"; do
@@ -82,11 +96,10 @@ quick() {
 			excluded+=($(kernel_tests "$probe" | except "${fentry_tests[@]}") Test{Audit,Blockers}OfRealSessions)
 		fi
 		export MOORING_TEST_MODES=fentry
+		excluded+=("${core_tests[@]}")
 	else
 		echo 'This host lacks BTF, cgroup v2 or namespaces. "make test-kernel" runs its share of the tests in the virtual machine.'
 	fi
-	start vm-smoke ./cmd/mooring-agent "$smoke_test"
-	excluded+=("$smoke_test")
 }
 
 remaining_in_vm() {
@@ -100,6 +113,7 @@ remaining_in_vm() {
 }
 
 case $mode/$VMTEST_ARCH in
+core/amd64) core ;;
 quick/amd64) quick ;;
 split/amd64)
 	quick
@@ -140,7 +154,7 @@ engines/amd64)
 	;;
 loss/amd64) tags=kernel,release start host ./controller/canary TestLossInTwentyFailovers ;;
 *)
-	echo "usage: kernel-tests.sh quick | split | vm | v1 | engines | loss" >&2
+	echo "usage: kernel-tests.sh core | quick | split | vm | v1 | engines | loss" >&2
 	exit 2
 	;;
 esac
