@@ -84,9 +84,16 @@ run: build ## run the agent on this machine and show the statement latency of it
 
 ##@ Test
 
-test: need-root ## unit tests, alert rules, kernel tests on the host, and a smoke test in the virtual machine
-	@$(MAKE) --no-print-directory -j2 vm compile
+test: prepare ## unit tests, alert rules, kernel tests on the host, and one virtual machine per cgroup version
 	@$(MAKE) --no-print-directory unit monitoring-test test-quick
+
+EXTENDED = test-kernel test-vm-v1 engines-test report-test install-test scheduler-test runtime-test e2e-legacy e2e-current
+
+test-extended: need-root ## the suites that CI omits; run them when you change what they cover (see CONTRIBUTING.md)
+	@$(MAKE) --no-print-directory --keep-going -j1 $(EXTENDED)
+
+prepare: need-root
+	@$(MAKE) --no-print-directory -j2 vm compile
 
 compile:
 	@$(LESS_GC) go list -export -test -f '{{""}}' ./...
@@ -157,6 +164,9 @@ e2e: vm build ## Mooring on a real one-node Kubernetes cluster (PROFILE=current,
 	$(BUILD) ./cmd/test/e2e ./cmd/test/e2e/pause
 	bin/e2e -profile $(PROFILE) $(E2EFLAGS)
 
+e2e-quick: ## what needs a kubelet: installation, pinning, metrics, a resize, a fault and removal
+	$(MAKE) e2e PROFILE=current E2EFLAGS="-acts getting-started,restart,metrics,resize,delay,uninstall"
+
 e2e-current: ## the current profile without the cases of e2e-legacy and the slow ones
 	$(MAKE) e2e PROFILE=current E2EFLAGS="-skip networks,files,reload,verdicts,disk-delay,statement,node,drill,upgrade"
 
@@ -168,11 +178,6 @@ failover-test: vm build ## drills on CloudNativePG, Galera and Redis Sentinel wi
 	@$(SETUP) operators
 	$(BUILD) ./cmd/test/e2e ./cmd/test/e2e/pause
 	bin/e2e -profile failover -cpus 1 -memory 3G -timeout 3h $(E2EFLAGS)
-
-# What later steps of CI need. It changes no file in the clone, so it can run during the tests.
-prefetch:
-	@for part in browser build engines patroni containerd 'profile legacy' 'profile current'; do $(SETUP) $$part || exit; done
-	$(MAKE) lint
 
 ##@ Package
 
@@ -202,6 +207,7 @@ revision = $(or $(shell sed -n 's/^| $(1) | \([0-9a-f]*\) |$$/\1/p' CHANGELOG.md
 test-release: TESTCACHE = off
 test-release: GOFLAGS += -count=1
 test-release: ## every slow suite, without cached results; takes several hours
+	$(MAKE) $(filter-out e2e-%,$(EXTENDED))
 	$(MAKE) test-race matrix install-matrix servers-test drivers-test diagnosis-test gateways-test loss-test monitoring test-crash systemd-test test-crash-v1 soak accuracy fuzz
 	$(MAKE) demo
 	$(MAKE) demo ARCH=arm64 KERNEL=6.12
