@@ -99,7 +99,7 @@ func TestEveryChangeClass(t *testing.T) {
 		spec := chaos.Spec{UID: "kill", Kind: "process-kill", Instance: instance, Duration: time.Minute}
 		_, _, err := a.StartFault(t.Context(), spec, FaultOptions{})
 		require.NoError(t, err)
-		require.Eventually(t, db.Ended, time.Minute, 20*time.Millisecond)
+		require.Eventually(t, func() bool { return !db.Alive() }, time.Minute, 20*time.Millisecond)
 	})
 }
 
