@@ -225,7 +225,7 @@ test-release: ## every slow suite, without cached results; takes several hours
 	$(MAKE) e2e E2EFLAGS="-acts isolation"
 	$(MAKE) e2e E2EFLAGS="-acts own-cpus -cpus 6"
 	$(MAKE) e2e E2EFLAGS="-acts autoscale,full-node"
-	$(MAKE) autoscale-test
+	$(MAKE) scenarios
 	$(MAKE) e2e E2EFLAGS="-outage 10m -timeout 90m"
 	$(MAKE) upgrade-test
 	$(MAKE) bench-scale SCALEFLAGS="--kills 100"
