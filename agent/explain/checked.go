@@ -93,7 +93,7 @@ func (v *view) notMeasured() []string {
 	add(lagUnknown && s.Replication.Role == state.RoleReplica, "replication lag in seconds: the server does not report it")
 	add(s.Statements && s.SocketBytes == 0, "coverage: socket byte counters are not read on this node")
 	if !v.meanBaseline.known {
-		add(true, fmt.Sprintf("baseline: the history has %d of the %s samples required", len(v.points), digits(math.Ceil(baselinePoints.value()))))
+		add(true, fmt.Sprintf("baseline: the history has fewer than %.0f steps with statements", baselinePoints.value()))
 	}
 	return out
 }

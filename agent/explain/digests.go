@@ -128,7 +128,7 @@ func (v *view) slowDigest(s slowed) Finding {
 	}
 	share := ratio(d.Active().Seconds(), s.sum.Total.Active().Seconds())
 	f := Finding{
-		Kind: KindSlowDigest, Severity: Warning,
+		Kind: KindSlowDigest, Subject: d.ID, Severity: Warning,
 		impact: s.sum.Load(d.Busy) * max(0, 1-ratio(s.normal, d.Mean().Seconds())),
 		Title:  fmt.Sprintf("a statement became %s: digest %s", times, d.ID),
 		Evidence: []string{
@@ -213,7 +213,7 @@ func (v *view) newDigests() []Finding {
 			next = "check with mooringctl sessions whether it is working or blocked"
 		}
 		out = append(out, v.finding(r, Finding{
-			Kind: KindNewDigest, Severity: Warning, impact: s.Load(in.Active()),
+			Kind: KindNewDigest, Subject: d.ID, Severity: Warning, impact: s.Load(in.Active()),
 			Title: fmt.Sprintf("a new top statement causes %s of the load: digest %s", percent(min(1, ratio(in.Active().Seconds(), s.Total.Active().Seconds()))), d.ID),
 			Evidence: append([]string{
 				fmt.Sprintf("%s (%s active sessions on average) over %s", latency, digits(s.Load(in.Active())), duration(s.Length)),

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/agent/trend"
 )
 
@@ -75,6 +76,10 @@ type Finding struct {
 	Evidence []string
 	// Next is the recommended next step.
 	Next string
+	// Subject distinguishes concurrent findings of one kind: it is a digest or a resource.
+	Subject string
+	// Blocking is the chain of a lock wait. It is set only with Options.Identify.
+	Blocking *state.Blocking
 	// impact ranks findings of one kind. It is the average number of sessions that the problem occupies.
 	impact float64
 	run    run
@@ -92,6 +97,8 @@ type Page struct {
 	From, To time.Time
 	History  time.Duration
 	Findings []Finding
+	// Changes are those of the window. The Detail of DDL is its text, if that is known.
+	Changes []state.Change
 	// Checked lists the metrics that were examined. NotMeasured lists the metrics that are unavailable
 	// for this instance or node, with the reason.
 	Checked     []string
@@ -120,8 +127,8 @@ func Explain(h trend.History, o Options) Page {
 		p.NotMeasured = []string{"all metrics: the agent has no data for this instance from the last " + duration(o.Since)}
 		return p
 	}
-	p.Findings = v.findings()
-	p.Checked, p.NotMeasured = v.checked(), v.notMeasured()
+	p.Findings, p.Changes = v.findings(), v.changes()
+	p.Checked, p.NotMeasured = append(v.checked(), v.activity()...), append(v.missingPeriods(), v.notMeasured()...)
 	return p
 }
 

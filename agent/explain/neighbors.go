@@ -55,7 +55,7 @@ func (p Page) withNeighbors(s *state.Isolation, describe func(state.NoisyNeighbo
 			at = len(p.Findings)
 		}
 		f := describe(n)
-		f.Kind, f.Severity, f.Since, f.Until = KindNeighbor, Warning, n.Since, n.Until
+		f.Kind, f.Subject, f.Severity, f.Since, f.Until = KindNeighbor, string(n.Resource), Warning, n.Since, n.Until
 		p.Findings = slices.Insert(p.Findings, at, f)
 	}
 	return p

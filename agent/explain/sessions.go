@@ -78,12 +78,12 @@ func (v *view) withBlockers(all []Finding) []Finding {
 	i := slices.IndexFunc(all, func(f Finding) bool { return f.Kind == KindLock && f.run.overlaps(r) })
 	if i < 0 {
 		f := v.finding(r, Finding{Kind: KindLock, Severity: Warning, impact: float64(b.Waiting)})
-		if start := b.Time.Add(-b.Longest); r.from == r.to || start.Before(f.Since) {
-			f.Since = start
-		}
 		i, all = len(all), append(all, f)
 	}
 	f := &all[i]
+	if v.dateByChains(f, r, b); v.identify {
+		f.Blocking = b
+	}
 	if live {
 		f.Until = time.Time{}
 	}
@@ -96,6 +96,28 @@ func (v *view) withBlockers(all []Finding) []Finding {
 	f.Title, f.Next = blockedTitle(b), v.blockedAdvice(b, live)
 	f.Evidence = append(v.chainText(b, live), f.Evidence...)
 	return all
+}
+
+// dateByChains replaces the times of steps by those of the waits in run r, unless the finding reaches further. last
+// is the run's last chain.
+func (v *view) dateByChains(f *Finding, r run, last *state.Blocking) {
+	first := v.points[r.from].Sessions.Blocking
+	if !isLongWait(first) {
+		first = last // the wait is in the current step
+	}
+	waited := first.Longest
+	for _, l := range first.Chain {
+		// Longest counts from when the wait was noticed. A much older statement may have been working.
+		if l.Depth > 0 && l.Age < first.Longest+trend.Step {
+			waited = max(waited, l.Age)
+		}
+	}
+	if start := first.Time.Add(-waited); f.run.from >= r.from-1 || start.Before(f.Since) {
+		f.Since, f.SinceAtLeast = start, f.SinceAtLeast && start.Sub(f.Since) < lockAge.time()
+	}
+	if !f.Until.IsZero() && f.run.to <= r.to+1 {
+		f.Until = last.Time.Add(time.Second) // the next tick found no wait
+	}
 }
 
 func blockedTitle(b *state.Blocking) string {

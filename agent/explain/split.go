@@ -140,7 +140,7 @@ func (v *view) heavyStatements() []Finding {
 		}
 		used := s.Load(in.Time.CPU)
 		f := Finding{
-			Kind: KindHeavy, Severity: Warning, impact: used, added: min(used, v.added(s, state.WaitCPU)),
+			Kind: KindHeavy, Subject: d.ID, Severity: Warning, impact: used, added: min(used, v.added(s, state.WaitCPU)),
 			Title: fmt.Sprintf("a heavy statement keeps %s busy on CPU: digest %s", cores(used), d.ID),
 			Evidence: append([]string{
 				fmt.Sprintf("%s of all statements' CPU time; mean %s, %s over %s", percent(min(1, ratio(used, s.Load(s.Total.Time.CPU)))),

@@ -60,7 +60,8 @@ func (v *view) longRunning(earlier []Finding) []Finding {
 	}
 	last := len(v.points) - 1
 	f := Finding{
-		Kind: KindRunning, Severity: Warning, Since: v.latest().End().Add(-all[0].Age), run: run{last, last},
+		Kind: KindRunning, Subject: all[0].Digest, Severity: Warning,
+		Since: v.latest().End().Add(-all[0].Age), run: run{last, last},
 		Title: fmt.Sprintf("a statement has been running for %s: digest %s", duration(all[0].Age), all[0].Digest),
 		Next:  "check whether it is working, or waits for the disk or for a lock (" + lockQuery(v.h.Engine) + "); its time is split when it ends",
 	}

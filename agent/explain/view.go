@@ -156,7 +156,9 @@ func (v *view) sum(r run) *trend.Summary {
 func (v *view) finding(r run, f Finding) Finding {
 	f.run = r
 	f.Since, f.SinceAtLeast = v.points[r.from].Start, v.afterGap(r.from)
-	if last := len(v.points) - 1; r.to < last-1 || r.to < last && v.points[last].Length > trend.MaxGap {
+	// One fine step without the problem does not end it.
+	last, end := &v.points[len(v.points)-1], &v.points[r.to]
+	if end != last && (last.Start.After(end.End()) || max(end.Length, last.Length) > trend.MaxGap) {
 		f.Until = v.points[r.to].End()
 	}
 	return f

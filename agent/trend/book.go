@@ -25,6 +25,8 @@ const (
 	MaxGap = 3 * Step
 	// maxClockStep is the largest adjustment of the clock that does not cause a gap.
 	maxClockStep = time.Second
+	// minLastStep is the shortest step whose rates are meaningful.
+	minLastStep = 500 * time.Millisecond
 	// maxInstances and absentRetention limit the number and age of histories, so that deleted pods do not leak
 	// memory.
 	maxInstances    = 256
@@ -45,6 +47,9 @@ type ring struct {
 	// operations and statements come from the latest snapshot.
 	operations []state.Operation
 	statements *state.Statements
+	// readable is the latest status of the step that has statements and limits, and readableAt its time.
+	readable   *state.InstanceStatus
+	readableAt time.Time
 	// peers accumulates until the step ends.
 	peers state.PeerTraffic
 	// sessions accumulates in the same way. blocking comes from the latest snapshot.
@@ -62,7 +67,7 @@ type ring struct {
 	// fine and coarse are in chronological order. merging contains the incomplete coarse step, if any,
 	// and merged counts the fine steps in it.
 	fine, merging []Summary
-	coarse        []packedStep
+	coarse        []*packedStep
 	merged        int
 }
 
@@ -92,7 +97,7 @@ func (r *ring) forgetAfter(t time.Time) {
 		r.endCoarse()
 	}
 	r.fine = slices.DeleteFunc(r.fine, func(s Summary) bool { return s.End().After(t) })
-	r.coarse = slices.DeleteFunc(r.coarse, func(p packedStep) bool { return p.step.End().After(t) })
+	r.coarse = slices.DeleteFunc(r.coarse, func(p *packedStep) bool { return p.step.End().After(t) })
 }
 
 // appendWithin appends a step and keeps the last n. The capacity never exceeds n.
@@ -167,6 +172,7 @@ func (b *Book) Add(s *state.Snapshot) {
 	for id, r := range b.rings {
 		if !r.seen.Equal(s.Time) {
 			r.roles.gone(s.Time)
+			r.endLastStep()
 		}
 		if s.Time.Sub(r.seen) > absentRetention {
 			delete(b.rings, id)
@@ -203,6 +209,9 @@ func (b *Book) add(s *state.Snapshot, in *state.InstanceStatus) {
 	}
 	r.changes = joinChanges(r.changes, in.Changes)
 	r.disturbance |= in.Interval.Disturbance
+	if in.Statements != nil && in.Err == "" {
+		r.readable, r.readableAt = in, s.Time
+	}
 	since := s.Time.Sub(r.last.Time)
 	if !clockSet && since >= 0 && since < Step-Step/20 {
 		return
@@ -215,7 +224,23 @@ func (b *Book) add(s *state.Snapshot, in *state.InstanceStatus) {
 	if follows && r.last.knowsMore(&now) {
 		return // retry at the next tick, which makes the step longer
 	}
-	if follows {
+	if !follows && now.MainPID != r.last.MainPID {
+		r.sessions = sessionSummaryOf(in.Sessions) // the others were of the previous server
+	}
+	r.endStep(now, follows)
+}
+
+// endLastStep keeps the last seconds of a server that is gone, because they may show why.
+func (r *ring) endLastStep() {
+	if r.readable != nil && r.readableAt.Sub(r.last.Time) >= minLastStep {
+		r.endStep(SampleOf(&state.Snapshot{Time: r.readableAt}, r.readable), true)
+	}
+	r.readable = nil
+}
+
+// endStep starts the next step at a sample. The time before it is a gap, unless the sample follows the last one.
+func (r *ring) endStep(now Sample, follows bool) {
+	if r.readable = nil; follows {
 		step := Between(&r.last, &now, Digests)
 		step.Gauges = step.Gauges.highest(r.high)
 		step.PeerTraffic = r.peers.Slowest()
@@ -230,7 +255,6 @@ func (b *Book) add(s *state.Snapshot, in *state.InstanceStatus) {
 		r.push(step)
 		r.keepTexts(&now)
 	} else if now.MainPID != r.last.MainPID {
-		r.sessions = sessionSummaryOf(in.Sessions) // the others were of the previous server
 		r.replaced++
 		r.killed += podKills(&r.last, &now)
 	}

@@ -112,6 +112,16 @@ func TestStepsKeepActivityAndBoundedLoad(t *testing.T) {
 func TestPackingKeepsEveryFieldOfADigest(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := Summary{Digests: rapid.SliceOfN(rapid.Make[DigestSummary](), 1, 3).Draw(t, "digests")}
-		require.Equal(t, s, new(pack(s)).unpack())
+		require.Equal(t, s, pack(s).unpack())
 	})
+}
+
+func TestTheLastSecondsOfAServerAreKept(t *testing.T) {
+	b := NewBook()
+	for second := range 20 {
+		b.Add(snapshot(time.Duration(second)*time.Second, 1-second/14, 1))
+	}
+	last, _ := b.Last("i0")
+	require.Equal(t, begin.Add(13*time.Second), last.End())
+	require.EqualValues(t, 300, last.Total.Calls)
 }

@@ -4,12 +4,13 @@ import (
 	"encoding/binary"
 	"slices"
 	"time"
+	"unique"
 )
 
 // packedStep is a coarse step with its digests as variable-length integers, which takes half the memory.
 type packedStep struct {
 	step    Summary
-	ids     []string
+	ids     []unique.Handle[string]
 	numbers []byte
 }
 
@@ -22,10 +23,10 @@ func (d *DigestSummary) numbers() ([7]*uint64, [11]*time.Duration) {
 		}
 }
 
-func pack(s Summary) packedStep {
-	ids, numbers := make([]string, len(s.Digests)), []byte(nil)
+func pack(s Summary) *packedStep {
+	ids, numbers := make([]unique.Handle[string], len(s.Digests)), []byte(nil)
 	for i, d := range s.Digests {
-		ids[i] = d.ID
+		ids[i] = unique.Make(d.ID)
 		counts, times := d.numbers()
 		for _, n := range counts {
 			numbers = binary.AppendUvarint(numbers, *n)
@@ -35,7 +36,7 @@ func pack(s Summary) packedStep {
 		}
 	}
 	s.Digests, s.NamedLoad = nil, nil // only the history on disk keeps older load by name
-	return packedStep{s, ids, slices.Clone(numbers)}
+	return &packedStep{s, ids, slices.Clone(numbers)}
 }
 
 func (p *packedStep) unpack() Summary {
@@ -47,7 +48,7 @@ func (p *packedStep) unpack() Summary {
 	}
 	s.Digests = make([]DigestSummary, len(p.ids))
 	for i, id := range p.ids {
-		s.Digests[i].ID = id
+		s.Digests[i].ID = id.Value()
 		counts, times := s.Digests[i].numbers()
 		for _, n := range counts {
 			*n = next()

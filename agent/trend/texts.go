@@ -42,6 +42,13 @@ func (s *Sample) addTexts(texts map[string]string) {
 
 // keepTexts keeps the texts of the fine steps, which the counters lose with a digest or with the server.
 func (r *ring) keepTexts(now *Sample) {
+	outdated := len(now.Running) > 0
+	for id := range r.fine[len(r.fine)-1].DigestIDs {
+		outdated = outdated || r.texts[id] != now.digest(id).Text
+	}
+	if !outdated {
+		return
+	}
 	live, kept := make(map[string]string, len(now.Digests)), make(map[string]string, len(r.texts))
 	now.addTexts(live)
 	for i := range r.fine {

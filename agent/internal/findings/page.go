@@ -1,0 +1,57 @@
+package findings
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/explain"
+)
+
+const (
+	// maxAdded limits the incidents that WithIncidents adds to a page.
+	maxAdded = 20
+	// longIncident is the length from which an incident's worst moment may say little about a window.
+	longIncident = 30 * time.Minute
+)
+
+// WithIncidents completes a page with the incidents of its window. By itself, a page has only the latest episode of
+// each rule, with times and evidence as coarse as its steps. live is true if the window ends now.
+func WithIncidents(p explain.Page, incidents []Incident, live bool) explain.Page {
+	p.Findings, incidents = slices.Clone(p.Findings), slices.Clone(incidents)
+	slices.Reverse(incidents)
+	for i := range p.Findings {
+		f := &p.Findings[i]
+		at := slices.IndexFunc(incidents, func(in Incident) bool { return in.matches(f) && !(live && in.hasNewBlocker(f)) })
+		if at < 0 {
+			continue
+		}
+		switch in := incidents[at]; {
+		case f.Kind == explain.KindNeighbor: // it has exact times, and may name the pod
+		case live && f.Until.IsZero():
+			f.Since, f.SinceAtLeast = in.Since, in.SinceAtLeast
+		case in.length() > longIncident:
+			f.Since, f.SinceAtLeast, f.Until = in.Since, in.SinceAtLeast, in.Until
+		default:
+			in.Until = cmp.Or(in.Until, f.Until)
+			*f = in.Finding
+		}
+		incidents = slices.Delete(incidents, at, at+1)
+	}
+
+	if n := len(incidents) - maxAdded; n > 0 {
+		p.NotMeasured = append(slices.Clip(p.NotMeasured), fmt.Sprintf("%d smaller incidents are not shown: choose a shorter window", n))
+	}
+	for _, in := range Worst(incidents, maxAdded) {
+		// What the page itself finds wrong now stays first.
+		at := len(p.Findings)
+		for ; at > 0; at-- {
+			if f := &p.Findings[at-1]; f.Severity >= in.Severity || f.Severity >= explain.Warning && f.Until.IsZero() {
+				break
+			}
+		}
+		p.Findings = slices.Insert(p.Findings, at, in.Finding)
+	}
+	return p
+}
