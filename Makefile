@@ -331,6 +331,9 @@ bench-autoscale: ## autoscaling against VPA on generated traces or TRACES=DIR; t
 	@$(MAKE) --no-print-directory testbed >&2
 	@MOORING_TEST_CHART='$(abspath $(CHART))' $(SCENARIO_TEST) -v -run '^TestBenchRecovery$$/$(RUN)'
 
+bench-history: ## size, CPU, heap and read time of the stored history, with 100 instances and 14 generated days
+	@go test -run '^$$' -bench '^BenchmarkHistory$$' -benchtime 1x ./agent/internal/history
+
 bench-scale: build ## the controller with 100 and 1,000 simulated nodes
 	@$(SETUP) kube
 	$(BUILD) ./cmd/test/scale

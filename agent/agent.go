@@ -22,6 +22,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/collect"
 	"github.com/mooring-dev/mooring/agent/internal/fault"
 	"github.com/mooring-dev/mooring/agent/internal/findings"
+	"github.com/mooring-dev/mooring/agent/internal/history"
 	"github.com/mooring-dev/mooring/agent/internal/host"
 	"github.com/mooring-dev/mooring/agent/internal/isolation"
 	"github.com/mooring-dev/mooring/agent/internal/kubelet"
@@ -68,6 +69,7 @@ type Agent struct {
 	volumes    autoscale.Volumes
 	idle       *autoscale.IdleVolumes
 	findings   *findings.Monitor
+	archive    *history.Archive
 	faults     *fault.Manager
 	isolation  *isolation.Manager
 	handlers   *fault.Handlers
@@ -236,7 +238,7 @@ func (a *Agent) wire(systemd resize.Systemd, history resize.History) {
 	a.usage = collect.NewUsage(h, cfg.Discover)
 	a.gap = collect.NewGap(cfg.StateDir)
 	a.intervals = trend.Intervals{Resizing: a.resizes.Resizing, CPUCapped: a.isolation.CPUCapped}
-	a.findings = findings.NewMonitor(a.trends)
+	a.wireHistory()
 	a.specs = collect.NewSpecs(h, a.runtime, restrictions)
 	if a.sources.useSpecs != nil {
 		a.sources.useSpecs(a.specs.Lookup)
@@ -284,6 +286,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	wg.Go(func() { a.isolation.Run(ctx, a.snapshots.Watch) })
 	wg.Go(func() { a.followRuntime(ctx) })
 	wg.Go(func() { a.snapshots.Watch(ctx, a.findings.Update) })
+	wg.Go(func() { a.archive.Run(ctx) })
 	wg.Go(func() { a.profiles.Run(ctx, a.log) })
 	wg.Go(func() { a.records.Run(ctx) })
 

@@ -70,6 +70,9 @@ type Config struct {
 	// Records is the destination of statement records: "stdout" or an absolute file path. If empty, only
 	// subscribers receive them.
 	Records string
+	// HistoryMiB limits the history in StateDir, and 0 turns it off. No history is written while less than
+	// HistoryMinFree percent of that disk is free.
+	HistoryMiB, HistoryMinFree int
 	// Statements holds the statement monitoring settings for instances whose policy has none.
 	Statements state.StatementsPolicy
 	// Audit names classes to add to Statements.Audit, see state.AuditClasses.
@@ -102,6 +105,9 @@ func Default() Config {
 		CgroupRoot:     "/sys/fs/cgroup",
 
 		KubeletCgroupRoot: "/kubelet", // used by kind clusters
+
+		HistoryMiB:     1024,
+		HistoryMinFree: 20, // by default, the kubelet evicts pods below 15% (images) or 10%
 
 		Tick:       time.Second,
 		Discover:   5 * time.Second,
@@ -167,6 +173,12 @@ func (c Config) Validate() error {
 	}
 	if err := c.Pool.Check(); err != nil {
 		errs = append(errs, fmt.Errorf("--pool-class, --pool-cpu or --pool-memory: %w", err))
+	}
+	if c.HistoryMiB != 0 && (c.HistoryMiB < 16 || c.HistoryMiB > 1<<20) {
+		errs = append(errs, fmt.Errorf("--history-mib %d must be from 16 to 1048576, or 0 to store no history", c.HistoryMiB))
+	}
+	if c.HistoryMinFree < 0 || c.HistoryMinFree > 99 {
+		errs = append(errs, fmt.Errorf("--history-min-free %d must be a percentage from 0 to 99", c.HistoryMinFree))
 	}
 	if c.Tick < 100*time.Millisecond {
 		errs = append(errs, fmt.Errorf("--tick %v is shorter than 100ms", c.Tick))

@@ -1,9 +1,9 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -11,6 +11,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/explain"
+	"github.com/mooring-dev/mooring/agent/internal/history"
 	"github.com/mooring-dev/mooring/agent/internal/reject"
 	"github.com/mooring-dev/mooring/agent/sqltext"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -20,7 +21,7 @@ import (
 const (
 	// defaultTextBytes is the default length limit for the text of a digest.
 	defaultTextBytes = 256
-	// ExplainRequest.since must cover at least three history steps, and at most the whole history.
+	// A diagnosis covers at least three steps. A HistoryRequest covers at most what memory has.
 	minSince = 3 * trend.Step
 	maxSince = 6 * time.Hour
 )
@@ -43,7 +44,7 @@ func (s *Server) Counters(_ context.Context, r *agentpb.CountersRequest) (*agent
 }
 
 // Explain implements agentpb.AgentServer.
-func (s *Server) Explain(_ context.Context, r *agentpb.ExplainRequest) (*agentpb.ExplainReply, error) {
+func (s *Server) Explain(ctx context.Context, r *agentpb.ExplainRequest) (*agentpb.ExplainReply, error) {
 	snap, err := s.snapshot()
 	if err != nil {
 		return nil, err
@@ -51,22 +52,28 @@ func (s *Server) Explain(_ context.Context, r *agentpb.ExplainRequest) (*agentpb
 	since := explain.DefaultSince
 	if r.Since != nil {
 		since = r.GetSince().AsDuration()
-		if r.Since.CheckValid() != nil || since < minSince || since > maxSince {
-			return nil, statusOf(reject.Invalid(fmt.Errorf("since %v is not between %v and %v", since, minSince, maxSince)))
+	}
+	if err := checkSince(since); err != nil {
+		return nil, statusOf(err)
+	}
+	in, findErr := snap.Find(r.GetInstance())
+	x, found := s.agent.identityOf(func(x trend.Identity) bool {
+		if in != nil {
+			return x.ID == in.ID
 		}
+		return x.ID == r.GetInstance() || x.Key == r.GetInstance() || x.Name == r.GetInstance()
+	})
+	if !found || errors.Is(findErr, state.ErrAmbiguous) {
+		return nil, statusOf(reject.Invalid(cmp.Or(findErr, trend.ErrUnknown)))
 	}
-	in, err := snap.Find(r.GetInstance())
-	if err != nil {
-		return nil, statusOf(reject.Invalid(err))
-	}
-	h, err := s.agent.trends.History(in.ID)
-	if errors.Is(err, trend.ErrUnknown) {
-		return nil, statusOf(reject.Refused(err))
-	}
+	now := time.Now()
+	page, _, err := s.agent.explainPeriod(ctx, history.Query{Identity: x, From: now.Add(-since), To: now}, explain.Page.WithNeighbors)
 	if err != nil {
 		return nil, statusOf(err)
 	}
-	page := explain.Explain(h, explain.Options{Now: time.Now(), Since: since, Identify: true}).WithNeighbors(in.Isolation)
+	if in == nil || since > maxSince {
+		return pageToPB(page), nil
+	}
 	return s.agent.withLayers(pageToPB(page), snap, in), nil
 }
 
@@ -151,12 +158,19 @@ func pageToPB(p explain.Page) *agentpb.ExplainReply {
 		Checked: sanitizeAllUTF8(p.Checked), NotMeasured: sanitizeAllUTF8(p.NotMeasured),
 	}
 	for _, f := range p.Findings {
-		r.Findings = append(r.Findings, &agentpb.Finding{
-			Kind: f.Kind, Severity: f.Severity.String(), Title: sanitizeUTF8(f.Title), Since: timeToPB(f.Since), SinceAtLeast: f.SinceAtLeast,
-			Until: timeToPB(f.Until), Evidence: sanitizeAllUTF8(f.Evidence), Next: sanitizeUTF8(f.Next),
-		})
+		r.Findings = append(r.Findings, findingToPB(f))
+	}
+	for _, c := range p.Changes {
+		r.Changes = append(r.Changes, &agentpb.RecordedChange{Time: timeToPB(c.Time), Kind: string(c.Kind), Detail: sanitizeUTF8(c.Detail)})
 	}
 	return r
+}
+
+func findingToPB(f explain.Finding) *agentpb.Finding {
+	return &agentpb.Finding{
+		Kind: f.Kind, Severity: f.Severity.String(), Title: sanitizeUTF8(f.Title), Since: timeToPB(f.Since), SinceAtLeast: f.SinceAtLeast,
+		Until: timeToPB(f.Until), Evidence: sanitizeAllUTF8(f.Evidence), Next: sanitizeUTF8(f.Next),
+	}
 }
 
 // sanitizeAllUTF8 applies sanitizeUTF8 to each string.

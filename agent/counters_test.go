@@ -111,7 +111,7 @@ func TestExplainAndCountersOverTheServer(t *testing.T) {
 	require.Equal(t, "critical", page.Findings[0].Severity)
 	_, err = proto.Marshal(page)
 	require.NoError(t, err)
-	for _, d := range []time.Duration{0, -time.Second, time.Second, 100 * time.Hour} {
+	for _, d := range []time.Duration{0, -time.Second, time.Second, 15 * 24 * time.Hour} {
 		_, err = s.Explain(ctx, &agentpb.ExplainRequest{Instance: "orders", Since: durationpb.New(d)})
 		require.Equal(t, codes.InvalidArgument, code(err))
 	}

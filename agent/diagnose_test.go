@@ -81,3 +81,13 @@ func TestDiagnoseLooksBack(t *testing.T) {
 	s.agent.snapshots.Publish(&state.Snapshot{Time: diagnosisStart.Add(time.Hour)})
 	require.Contains(t, at(7*time.Minute), "cpu-throttled", "after the server has exited")
 }
+
+func TestCountersOfAPastWindow(t *testing.T) {
+	reply, err := twoTenants(t).Diagnose(t.Context(), &agentpb.DiagnoseRequest{
+		Namespace: "shop", Pod: "orders-0", Counters: true, Until: timestamppb.New(diagnosisStart.Add(10 * time.Minute)),
+	})
+	require.NoError(t, err)
+	require.EqualValues(t, 300, reply.Counters.Time.Seconds-reply.CountersBefore.Time.Seconds)
+	require.EqualValues(t, 30000, reply.Counters.Instances[0].Digests[0].Counts.Calls)
+	require.InEpsilon(t, 37*time.Millisecond, histogramAt(37*time.Millisecond).Quantile(0.99), 0.003)
+}

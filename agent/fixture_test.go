@@ -77,6 +77,7 @@ func (f *fixture) environment() environment {
 func bareAgent(t *testing.T) *Agent {
 	a := newFixture(t).agent(t)
 	a.trends = trend.NewBook()
+	a.wireHistory()
 	a.snapshots.Publish(nil)
 	return a
 }

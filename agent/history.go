@@ -12,6 +12,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/explain"
+	"github.com/mooring-dev/mooring/agent/internal/history"
 	"github.com/mooring-dev/mooring/agent/internal/reject"
 	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -19,7 +20,7 @@ import (
 )
 
 // History implements agentpb.AgentServer.
-func (s *Server) History(_ context.Context, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
+func (s *Server) History(ctx context.Context, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
 	since, until := timeOf(r.GetSince()), timeOf(r.GetUntil())
 	if length := until.Sub(since); since.IsZero() || until.IsZero() || length <= 0 || length > maxSince {
 		return nil, statusOf(reject.Invalid(fmt.Errorf("invalid time range from %v to %v: it must be positive and at most %v", r.GetSince().AsTime(), r.GetUntil().AsTime(), maxSince)))
@@ -41,6 +42,13 @@ func (s *Server) History(_ context.Context, r *agentpb.HistoryRequest) (*agentpb
 	}
 	if err != nil {
 		return nil, statusOf(err)
+	}
+	// Only a comparison reads the disk, because guards must not wait for it.
+	if r.GetWorkload() && since.Before(h.Points[0].Start) {
+		x := trend.Identity{Key: h.Key, ID: id, Engine: h.Engine, Owner: h.Owner}
+		if p, _ := s.agent.archive.Read(ctx, history.Query{Identity: x, From: since, To: until}); len(p.Points) > 0 {
+			h = p.History
+		}
 	}
 	reply := historyToPB(h, since, until)
 	if r.GetWorkload() {
@@ -118,6 +126,7 @@ func roleToPB(x trend.RoleStep) *agentpb.RoleStep {
 func (a *Agent) statusToPB(snap *state.Snapshot) *agentpb.StatusReply {
 	r := snapshotToPB(snap)
 	r.FixedResources, r.IdleVolumes = a.kubelet.FixedResources(), a.idle.All()
+	r.FormerInstances = a.formerInstances(snap)
 	for i := range snap.Instances {
 		in := &snap.Instances[i]
 		r.Instances[i].Recent = recentToPB(in, a.trends.Since(in.ID, snap.Time.Add(-recentPeriod)))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -65,16 +66,25 @@ func sessionsToPB(in *state.InstanceStatus) *agentpb.SessionsReply {
 	for _, x := range s.List {
 		r.Sessions = append(r.Sessions, sessionToPB(x))
 	}
-	if b := s.Blocking; b != nil {
-		r.Blocking = &agentpb.Blocking{Time: timeToPB(b.Time), Guess: b.Guess, Waiting: int32(b.Waiting)}
-		for _, l := range b.Chain {
-			link := &agentpb.ChainLink{Session: sessionToPB(l.Session), Depth: int32(l.Depth), EndCommand: l.EndCommand}
-			r.Blocking.Chain = append(r.Blocking.Chain, link)
-		}
+	r.Blocking, r.Load = blockingToPB(s.Blocking), namedLoadToPB(s.Load, s.LoadPeriod)
+	return r
+}
+
+func blockingToPB(b *state.Blocking) *agentpb.Blocking {
+	if b == nil {
+		return nil
 	}
-	for _, l := range s.Load {
-		average := l.Time.Seconds() / s.LoadPeriod.Seconds()
-		r.Load = append(r.Load, &agentpb.SessionLoad{Dimension: l.Dimension, Name: sanitizeUTF8(l.Name), Sessions: average})
+	r := &agentpb.Blocking{Time: timeToPB(b.Time), Guess: b.Guess, Waiting: int32(b.Waiting)}
+	for _, l := range b.Chain {
+		r.Chain = append(r.Chain, &agentpb.ChainLink{Session: sessionToPB(l.Session), Depth: int32(l.Depth), EndCommand: l.EndCommand})
+	}
+	return r
+}
+
+func namedLoadToPB(all []state.NamedLoad, period time.Duration) (r []*agentpb.SessionLoad) {
+	for _, l := range all {
+		average := l.Time.Seconds() / period.Seconds()
+		r = append(r, &agentpb.SessionLoad{Dimension: l.Dimension, Name: sanitizeUTF8(l.Name), Sessions: average})
 	}
 	return r
 }

@@ -70,6 +70,7 @@ func (a *Agent) tick(ctx context.Context) {
 		a.placement.ReportImpact(next)
 		return nil
 	})
+	timed("history", func() error { a.archive.Observe(next.Missing); return a.archive.Err() })
 	timed("profile", func() error {
 		a.profiles.Report(next)
 		err := a.capacity.Report(next)

@@ -19,6 +19,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/internal/capacity"
 	"github.com/mooring-dev/mooring/agent/internal/collect"
+	"github.com/mooring-dev/mooring/agent/internal/history"
 	"github.com/mooring-dev/mooring/agent/internal/isolation"
 	"github.com/mooring-dev/mooring/agent/internal/placement"
 	"github.com/mooring-dev/mooring/agent/internal/resize"
@@ -170,6 +171,8 @@ func removeState(dir string, w io.Writer) error {
 		switch {
 		case e.IsDir() && e.Name() == "keepers":
 			errs = append(errs, removeKeepers(path, w))
+		case e.IsDir() && e.Name() == history.Dir:
+			errs = append(errs, removeTree(path, w))
 		case e.IsDir() && e.Name() == "commands":
 			if err := removeOne(path, w); err != nil {
 				errs = append(errs, fmt.Errorf("a custom command might not be reverted; check its effects, then remove the files in this directory: %w", err))
@@ -206,6 +209,14 @@ func removeKeepers(dir string, w io.Writer) error {
 		}
 	}
 	return errors.Join(append(errs, removeOne(dir, w))...)
+}
+
+func removeTree(dir string, w io.Writer) error {
+	if err := os.RemoveAll(dir); err != nil {
+		return fmt.Errorf("remove: %w", err)
+	}
+	fmt.Fprintf(w, "removed %s\n", dir)
+	return nil
 }
 
 // removeOne removes a file or an empty directory, if it is there.

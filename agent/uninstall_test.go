@@ -197,3 +197,10 @@ func TestUninstallRefusesWhileAnAgentAnswers(t *testing.T) {
 	require.ErrorContains(t, err, "stop it first")
 	require.DirExists(t, cfg.StateDir)
 }
+
+func TestUninstallRemovesTheHistory(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.MkdirAll(filepath.Join(dir, "history/v1/instance"), 0o700))
+	require.NoError(t, removeState(dir, &bytes.Buffer{}))
+	require.NoDirExists(t, dir)
+}

@@ -29,7 +29,7 @@ const plugin = "cmd/mooringctl/kube/internal/"
 // arrows says which packages of ours each package may import outside its
 // tests. A package that is not here fails the test: add it on purpose.
 var arrows = map[string][]string{
-	"agent":                         {"agent/active", "agent/atomicfile", "agent/cgroup", "agent/cri", "agent/crowd", "agent/digest", "agent/explain", "agent/internal/capacity", "agent/internal/collect", "agent/internal/fault", "agent/internal/format", "agent/internal/host", "agent/internal/isolation", "agent/internal/kubelet", "agent/internal/placement", "agent/internal/policy", "agent/internal/reject", "agent/internal/resize", "agent/internal/snapshot", "agent/internal/statement", "agent/internal/writer", "agent/journal", "agent/load", "agent/mapper", "agent/pages", "agent/pods", "agent/pool", "agent/profile", "agent/record", "agent/service", "agent/soak", "agent/sqltext", "agent/tlsdir", "agent/trend", "bpf", "chaos", "numa", "agent/internal/autoscale", "agent/internal/findings", "agent/resource", "agent/internal/safeopen"},
+	"agent":                         {"agent/active", "agent/atomicfile", "agent/cgroup", "agent/cri", "agent/crowd", "agent/digest", "agent/explain", "agent/internal/capacity", "agent/internal/collect", "agent/internal/fault", "agent/internal/format", "agent/internal/host", "agent/internal/isolation", "agent/internal/kubelet", "agent/internal/placement", "agent/internal/policy", "agent/internal/reject", "agent/internal/resize", "agent/internal/snapshot", "agent/internal/statement", "agent/internal/writer", "agent/journal", "agent/load", "agent/mapper", "agent/pages", "agent/pods", "agent/pool", "agent/profile", "agent/record", "agent/service", "agent/soak", "agent/sqltext", "agent/tlsdir", "agent/trend", "bpf", "chaos", "numa", "agent/internal/autoscale", "agent/internal/findings", "agent/internal/history", "agent/resource", "agent/internal/safeopen"},
 	"agent/internal/autoscale":      {"agent/internal/host", "agent/peek", "agent/internal/sizing"},
 	"agent/internal/sizing":         {},
 	"agent/internal/sizing/replay":  {"agent/internal/sizing"},
@@ -138,6 +138,7 @@ var arrows = map[string][]string{
 	"controller/page":                {"controller/report", "controller/v1alpha1", "agent/explain", "controller/query"},
 	"controller/query":               {},
 	"controller/internal/responder":  {"controller/internal/kube", "controller/query"},
+	"agent/internal/history":         {"agent/atomicfile", "agent/internal/findings", "agent/internal/format", "agent/trend"},
 	"agent/internal/findings":        {"agent/explain", "agent/trend"},
 	"controller/internal/diagnosis":  {"agent/explain", "controller/fleet", "controller/internal/inventory", "controller/internal/kube", "controller/query"},
 	plugin + "cmd/diagnose":          {"agent/trend", plugin + "plugin", "cmd/mooringctl/screen", "controller/query"},
@@ -256,6 +257,7 @@ var owners = map[string][]string{
 	"github.com/minio/minio-go/v7":           {"controller/archive"},
 	"github.com/johannesboyne/gofakes3":      {""},
 	"github.com/google/go-containerregistry": {"cmd/internal/oci", "cmd/internal/release", "cmd/test/e2e/testbed"},
+	"go.etcd.io/bbolt":                       {"agent/internal/history"},
 	"github.com/grafana":                     {"deploy/monitoring"},
 	"golang.org/x/crypto/x509roots/fallback": {"controller/archive"},
 	"golang.org/x/term":                      {"cmd/mooringctl", "cmd/mooringctl/screen"},

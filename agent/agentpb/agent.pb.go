@@ -2994,10 +2994,11 @@ type StatusReply struct {
 	// isolation_pool is the NodePool whose isolation settings the agent has processed.
 	IsolationPool string `protobuf:"bytes,31,opt,name=isolation_pool,json=isolationPool,proto3" json:"isolation_pool,omitempty"`
 	// The resources ("cpu", "memory") that the kubelet's static managers do not let Guaranteed pods resize.
-	FixedResources []string      `protobuf:"bytes,50,rep,name=fixed_resources,json=fixedResources,proto3" json:"fixed_resources,omitempty"`
-	IdleVolumes    []*IdleVolume `protobuf:"bytes,51,rep,name=idle_volumes,json=idleVolumes,proto3" json:"idle_volumes,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	FixedResources  []string          `protobuf:"bytes,50,rep,name=fixed_resources,json=fixedResources,proto3" json:"fixed_resources,omitempty"`
+	IdleVolumes     []*IdleVolume     `protobuf:"bytes,51,rep,name=idle_volumes,json=idleVolumes,proto3" json:"idle_volumes,omitempty"`
+	FormerInstances []*FormerInstance `protobuf:"bytes,60,rep,name=former_instances,json=formerInstances,proto3" json:"former_instances,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *StatusReply) Reset() {
@@ -3166,6 +3167,13 @@ func (x *StatusReply) GetFixedResources() []string {
 func (x *StatusReply) GetIdleVolumes() []*IdleVolume {
 	if x != nil {
 		return x.IdleVolumes
+	}
+	return nil
+}
+
+func (x *StatusReply) GetFormerInstances() []*FormerInstance {
+	if x != nil {
+		return x.FormerInstances
 	}
 	return nil
 }
@@ -8237,8 +8245,10 @@ type ExplainReply struct {
 	// findings are in the order in which to read them.
 	Findings []*Finding `protobuf:"bytes,7,rep,name=findings,proto3" json:"findings,omitempty"`
 	// checked are the figures looked at, not_measured what could not be.
-	Checked       []string `protobuf:"bytes,8,rep,name=checked,proto3" json:"checked,omitempty"`
-	NotMeasured   []string `protobuf:"bytes,9,rep,name=not_measured,json=notMeasured,proto3" json:"not_measured,omitempty"`
+	Checked     []string `protobuf:"bytes,8,rep,name=checked,proto3" json:"checked,omitempty"`
+	NotMeasured []string `protobuf:"bytes,9,rep,name=not_measured,json=notMeasured,proto3" json:"not_measured,omitempty"`
+	// changes are those of the window, oldest first.
+	Changes       []*RecordedChange `protobuf:"bytes,10,rep,name=changes,proto3" json:"changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8332,6 +8342,13 @@ func (x *ExplainReply) GetChecked() []string {
 func (x *ExplainReply) GetNotMeasured() []string {
 	if x != nil {
 		return x.NotMeasured
+	}
+	return nil
+}
+
+func (x *ExplainReply) GetChanges() []*RecordedChange {
+	if x != nil {
+		return x.Changes
 	}
 	return nil
 }
@@ -8558,7 +8575,13 @@ type DiagnoseRequest struct {
 	Since *durationpb.Duration   `protobuf:"bytes,4,opt,name=since,proto3" json:"since,omitempty"`
 	Until *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=until,proto3" json:"until,omitempty"`
 	// counters requests the current counters instead of a diagnosis.
-	Counters      bool `protobuf:"varint,6,opt,name=counters,proto3" json:"counters,omitempty"`
+	Counters bool `protobuf:"varint,6,opt,name=counters,proto3" json:"counters,omitempty"`
+	// incidents requests the incidents of the window instead of a diagnosis.
+	Incidents bool `protobuf:"varint,7,opt,name=incidents,proto3" json:"incidents,omitempty"`
+	// not_before is when the namespace was created. Earlier history is not returned.
+	NotBefore *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`
+	// no_text is true if the pod's policy hides statement texts. It applies to an instance that is not running.
+	NoText        bool `protobuf:"varint,9,opt,name=no_text,json=noText,proto3" json:"no_text,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8635,14 +8658,41 @@ func (x *DiagnoseRequest) GetCounters() bool {
 	return false
 }
 
+func (x *DiagnoseRequest) GetIncidents() bool {
+	if x != nil {
+		return x.Incidents
+	}
+	return false
+}
+
+func (x *DiagnoseRequest) GetNotBefore() *timestamppb.Timestamp {
+	if x != nil {
+		return x.NotBefore
+	}
+	return nil
+}
+
+func (x *DiagnoseRequest) GetNoText() bool {
+	if x != nil {
+		return x.NoText
+	}
+	return false
+}
+
 type DiagnoseReply struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Explain *ExplainReply          `protobuf:"bytes,1,opt,name=explain,proto3" json:"explain,omitempty"`
 	// steps cover the window.
 	Steps []*HistoryStep `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"`
 	// digests are those with the highest load in the window.
-	Digests       []*DigestLoad  `protobuf:"bytes,3,rep,name=digests,proto3" json:"digests,omitempty"`
-	Counters      *CountersReply `protobuf:"bytes,4,opt,name=counters,proto3" json:"counters,omitempty"`
+	Digests  []*DigestLoad  `protobuf:"bytes,3,rep,name=digests,proto3" json:"digests,omitempty"`
+	Counters *CountersReply `protobuf:"bytes,4,opt,name=counters,proto3" json:"counters,omitempty"`
+	// counters_before is set if counters were requested with until. The difference between both covers the window.
+	CountersBefore *CountersReply `protobuf:"bytes,5,opt,name=counters_before,json=countersBefore,proto3" json:"counters_before,omitempty"`
+	// incidents is absent from older agents.
+	Incidents *Incidents `protobuf:"bytes,6,opt,name=incidents,proto3" json:"incidents,omitempty"`
+	// load is that of the window. It also has the dimension "wait".
+	Load          []*SessionLoad `protobuf:"bytes,7,rep,name=load,proto3" json:"load,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8705,6 +8755,293 @@ func (x *DiagnoseReply) GetCounters() *CountersReply {
 	return nil
 }
 
+func (x *DiagnoseReply) GetCountersBefore() *CountersReply {
+	if x != nil {
+		return x.CountersBefore
+	}
+	return nil
+}
+
+func (x *DiagnoseReply) GetIncidents() *Incidents {
+	if x != nil {
+		return x.Incidents
+	}
+	return nil
+}
+
+func (x *DiagnoseReply) GetLoad() []*SessionLoad {
+	if x != nil {
+		return x.Load
+	}
+	return nil
+}
+
+// Incidents are the episodes of the warnings and critical findings of an instance.
+type Incidents struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// items are sorted with the worst first.
+	Items []*Incident `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	// since is the start of the history, if that is later than the start of the window.
+	Since *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=since,proto3" json:"since,omitempty"`
+	// notes explain why incidents may be missing.
+	Notes         []string `protobuf:"bytes,3,rep,name=notes,proto3" json:"notes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Incidents) Reset() {
+	*x = Incidents{}
+	mi := &file_agent_proto_msgTypes[91]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Incidents) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Incidents) ProtoMessage() {}
+
+func (x *Incidents) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[91]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Incidents.ProtoReflect.Descriptor instead.
+func (*Incidents) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{91}
+}
+
+func (x *Incidents) GetItems() []*Incident {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *Incidents) GetSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Since
+	}
+	return nil
+}
+
+func (x *Incidents) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+type Incident struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Finding       *Finding               `protobuf:"bytes,1,opt,name=finding,proto3" json:"finding,omitempty"`
+	Blocking      *Blocking              `protobuf:"bytes,2,opt,name=blocking,proto3" json:"blocking,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Incident) Reset() {
+	*x = Incident{}
+	mi := &file_agent_proto_msgTypes[92]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Incident) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Incident) ProtoMessage() {}
+
+func (x *Incident) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[92]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Incident.ProtoReflect.Descriptor instead.
+func (*Incident) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{92}
+}
+
+func (x *Incident) GetFinding() *Finding {
+	if x != nil {
+		return x.Finding
+	}
+	return nil
+}
+
+func (x *Incident) GetBlocking() *Blocking {
+	if x != nil {
+		return x.Blocking
+	}
+	return nil
+}
+
+// RecordedChange is an event that can explain why an instance behaves differently.
+type RecordedChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Time  *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
+	// kind is "ddl", "restart", "role", "resize", "cap" or "fault".
+	Kind          string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	Detail        string `protobuf:"bytes,3,opt,name=detail,proto3" json:"detail,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordedChange) Reset() {
+	*x = RecordedChange{}
+	mi := &file_agent_proto_msgTypes[93]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordedChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordedChange) ProtoMessage() {}
+
+func (x *RecordedChange) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[93]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordedChange.ProtoReflect.Descriptor instead.
+func (*RecordedChange) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{93}
+}
+
+func (x *RecordedChange) GetTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
+func (x *RecordedChange) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *RecordedChange) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
+// FormerInstance is an instance of a pod that has a history on the node, but is not running there.
+type FormerInstance struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// id is valid in a DiagnoseRequest.
+	Id        string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Namespace string `protobuf:"bytes,2,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Pod       string `protobuf:"bytes,3,opt,name=pod,proto3" json:"pod,omitempty"`
+	// policy is "namespace/name", or empty.
+	Policy string `protobuf:"bytes,4,opt,name=policy,proto3" json:"policy,omitempty"`
+	// All of its history is between since and until.
+	Since         *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=since,proto3" json:"since,omitempty"`
+	Until         *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=until,proto3" json:"until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FormerInstance) Reset() {
+	*x = FormerInstance{}
+	mi := &file_agent_proto_msgTypes[94]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FormerInstance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FormerInstance) ProtoMessage() {}
+
+func (x *FormerInstance) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[94]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FormerInstance.ProtoReflect.Descriptor instead.
+func (*FormerInstance) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{94}
+}
+
+func (x *FormerInstance) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *FormerInstance) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *FormerInstance) GetPod() string {
+	if x != nil {
+		return x.Pod
+	}
+	return ""
+}
+
+func (x *FormerInstance) GetPolicy() string {
+	if x != nil {
+		return x.Policy
+	}
+	return ""
+}
+
+func (x *FormerInstance) GetSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Since
+	}
+	return nil
+}
+
+func (x *FormerInstance) GetUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Until
+	}
+	return nil
+}
+
 // DigestLoad is the activity of one digest in a window.
 type DigestLoad struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -8722,7 +9059,7 @@ type DigestLoad struct {
 
 func (x *DigestLoad) Reset() {
 	*x = DigestLoad{}
-	mi := &file_agent_proto_msgTypes[91]
+	mi := &file_agent_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8734,7 +9071,7 @@ func (x *DigestLoad) String() string {
 func (*DigestLoad) ProtoMessage() {}
 
 func (x *DigestLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[91]
+	mi := &file_agent_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8747,7 +9084,7 @@ func (x *DigestLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestLoad.ProtoReflect.Descriptor instead.
 func (*DigestLoad) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{91}
+	return file_agent_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *DigestLoad) GetId() string {
@@ -8802,7 +9139,7 @@ type ProfileRequest struct {
 
 func (x *ProfileRequest) Reset() {
 	*x = ProfileRequest{}
-	mi := &file_agent_proto_msgTypes[92]
+	mi := &file_agent_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8814,7 +9151,7 @@ func (x *ProfileRequest) String() string {
 func (*ProfileRequest) ProtoMessage() {}
 
 func (x *ProfileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[92]
+	mi := &file_agent_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8827,7 +9164,7 @@ func (x *ProfileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileRequest.ProtoReflect.Descriptor instead.
 func (*ProfileRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{92}
+	return file_agent_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *ProfileRequest) GetInstance() string {
@@ -8853,7 +9190,7 @@ type ProfileReply struct {
 
 func (x *ProfileReply) Reset() {
 	*x = ProfileReply{}
-	mi := &file_agent_proto_msgTypes[93]
+	mi := &file_agent_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8865,7 +9202,7 @@ func (x *ProfileReply) String() string {
 func (*ProfileReply) ProtoMessage() {}
 
 func (x *ProfileReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[93]
+	mi := &file_agent_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8878,7 +9215,7 @@ func (x *ProfileReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileReply.ProtoReflect.Descriptor instead.
 func (*ProfileReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{93}
+	return file_agent_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *ProfileReply) GetInstance() string {
@@ -8945,7 +9282,7 @@ type ProfiledResource struct {
 
 func (x *ProfiledResource) Reset() {
 	*x = ProfiledResource{}
-	mi := &file_agent_proto_msgTypes[94]
+	mi := &file_agent_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8957,7 +9294,7 @@ func (x *ProfiledResource) String() string {
 func (*ProfiledResource) ProtoMessage() {}
 
 func (x *ProfiledResource) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[94]
+	mi := &file_agent_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8970,7 +9307,7 @@ func (x *ProfiledResource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfiledResource.ProtoReflect.Descriptor instead.
 func (*ProfiledResource) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{94}
+	return file_agent_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *ProfiledResource) GetName() string {
@@ -9010,7 +9347,7 @@ type ProfiledHour struct {
 
 func (x *ProfiledHour) Reset() {
 	*x = ProfiledHour{}
-	mi := &file_agent_proto_msgTypes[95]
+	mi := &file_agent_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9022,7 +9359,7 @@ func (x *ProfiledHour) String() string {
 func (*ProfiledHour) ProtoMessage() {}
 
 func (x *ProfiledHour) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[95]
+	mi := &file_agent_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9035,7 +9372,7 @@ func (x *ProfiledHour) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfiledHour.ProtoReflect.Descriptor instead.
 func (*ProfiledHour) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{95}
+	return file_agent_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *ProfiledHour) GetKnown() bool {
@@ -9081,7 +9418,7 @@ type PlanRequest struct {
 
 func (x *PlanRequest) Reset() {
 	*x = PlanRequest{}
-	mi := &file_agent_proto_msgTypes[96]
+	mi := &file_agent_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9093,7 +9430,7 @@ func (x *PlanRequest) String() string {
 func (*PlanRequest) ProtoMessage() {}
 
 func (x *PlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[96]
+	mi := &file_agent_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9106,7 +9443,7 @@ func (x *PlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRequest.ProtoReflect.Descriptor instead.
 func (*PlanRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{96}
+	return file_agent_proto_rawDescGZIP(), []int{100}
 }
 
 // PlanReply has moves that are to be made in their order, one at a time; whoever has made
@@ -9120,7 +9457,7 @@ type PlanReply struct {
 
 func (x *PlanReply) Reset() {
 	*x = PlanReply{}
-	mi := &file_agent_proto_msgTypes[97]
+	mi := &file_agent_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9132,7 +9469,7 @@ func (x *PlanReply) String() string {
 func (*PlanReply) ProtoMessage() {}
 
 func (x *PlanReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[97]
+	mi := &file_agent_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9145,7 +9482,7 @@ func (x *PlanReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReply.ProtoReflect.Descriptor instead.
 func (*PlanReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{97}
+	return file_agent_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *PlanReply) GetMoves() []*PlannedMove {
@@ -9184,7 +9521,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_agent_proto_msgTypes[98]
+	mi := &file_agent_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9196,7 +9533,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[98]
+	mi := &file_agent_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9209,7 +9546,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{98}
+	return file_agent_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *PlannedMove) GetInstance() string {
@@ -9294,7 +9631,7 @@ type AdviseRequest struct {
 
 func (x *AdviseRequest) Reset() {
 	*x = AdviseRequest{}
-	mi := &file_agent_proto_msgTypes[99]
+	mi := &file_agent_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9306,7 +9643,7 @@ func (x *AdviseRequest) String() string {
 func (*AdviseRequest) ProtoMessage() {}
 
 func (x *AdviseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[99]
+	mi := &file_agent_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9319,7 +9656,7 @@ func (x *AdviseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdviseRequest.ProtoReflect.Descriptor instead.
 func (*AdviseRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{99}
+	return file_agent_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *AdviseRequest) GetInstance() string {
@@ -9351,7 +9688,7 @@ type AdviseReply struct {
 
 func (x *AdviseReply) Reset() {
 	*x = AdviseReply{}
-	mi := &file_agent_proto_msgTypes[100]
+	mi := &file_agent_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9363,7 +9700,7 @@ func (x *AdviseReply) String() string {
 func (*AdviseReply) ProtoMessage() {}
 
 func (x *AdviseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[100]
+	mi := &file_agent_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9376,7 +9713,7 @@ func (x *AdviseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdviseReply.ProtoReflect.Descriptor instead.
 func (*AdviseReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{100}
+	return file_agent_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *AdviseReply) GetNodeName() string {
@@ -9429,7 +9766,7 @@ type NeedTogether struct {
 
 func (x *NeedTogether) Reset() {
 	*x = NeedTogether{}
-	mi := &file_agent_proto_msgTypes[101]
+	mi := &file_agent_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9441,7 +9778,7 @@ func (x *NeedTogether) String() string {
 func (*NeedTogether) ProtoMessage() {}
 
 func (x *NeedTogether) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[101]
+	mi := &file_agent_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9454,7 +9791,7 @@ func (x *NeedTogether) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NeedTogether.ProtoReflect.Descriptor instead.
 func (*NeedTogether) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{101}
+	return file_agent_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *NeedTogether) GetInstances() int32 {
@@ -9495,7 +9832,7 @@ type YoungProfile struct {
 
 func (x *YoungProfile) Reset() {
 	*x = YoungProfile{}
-	mi := &file_agent_proto_msgTypes[102]
+	mi := &file_agent_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9507,7 +9844,7 @@ func (x *YoungProfile) String() string {
 func (*YoungProfile) ProtoMessage() {}
 
 func (x *YoungProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[102]
+	mi := &file_agent_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9520,7 +9857,7 @@ func (x *YoungProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use YoungProfile.ProtoReflect.Descriptor instead.
 func (*YoungProfile) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{102}
+	return file_agent_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *YoungProfile) GetInstance() string {
@@ -9557,7 +9894,7 @@ type Advice struct {
 
 func (x *Advice) Reset() {
 	*x = Advice{}
-	mi := &file_agent_proto_msgTypes[103]
+	mi := &file_agent_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9569,7 +9906,7 @@ func (x *Advice) String() string {
 func (*Advice) ProtoMessage() {}
 
 func (x *Advice) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[103]
+	mi := &file_agent_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9582,7 +9919,7 @@ func (x *Advice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Advice.ProtoReflect.Descriptor instead.
 func (*Advice) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{103}
+	return file_agent_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Advice) GetInstance() string {
@@ -9651,7 +9988,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_agent_proto_msgTypes[104]
+	mi := &file_agent_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9663,7 +10000,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[104]
+	mi := &file_agent_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9676,7 +10013,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{104}
+	return file_agent_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *ReachRequest) GetAddress() string {
@@ -9697,7 +10034,7 @@ type ReachReply struct {
 
 func (x *ReachReply) Reset() {
 	*x = ReachReply{}
-	mi := &file_agent_proto_msgTypes[105]
+	mi := &file_agent_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9709,7 +10046,7 @@ func (x *ReachReply) String() string {
 func (*ReachReply) ProtoMessage() {}
 
 func (x *ReachReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[105]
+	mi := &file_agent_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9722,7 +10059,7 @@ func (x *ReachReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachReply.ProtoReflect.Descriptor instead.
 func (*ReachReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{105}
+	return file_agent_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ReachReply) GetReached() bool {
@@ -9755,7 +10092,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_agent_proto_msgTypes[106]
+	mi := &file_agent_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9767,7 +10104,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[106]
+	mi := &file_agent_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9780,7 +10117,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{106}
+	return file_agent_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *HistoryRequest) GetInstance() string {
@@ -9831,7 +10168,7 @@ type Workload struct {
 
 func (x *Workload) Reset() {
 	*x = Workload{}
-	mi := &file_agent_proto_msgTypes[107]
+	mi := &file_agent_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9843,7 +10180,7 @@ func (x *Workload) String() string {
 func (*Workload) ProtoMessage() {}
 
 func (x *Workload) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[107]
+	mi := &file_agent_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9856,7 +10193,7 @@ func (x *Workload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Workload.ProtoReflect.Descriptor instead.
 func (*Workload) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{107}
+	return file_agent_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *Workload) GetLength() *durationpb.Duration {
@@ -9914,7 +10251,7 @@ type Backend struct {
 
 func (x *Backend) Reset() {
 	*x = Backend{}
-	mi := &file_agent_proto_msgTypes[108]
+	mi := &file_agent_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9926,7 +10263,7 @@ func (x *Backend) String() string {
 func (*Backend) ProtoMessage() {}
 
 func (x *Backend) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[108]
+	mi := &file_agent_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9939,7 +10276,7 @@ func (x *Backend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backend.ProtoReflect.Descriptor instead.
 func (*Backend) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{108}
+	return file_agent_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *Backend) GetAddress() string {
@@ -9982,7 +10319,7 @@ type Layers struct {
 
 func (x *Layers) Reset() {
 	*x = Layers{}
-	mi := &file_agent_proto_msgTypes[109]
+	mi := &file_agent_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9994,7 +10331,7 @@ func (x *Layers) String() string {
 func (*Layers) ProtoMessage() {}
 
 func (x *Layers) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[109]
+	mi := &file_agent_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10007,7 +10344,7 @@ func (x *Layers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Layers.ProtoReflect.Descriptor instead.
 func (*Layers) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{109}
+	return file_agent_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *Layers) GetGateways() []*LayerMember {
@@ -10075,7 +10412,7 @@ type LayerMember struct {
 
 func (x *LayerMember) Reset() {
 	*x = LayerMember{}
-	mi := &file_agent_proto_msgTypes[110]
+	mi := &file_agent_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10087,7 +10424,7 @@ func (x *LayerMember) String() string {
 func (*LayerMember) ProtoMessage() {}
 
 func (x *LayerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[110]
+	mi := &file_agent_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10100,7 +10437,7 @@ func (x *LayerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerMember.ProtoReflect.Descriptor instead.
 func (*LayerMember) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{110}
+	return file_agent_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *LayerMember) GetName() string {
@@ -10162,7 +10499,7 @@ type HistoryReply struct {
 
 func (x *HistoryReply) Reset() {
 	*x = HistoryReply{}
-	mi := &file_agent_proto_msgTypes[111]
+	mi := &file_agent_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10174,7 +10511,7 @@ func (x *HistoryReply) String() string {
 func (*HistoryReply) ProtoMessage() {}
 
 func (x *HistoryReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[111]
+	mi := &file_agent_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10187,7 +10524,7 @@ func (x *HistoryReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryReply.ProtoReflect.Descriptor instead.
 func (*HistoryReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{111}
+	return file_agent_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *HistoryReply) GetInstance() string {
@@ -10263,7 +10600,7 @@ type RoleStep struct {
 
 func (x *RoleStep) Reset() {
 	*x = RoleStep{}
-	mi := &file_agent_proto_msgTypes[112]
+	mi := &file_agent_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10275,7 +10612,7 @@ func (x *RoleStep) String() string {
 func (*RoleStep) ProtoMessage() {}
 
 func (x *RoleStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[112]
+	mi := &file_agent_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10288,7 +10625,7 @@ func (x *RoleStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleStep.ProtoReflect.Descriptor instead.
 func (*RoleStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{112}
+	return file_agent_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *RoleStep) GetSince() *timestamppb.Timestamp {
@@ -10360,7 +10697,7 @@ type HistoryStep struct {
 
 func (x *HistoryStep) Reset() {
 	*x = HistoryStep{}
-	mi := &file_agent_proto_msgTypes[113]
+	mi := &file_agent_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10372,7 +10709,7 @@ func (x *HistoryStep) String() string {
 func (*HistoryStep) ProtoMessage() {}
 
 func (x *HistoryStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[113]
+	mi := &file_agent_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10385,7 +10722,7 @@ func (x *HistoryStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryStep.ProtoReflect.Descriptor instead.
 func (*HistoryStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{113}
+	return file_agent_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *HistoryStep) GetStart() *timestamppb.Timestamp {
@@ -10551,7 +10888,7 @@ type PeerTraffic struct {
 
 func (x *PeerTraffic) Reset() {
 	*x = PeerTraffic{}
-	mi := &file_agent_proto_msgTypes[114]
+	mi := &file_agent_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10563,7 +10900,7 @@ func (x *PeerTraffic) String() string {
 func (*PeerTraffic) ProtoMessage() {}
 
 func (x *PeerTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[114]
+	mi := &file_agent_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10576,7 +10913,7 @@ func (x *PeerTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerTraffic.ProtoReflect.Descriptor instead.
 func (*PeerTraffic) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{114}
+	return file_agent_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *PeerTraffic) GetPolled() *durationpb.Duration {
@@ -10622,7 +10959,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_agent_proto_msgTypes[115]
+	mi := &file_agent_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10634,7 +10971,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[115]
+	mi := &file_agent_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10647,7 +10984,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{115}
+	return file_agent_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Peer) GetAddress() string {
@@ -10688,7 +11025,7 @@ type WhereRequest struct {
 
 func (x *WhereRequest) Reset() {
 	*x = WhereRequest{}
-	mi := &file_agent_proto_msgTypes[116]
+	mi := &file_agent_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10700,7 +11037,7 @@ func (x *WhereRequest) String() string {
 func (*WhereRequest) ProtoMessage() {}
 
 func (x *WhereRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[116]
+	mi := &file_agent_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10713,7 +11050,7 @@ func (x *WhereRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhereRequest.ProtoReflect.Descriptor instead.
 func (*WhereRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{116}
+	return file_agent_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *WhereRequest) GetInstance() string {
@@ -10740,7 +11077,7 @@ type WhereReply struct {
 
 func (x *WhereReply) Reset() {
 	*x = WhereReply{}
-	mi := &file_agent_proto_msgTypes[117]
+	mi := &file_agent_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10752,7 +11089,7 @@ func (x *WhereReply) String() string {
 func (*WhereReply) ProtoMessage() {}
 
 func (x *WhereReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[117]
+	mi := &file_agent_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10765,7 +11102,7 @@ func (x *WhereReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhereReply.ProtoReflect.Descriptor instead.
 func (*WhereReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{117}
+	return file_agent_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *WhereReply) GetInstance() string {
@@ -10810,7 +11147,7 @@ type Unread struct {
 
 func (x *Unread) Reset() {
 	*x = Unread{}
-	mi := &file_agent_proto_msgTypes[118]
+	mi := &file_agent_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10822,7 +11159,7 @@ func (x *Unread) String() string {
 func (*Unread) ProtoMessage() {}
 
 func (x *Unread) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[118]
+	mi := &file_agent_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10835,7 +11172,7 @@ func (x *Unread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unread.ProtoReflect.Descriptor instead.
 func (*Unread) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{118}
+	return file_agent_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *Unread) GetEncrypted() uint64 {
@@ -11113,7 +11450,7 @@ const file_agent_proto_rawDesc = "" +
 	"\x05brief\x18\x02 \x01(\bR\x05brief\"\x15\n" +
 	"\x13CapabilitiesRequest\"U\n" +
 	"\x11CapabilitiesReply\x12@\n" +
-	"\fcapabilities\x18\x01 \x03(\v2\x1c.mooring.agent.v1.CapabilityR\fcapabilities\"\xee\x06\n" +
+	"\fcapabilities\x18\x01 \x03(\v2\x1c.mooring.agent.v1.CapabilityR\fcapabilities\"\xbb\a\n" +
 	"\vStatusReply\x12)\n" +
 	"\x10protocol_version\x18\x01 \x01(\x05R\x0fprotocolVersion\x12.\n" +
 	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x1b\n" +
@@ -11139,7 +11476,8 @@ const file_agent_proto_rawDesc = "" +
 	"\x04pool\x18\x1e \x01(\v2\x16.mooring.agent.v1.PoolR\x04pool\x12%\n" +
 	"\x0eisolation_pool\x18\x1f \x01(\tR\risolationPool\x12'\n" +
 	"\x0ffixed_resources\x182 \x03(\tR\x0efixedResources\x12?\n" +
-	"\fidle_volumes\x183 \x03(\v2\x1c.mooring.agent.v1.IdleVolumeR\vidleVolumes\"\xef\x01\n" +
+	"\fidle_volumes\x183 \x03(\v2\x1c.mooring.agent.v1.IdleVolumeR\vidleVolumes\x12K\n" +
+	"\x10former_instances\x18< \x03(\v2 .mooring.agent.v1.FormerInstanceR\x0fformerInstances\"\xef\x01\n" +
 	"\x04Pool\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x123\n" +
 	"\x06places\x18\x02 \x03(\v2\x1b.mooring.agent.v1.PoolPlaceR\x06places\x120\n" +
@@ -11667,7 +12005,7 @@ const file_agent_proto_rawDesc = "" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\"]\n" +
 	"\x0eExplainRequest\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12/\n" +
-	"\x05since\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x05since\"\xdb\x02\n" +
+	"\x05since\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x05since\"\x97\x03\n" +
 	"\fExplainReply\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -11677,7 +12015,9 @@ const file_agent_proto_rawDesc = "" +
 	"\ahistory\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\ahistory\x125\n" +
 	"\bfindings\x18\a \x03(\v2\x19.mooring.agent.v1.FindingR\bfindings\x12\x18\n" +
 	"\achecked\x18\b \x03(\tR\achecked\x12!\n" +
-	"\fnot_measured\x18\t \x03(\tR\vnotMeasured\"\x89\x02\n" +
+	"\fnot_measured\x18\t \x03(\tR\vnotMeasured\x12:\n" +
+	"\achanges\x18\n" +
+	" \x03(\v2 .mooring.agent.v1.RecordedChangeR\achanges\"\x89\x02\n" +
 	"\aFinding\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
 	"\bseverity\x18\x02 \x01(\tR\bseverity\x12\x14\n" +
@@ -11692,19 +12032,44 @@ const file_agent_proto_rawDesc = "" +
 	"\bAlerting\x12\x14\n" +
 	"\x05grade\x18\x01 \x01(\tR\x05grade\x123\n" +
 	"\alatency\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\alatency\x12\x16\n" +
-	"\x06target\x18\x03 \x01(\x01R\x06target\"\xdc\x01\n" +
+	"\x06target\x18\x03 \x01(\x01R\x06target\"\xce\x02\n" +
 	"\x0fDiagnoseRequest\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x10\n" +
 	"\x03pod\x18\x02 \x01(\tR\x03pod\x12\x1a\n" +
 	"\binstance\x18\x03 \x01(\tR\binstance\x12/\n" +
 	"\x05since\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x05since\x120\n" +
 	"\x05until\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x1a\n" +
-	"\bcounters\x18\x06 \x01(\bR\bcounters\"\xf3\x01\n" +
+	"\bcounters\x18\x06 \x01(\bR\bcounters\x12\x1c\n" +
+	"\tincidents\x18\a \x01(\bR\tincidents\x129\n" +
+	"\n" +
+	"not_before\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\tnotBefore\x12\x17\n" +
+	"\ano_text\x18\t \x01(\bR\x06noText\"\xab\x03\n" +
 	"\rDiagnoseReply\x128\n" +
 	"\aexplain\x18\x01 \x01(\v2\x1e.mooring.agent.v1.ExplainReplyR\aexplain\x123\n" +
 	"\x05steps\x18\x02 \x03(\v2\x1d.mooring.agent.v1.HistoryStepR\x05steps\x126\n" +
 	"\adigests\x18\x03 \x03(\v2\x1c.mooring.agent.v1.DigestLoadR\adigests\x12;\n" +
-	"\bcounters\x18\x04 \x01(\v2\x1f.mooring.agent.v1.CountersReplyR\bcounters\"\xd9\x01\n" +
+	"\bcounters\x18\x04 \x01(\v2\x1f.mooring.agent.v1.CountersReplyR\bcounters\x12H\n" +
+	"\x0fcounters_before\x18\x05 \x01(\v2\x1f.mooring.agent.v1.CountersReplyR\x0ecountersBefore\x129\n" +
+	"\tincidents\x18\x06 \x01(\v2\x1b.mooring.agent.v1.IncidentsR\tincidents\x121\n" +
+	"\x04load\x18\a \x03(\v2\x1d.mooring.agent.v1.SessionLoadR\x04load\"\x85\x01\n" +
+	"\tIncidents\x120\n" +
+	"\x05items\x18\x01 \x03(\v2\x1a.mooring.agent.v1.IncidentR\x05items\x120\n" +
+	"\x05since\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x14\n" +
+	"\x05notes\x18\x03 \x03(\tR\x05notes\"w\n" +
+	"\bIncident\x123\n" +
+	"\afinding\x18\x01 \x01(\v2\x19.mooring.agent.v1.FindingR\afinding\x126\n" +
+	"\bblocking\x18\x02 \x01(\v2\x1a.mooring.agent.v1.BlockingR\bblocking\"l\n" +
+	"\x0eRecordedChange\x12.\n" +
+	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xcc\x01\n" +
+	"\x0eFormerInstance\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1c\n" +
+	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x10\n" +
+	"\x03pod\x18\x03 \x01(\tR\x03pod\x12\x16\n" +
+	"\x06policy\x18\x04 \x01(\tR\x06policy\x120\n" +
+	"\x05since\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
+	"\x05until\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xd9\x01\n" +
 	"\n" +
 	"DigestLoad\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
@@ -11932,7 +12297,7 @@ func file_agent_proto_rawDescGZIP() []byte {
 }
 
 var file_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 133)
+var file_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 137)
 var file_agent_proto_goTypes = []any{
 	(Rejection_Reason)(0),         // 0: mooring.agent.v1.Rejection.Reason
 	(*ApplyRequest)(nil),          // 1: mooring.agent.v1.ApplyRequest
@@ -12026,50 +12391,54 @@ var file_agent_proto_goTypes = []any{
 	(*Alerting)(nil),              // 89: mooring.agent.v1.Alerting
 	(*DiagnoseRequest)(nil),       // 90: mooring.agent.v1.DiagnoseRequest
 	(*DiagnoseReply)(nil),         // 91: mooring.agent.v1.DiagnoseReply
-	(*DigestLoad)(nil),            // 92: mooring.agent.v1.DigestLoad
-	(*ProfileRequest)(nil),        // 93: mooring.agent.v1.ProfileRequest
-	(*ProfileReply)(nil),          // 94: mooring.agent.v1.ProfileReply
-	(*ProfiledResource)(nil),      // 95: mooring.agent.v1.ProfiledResource
-	(*ProfiledHour)(nil),          // 96: mooring.agent.v1.ProfiledHour
-	(*PlanRequest)(nil),           // 97: mooring.agent.v1.PlanRequest
-	(*PlanReply)(nil),             // 98: mooring.agent.v1.PlanReply
-	(*PlannedMove)(nil),           // 99: mooring.agent.v1.PlannedMove
-	(*AdviseRequest)(nil),         // 100: mooring.agent.v1.AdviseRequest
-	(*AdviseReply)(nil),           // 101: mooring.agent.v1.AdviseReply
-	(*NeedTogether)(nil),          // 102: mooring.agent.v1.NeedTogether
-	(*YoungProfile)(nil),          // 103: mooring.agent.v1.YoungProfile
-	(*Advice)(nil),                // 104: mooring.agent.v1.Advice
-	(*ReachRequest)(nil),          // 105: mooring.agent.v1.ReachRequest
-	(*ReachReply)(nil),            // 106: mooring.agent.v1.ReachReply
-	(*HistoryRequest)(nil),        // 107: mooring.agent.v1.HistoryRequest
-	(*Workload)(nil),              // 108: mooring.agent.v1.Workload
-	(*Backend)(nil),               // 109: mooring.agent.v1.Backend
-	(*Layers)(nil),                // 110: mooring.agent.v1.Layers
-	(*LayerMember)(nil),           // 111: mooring.agent.v1.LayerMember
-	(*HistoryReply)(nil),          // 112: mooring.agent.v1.HistoryReply
-	(*RoleStep)(nil),              // 113: mooring.agent.v1.RoleStep
-	(*HistoryStep)(nil),           // 114: mooring.agent.v1.HistoryStep
-	(*PeerTraffic)(nil),           // 115: mooring.agent.v1.PeerTraffic
-	(*Peer)(nil),                  // 116: mooring.agent.v1.Peer
-	(*WhereRequest)(nil),          // 117: mooring.agent.v1.WhereRequest
-	(*WhereReply)(nil),            // 118: mooring.agent.v1.WhereReply
-	(*Unread)(nil),                // 119: mooring.agent.v1.Unread
-	nil,                           // 120: mooring.agent.v1.IsolationRules.GradesEntry
-	nil,                           // 121: mooring.agent.v1.FaultSpec.ParamsEntry
-	nil,                           // 122: mooring.agent.v1.ActiveProbe.FailuresEntry
-	nil,                           // 123: mooring.agent.v1.Distribution.NativeEntry
-	nil,                           // 124: mooring.agent.v1.Resources.NodeBytesEntry
-	nil,                           // 125: mooring.agent.v1.Fault.ParamsEntry
-	nil,                           // 126: mooring.agent.v1.Probe.LostEntry
-	nil,                           // 127: mooring.agent.v1.Counters.ErrorCodesEntry
-	nil,                           // 128: mooring.agent.v1.Counters.WaitsEntry
-	nil,                           // 129: mooring.agent.v1.CountedLately.WaitsEntry
-	nil,                           // 130: mooring.agent.v1.CountedHistogram.BucketsEntry
-	nil,                           // 131: mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	nil,                           // 132: mooring.agent.v1.HistoryStep.WaitsEntry
-	nil,                           // 133: mooring.agent.v1.WhereReply.SharesEntry
-	(*durationpb.Duration)(nil),   // 134: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 135: google.protobuf.Timestamp
+	(*Incidents)(nil),             // 92: mooring.agent.v1.Incidents
+	(*Incident)(nil),              // 93: mooring.agent.v1.Incident
+	(*RecordedChange)(nil),        // 94: mooring.agent.v1.RecordedChange
+	(*FormerInstance)(nil),        // 95: mooring.agent.v1.FormerInstance
+	(*DigestLoad)(nil),            // 96: mooring.agent.v1.DigestLoad
+	(*ProfileRequest)(nil),        // 97: mooring.agent.v1.ProfileRequest
+	(*ProfileReply)(nil),          // 98: mooring.agent.v1.ProfileReply
+	(*ProfiledResource)(nil),      // 99: mooring.agent.v1.ProfiledResource
+	(*ProfiledHour)(nil),          // 100: mooring.agent.v1.ProfiledHour
+	(*PlanRequest)(nil),           // 101: mooring.agent.v1.PlanRequest
+	(*PlanReply)(nil),             // 102: mooring.agent.v1.PlanReply
+	(*PlannedMove)(nil),           // 103: mooring.agent.v1.PlannedMove
+	(*AdviseRequest)(nil),         // 104: mooring.agent.v1.AdviseRequest
+	(*AdviseReply)(nil),           // 105: mooring.agent.v1.AdviseReply
+	(*NeedTogether)(nil),          // 106: mooring.agent.v1.NeedTogether
+	(*YoungProfile)(nil),          // 107: mooring.agent.v1.YoungProfile
+	(*Advice)(nil),                // 108: mooring.agent.v1.Advice
+	(*ReachRequest)(nil),          // 109: mooring.agent.v1.ReachRequest
+	(*ReachReply)(nil),            // 110: mooring.agent.v1.ReachReply
+	(*HistoryRequest)(nil),        // 111: mooring.agent.v1.HistoryRequest
+	(*Workload)(nil),              // 112: mooring.agent.v1.Workload
+	(*Backend)(nil),               // 113: mooring.agent.v1.Backend
+	(*Layers)(nil),                // 114: mooring.agent.v1.Layers
+	(*LayerMember)(nil),           // 115: mooring.agent.v1.LayerMember
+	(*HistoryReply)(nil),          // 116: mooring.agent.v1.HistoryReply
+	(*RoleStep)(nil),              // 117: mooring.agent.v1.RoleStep
+	(*HistoryStep)(nil),           // 118: mooring.agent.v1.HistoryStep
+	(*PeerTraffic)(nil),           // 119: mooring.agent.v1.PeerTraffic
+	(*Peer)(nil),                  // 120: mooring.agent.v1.Peer
+	(*WhereRequest)(nil),          // 121: mooring.agent.v1.WhereRequest
+	(*WhereReply)(nil),            // 122: mooring.agent.v1.WhereReply
+	(*Unread)(nil),                // 123: mooring.agent.v1.Unread
+	nil,                           // 124: mooring.agent.v1.IsolationRules.GradesEntry
+	nil,                           // 125: mooring.agent.v1.FaultSpec.ParamsEntry
+	nil,                           // 126: mooring.agent.v1.ActiveProbe.FailuresEntry
+	nil,                           // 127: mooring.agent.v1.Distribution.NativeEntry
+	nil,                           // 128: mooring.agent.v1.Resources.NodeBytesEntry
+	nil,                           // 129: mooring.agent.v1.Fault.ParamsEntry
+	nil,                           // 130: mooring.agent.v1.Probe.LostEntry
+	nil,                           // 131: mooring.agent.v1.Counters.ErrorCodesEntry
+	nil,                           // 132: mooring.agent.v1.Counters.WaitsEntry
+	nil,                           // 133: mooring.agent.v1.CountedLately.WaitsEntry
+	nil,                           // 134: mooring.agent.v1.CountedHistogram.BucketsEntry
+	nil,                           // 135: mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	nil,                           // 136: mooring.agent.v1.HistoryStep.WaitsEntry
+	nil,                           // 137: mooring.agent.v1.WhereReply.SharesEntry
+	(*durationpb.Duration)(nil),   // 138: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 139: google.protobuf.Timestamp
 }
 var file_agent_proto_depIdxs = []int32{
 	25,  // 0: mooring.agent.v1.ApplyRequest.placement:type_name -> mooring.agent.v1.Placement
@@ -12085,12 +12454,12 @@ var file_agent_proto_depIdxs = []int32{
 	9,   // 10: mooring.agent.v1.Policy.instances:type_name -> mooring.agent.v1.Declared
 	8,   // 11: mooring.agent.v1.Policy.lines:type_name -> mooring.agent.v1.Lines
 	3,   // 12: mooring.agent.v1.Policy.isolation:type_name -> mooring.agent.v1.IsolationRules
-	120, // 13: mooring.agent.v1.IsolationRules.grades:type_name -> mooring.agent.v1.IsolationRules.GradesEntry
+	124, // 13: mooring.agent.v1.IsolationRules.grades:type_name -> mooring.agent.v1.IsolationRules.GradesEntry
 	6,   // 14: mooring.agent.v1.Isolation.limits:type_name -> mooring.agent.v1.LimitStatus
 	7,   // 15: mooring.agent.v1.Isolation.neighbors:type_name -> mooring.agent.v1.NoisyNeighbor
-	134, // 16: mooring.agent.v1.LimitStatus.at_limit:type_name -> google.protobuf.Duration
-	135, // 17: mooring.agent.v1.NoisyNeighbor.since:type_name -> google.protobuf.Timestamp
-	135, // 18: mooring.agent.v1.NoisyNeighbor.until:type_name -> google.protobuf.Timestamp
+	138, // 16: mooring.agent.v1.LimitStatus.at_limit:type_name -> google.protobuf.Duration
+	139, // 17: mooring.agent.v1.NoisyNeighbor.since:type_name -> google.protobuf.Timestamp
+	139, // 18: mooring.agent.v1.NoisyNeighbor.until:type_name -> google.protobuf.Timestamp
 	12,  // 19: mooring.agent.v1.Declared.statements:type_name -> mooring.agent.v1.StatementsPolicy
 	59,  // 20: mooring.agent.v1.Declared.sessions:type_name -> mooring.agent.v1.SessionsPolicy
 	11,  // 21: mooring.agent.v1.Declared.probe:type_name -> mooring.agent.v1.ActiveProbeSpec
@@ -12098,41 +12467,41 @@ var file_agent_proto_depIdxs = []int32{
 	4,   // 23: mooring.agent.v1.Declared.limits:type_name -> mooring.agent.v1.IOLimits
 	89,  // 24: mooring.agent.v1.Declared.alerting:type_name -> mooring.agent.v1.Alerting
 	27,  // 25: mooring.agent.v1.Declared.autoscale:type_name -> mooring.agent.v1.AutoscalePolicy
-	134, // 26: mooring.agent.v1.ActiveProbeSpec.read:type_name -> google.protobuf.Duration
-	134, // 27: mooring.agent.v1.ActiveProbeSpec.write_period:type_name -> google.protobuf.Duration
-	134, // 28: mooring.agent.v1.StatementsPolicy.slow:type_name -> google.protobuf.Duration
+	138, // 26: mooring.agent.v1.ActiveProbeSpec.read:type_name -> google.protobuf.Duration
+	138, // 27: mooring.agent.v1.ActiveProbeSpec.write_period:type_name -> google.protobuf.Duration
+	138, // 28: mooring.agent.v1.StatementsPolicy.slow:type_name -> google.protobuf.Duration
 	70,  // 29: mooring.agent.v1.ApplyReply.fault:type_name -> mooring.agent.v1.Fault
 	68,  // 30: mooring.agent.v1.ApplyReply.resources:type_name -> mooring.agent.v1.Resources
 	24,  // 31: mooring.agent.v1.ApplyReply.fitting:type_name -> mooring.agent.v1.Fitting
 	40,  // 32: mooring.agent.v1.ApplyReply.last_move:type_name -> mooring.agent.v1.LastMove
 	16,  // 33: mooring.agent.v1.ApplyReply.resizing:type_name -> mooring.agent.v1.Resizing
 	26,  // 34: mooring.agent.v1.Resize.size:type_name -> mooring.agent.v1.Size
-	134, // 35: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
+	138, // 35: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
 	15,  // 36: mooring.agent.v1.Resize.limits:type_name -> mooring.agent.v1.GuardLimit
-	134, // 37: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
+	138, // 37: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
 	26,  // 38: mooring.agent.v1.Resizing.from:type_name -> mooring.agent.v1.Size
 	26,  // 39: mooring.agent.v1.Resizing.to:type_name -> mooring.agent.v1.Size
-	135, // 40: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
-	135, // 41: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
+	139, // 40: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
+	139, // 41: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
 	26,  // 42: mooring.agent.v1.StartSize.from:type_name -> mooring.agent.v1.Size
 	26,  // 43: mooring.agent.v1.StartSize.to:type_name -> mooring.agent.v1.Size
 	26,  // 44: mooring.agent.v1.StartSize.pod:type_name -> mooring.agent.v1.Size
 	29,  // 45: mooring.agent.v1.IdleVolume.demand:type_name -> mooring.agent.v1.Demand
 	0,   // 46: mooring.agent.v1.Rejection.reason:type_name -> mooring.agent.v1.Rejection.Reason
 	26,  // 47: mooring.agent.v1.Reserve.size:type_name -> mooring.agent.v1.Size
-	134, // 48: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
-	134, // 49: mooring.agent.v1.AutoscalePolicy.shrink_after:type_name -> google.protobuf.Duration
+	138, // 48: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
+	138, // 49: mooring.agent.v1.AutoscalePolicy.shrink_after:type_name -> google.protobuf.Duration
 	29,  // 50: mooring.agent.v1.Autoscale.cpu:type_name -> mooring.agent.v1.Demand
 	29,  // 51: mooring.agent.v1.Autoscale.memory:type_name -> mooring.agent.v1.Demand
 	29,  // 52: mooring.agent.v1.Autoscale.volume:type_name -> mooring.agent.v1.Demand
-	135, // 53: mooring.agent.v1.Autoscale.volume_full_at:type_name -> google.protobuf.Timestamp
-	121, // 54: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
-	134, // 55: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
-	135, // 56: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
-	134, // 57: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
-	134, // 58: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
+	139, // 53: mooring.agent.v1.Autoscale.volume_full_at:type_name -> google.protobuf.Timestamp
+	125, // 54: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
+	138, // 55: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
+	139, // 56: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
+	138, // 57: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
+	138, // 58: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
 	71,  // 59: mooring.agent.v1.CapabilitiesReply.capabilities:type_name -> mooring.agent.v1.Capability
-	135, // 60: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
+	139, // 60: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
 	42,  // 61: mooring.agent.v1.StatusReply.instances:type_name -> mooring.agent.v1.Instance
 	70,  // 62: mooring.agent.v1.StatusReply.faults:type_name -> mooring.agent.v1.Fault
 	71,  // 63: mooring.agent.v1.StatusReply.capabilities:type_name -> mooring.agent.v1.Capability
@@ -12141,231 +12510,244 @@ var file_agent_proto_depIdxs = []int32{
 	75,  // 66: mooring.agent.v1.StatusReply.probe:type_name -> mooring.agent.v1.Probe
 	36,  // 67: mooring.agent.v1.StatusReply.pool:type_name -> mooring.agent.v1.Pool
 	21,  // 68: mooring.agent.v1.StatusReply.idle_volumes:type_name -> mooring.agent.v1.IdleVolume
-	37,  // 69: mooring.agent.v1.Pool.places:type_name -> mooring.agent.v1.PoolPlace
-	38,  // 70: mooring.agent.v1.Pool.moves:type_name -> mooring.agent.v1.PoolMove
-	39,  // 71: mooring.agent.v1.Pool.last:type_name -> mooring.agent.v1.PoolMoved
-	135, // 72: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
-	135, // 73: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
-	40,  // 74: mooring.agent.v1.PoolMoved.clients:type_name -> mooring.agent.v1.LastMove
-	135, // 75: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
-	135, // 76: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
-	41,  // 77: mooring.agent.v1.LastMove.before:type_name -> mooring.agent.v1.StatementTimes
-	41,  // 78: mooring.agent.v1.LastMove.during:type_name -> mooring.agent.v1.StatementTimes
-	41,  // 79: mooring.agent.v1.LastMove.after:type_name -> mooring.agent.v1.StatementTimes
-	134, // 80: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
-	134, // 81: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
-	68,  // 82: mooring.agent.v1.Instance.resources:type_name -> mooring.agent.v1.Resources
-	69,  // 83: mooring.agent.v1.Instance.operations:type_name -> mooring.agent.v1.Operation
-	51,  // 84: mooring.agent.v1.Instance.traffic:type_name -> mooring.agent.v1.Traffic
-	55,  // 85: mooring.agent.v1.Instance.transactions:type_name -> mooring.agent.v1.Transactions
-	56,  // 86: mooring.agent.v1.Instance.open:type_name -> mooring.agent.v1.OpenWork
-	57,  // 87: mooring.agent.v1.Instance.errors:type_name -> mooring.agent.v1.ErrorCount
-	58,  // 88: mooring.agent.v1.Instance.digests:type_name -> mooring.agent.v1.Digest
-	49,  // 89: mooring.agent.v1.Instance.active:type_name -> mooring.agent.v1.Active
-	48,  // 90: mooring.agent.v1.Instance.tls_text:type_name -> mooring.agent.v1.TLSText
-	45,  // 91: mooring.agent.v1.Instance.load:type_name -> mooring.agent.v1.Load
-	46,  // 92: mooring.agent.v1.Instance.recent:type_name -> mooring.agent.v1.Recent
-	47,  // 93: mooring.agent.v1.Instance.volumes:type_name -> mooring.agent.v1.Volume
-	40,  // 94: mooring.agent.v1.Instance.last_move:type_name -> mooring.agent.v1.LastMove
-	16,  // 95: mooring.agent.v1.Instance.resizing:type_name -> mooring.agent.v1.Resizing
-	43,  // 96: mooring.agent.v1.Instance.runtime_spec:type_name -> mooring.agent.v1.RuntimeSpec
-	88,  // 97: mooring.agent.v1.Instance.diagnosis:type_name -> mooring.agent.v1.Diagnosis
-	89,  // 98: mooring.agent.v1.Instance.alerting:type_name -> mooring.agent.v1.Alerting
-	5,   // 99: mooring.agent.v1.Instance.isolation:type_name -> mooring.agent.v1.Isolation
-	28,  // 100: mooring.agent.v1.Instance.autoscale:type_name -> mooring.agent.v1.Autoscale
-	44,  // 101: mooring.agent.v1.RuntimeSpec.drift:type_name -> mooring.agent.v1.Drift
-	134, // 102: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
-	134, // 103: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
-	134, // 104: mooring.agent.v1.Recent.length:type_name -> google.protobuf.Duration
-	119, // 105: mooring.agent.v1.Recent.unread:type_name -> mooring.agent.v1.Unread
-	134, // 106: mooring.agent.v1.Recent.oldest_transaction:type_name -> google.protobuf.Duration
-	134, // 107: mooring.agent.v1.Volume.observed:type_name -> google.protobuf.Duration
-	134, // 108: mooring.agent.v1.Volume.full_in:type_name -> google.protobuf.Duration
-	134, // 109: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
-	134, // 110: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
-	50,  // 111: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
-	135, // 112: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
-	134, // 113: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
-	122, // 114: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
-	134, // 115: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
-	134, // 116: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
-	119, // 117: mooring.agent.v1.Traffic.unread:type_name -> mooring.agent.v1.Unread
-	52,  // 118: mooring.agent.v1.Traffic.time_split:type_name -> mooring.agent.v1.TimeSplit
-	134, // 119: mooring.agent.v1.TimeSplit.cpu:type_name -> google.protobuf.Duration
-	134, // 120: mooring.agent.v1.TimeSplit.run_queue:type_name -> google.protobuf.Duration
-	134, // 121: mooring.agent.v1.TimeSplit.disk:type_name -> google.protobuf.Duration
-	134, // 122: mooring.agent.v1.TimeSplit.client:type_name -> google.protobuf.Duration
-	134, // 123: mooring.agent.v1.TimeSplit.asleep:type_name -> google.protobuf.Duration
-	134, // 124: mooring.agent.v1.TimeSplit.unattributed:type_name -> google.protobuf.Duration
-	134, // 125: mooring.agent.v1.TimeSplit.queued:type_name -> google.protobuf.Duration
-	134, // 126: mooring.agent.v1.RunningStatement.age:type_name -> google.protobuf.Duration
-	134, // 127: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
-	123, // 128: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
-	54,  // 129: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
-	134, // 130: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
-	134, // 131: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
-	53,  // 132: mooring.agent.v1.OpenWork.running:type_name -> mooring.agent.v1.RunningStatement
-	135, // 133: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
-	54,  // 134: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
-	52,  // 135: mooring.agent.v1.Digest.time_split:type_name -> mooring.agent.v1.TimeSplit
-	134, // 136: mooring.agent.v1.SessionsPolicy.long_transaction:type_name -> google.protobuf.Duration
-	135, // 137: mooring.agent.v1.SessionsReply.time:type_name -> google.protobuf.Timestamp
-	62,  // 138: mooring.agent.v1.SessionsReply.sessions:type_name -> mooring.agent.v1.Session
-	63,  // 139: mooring.agent.v1.SessionsReply.blocking:type_name -> mooring.agent.v1.Blocking
-	65,  // 140: mooring.agent.v1.SessionsReply.load:type_name -> mooring.agent.v1.SessionLoad
-	134, // 141: mooring.agent.v1.SessionsReply.load_period:type_name -> google.protobuf.Duration
-	134, // 142: mooring.agent.v1.Session.age:type_name -> google.protobuf.Duration
-	134, // 143: mooring.agent.v1.Session.transaction_age:type_name -> google.protobuf.Duration
-	135, // 144: mooring.agent.v1.Blocking.time:type_name -> google.protobuf.Timestamp
-	64,  // 145: mooring.agent.v1.Blocking.chain:type_name -> mooring.agent.v1.ChainLink
-	62,  // 146: mooring.agent.v1.ChainLink.session:type_name -> mooring.agent.v1.Session
-	135, // 147: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
-	134, // 148: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
-	134, // 149: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
-	134, // 150: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
-	52,  // 151: mooring.agent.v1.Record.time_split:type_name -> mooring.agent.v1.TimeSplit
-	135, // 152: mooring.agent.v1.Record.since:type_name -> google.protobuf.Timestamp
-	134, // 153: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
-	134, // 154: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
-	124, // 155: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
-	134, // 156: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
-	125, // 157: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
-	135, // 158: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
-	135, // 159: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
-	135, // 160: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
-	135, // 161: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
-	134, // 162: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
-	74,  // 163: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
-	126, // 164: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
-	135, // 165: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
-	75,  // 166: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
-	78,  // 167: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
-	80,  // 168: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
-	134, // 169: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
-	134, // 170: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
-	82,  // 171: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
-	127, // 172: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
-	134, // 173: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
-	128, // 174: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
-	83,  // 175: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
-	83,  // 176: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
-	84,  // 177: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
-	79,  // 178: mooring.agent.v1.Counters.lately:type_name -> mooring.agent.v1.CountedLately
-	119, // 179: mooring.agent.v1.Counters.unread:type_name -> mooring.agent.v1.Unread
-	53,  // 180: mooring.agent.v1.Counters.running:type_name -> mooring.agent.v1.RunningStatement
-	134, // 181: mooring.agent.v1.CountedLately.length:type_name -> google.protobuf.Duration
-	129, // 182: mooring.agent.v1.CountedLately.waits:type_name -> mooring.agent.v1.CountedLately.WaitsEntry
-	134, // 183: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
-	81,  // 184: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	52,  // 185: mooring.agent.v1.CountedCalls.time_split:type_name -> mooring.agent.v1.TimeSplit
-	52,  // 186: mooring.agent.v1.CountedCalls.load:type_name -> mooring.agent.v1.TimeSplit
-	130, // 187: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
-	80,  // 188: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
-	134, // 189: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
-	81,  // 190: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	134, // 191: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
-	134, // 192: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
-	135, // 193: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
-	135, // 194: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
-	134, // 195: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
-	87,  // 196: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
-	135, // 197: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
-	135, // 198: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
-	87,  // 199: mooring.agent.v1.Diagnosis.findings:type_name -> mooring.agent.v1.Finding
-	134, // 200: mooring.agent.v1.Alerting.latency:type_name -> google.protobuf.Duration
-	134, // 201: mooring.agent.v1.DiagnoseRequest.since:type_name -> google.protobuf.Duration
-	135, // 202: mooring.agent.v1.DiagnoseRequest.until:type_name -> google.protobuf.Timestamp
-	86,  // 203: mooring.agent.v1.DiagnoseReply.explain:type_name -> mooring.agent.v1.ExplainReply
-	114, // 204: mooring.agent.v1.DiagnoseReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	92,  // 205: mooring.agent.v1.DiagnoseReply.digests:type_name -> mooring.agent.v1.DigestLoad
-	77,  // 206: mooring.agent.v1.DiagnoseReply.counters:type_name -> mooring.agent.v1.CountersReply
-	134, // 207: mooring.agent.v1.DigestLoad.mean:type_name -> google.protobuf.Duration
-	52,  // 208: mooring.agent.v1.DigestLoad.time_split:type_name -> mooring.agent.v1.TimeSplit
-	135, // 209: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
-	95,  // 210: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
-	96,  // 211: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
-	99,  // 212: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
-	134, // 213: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
-	135, // 214: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
-	135, // 215: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
-	104, // 216: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
-	103, // 217: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
-	102, // 218: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
-	135, // 219: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	135, // 220: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	134, // 221: mooring.agent.v1.Workload.length:type_name -> google.protobuf.Duration
-	80,  // 222: mooring.agent.v1.Workload.total:type_name -> mooring.agent.v1.CountedCalls
-	82,  // 223: mooring.agent.v1.Workload.digests:type_name -> mooring.agent.v1.CountedDigest
-	109, // 224: mooring.agent.v1.Workload.backends:type_name -> mooring.agent.v1.Backend
-	111, // 225: mooring.agent.v1.Layers.gateways:type_name -> mooring.agent.v1.LayerMember
-	111, // 226: mooring.agent.v1.Layers.data_nodes:type_name -> mooring.agent.v1.LayerMember
-	134, // 227: mooring.agent.v1.Layers.gateway_mean:type_name -> google.protobuf.Duration
-	134, // 228: mooring.agent.v1.Layers.data_mean:type_name -> google.protobuf.Duration
-	87,  // 229: mooring.agent.v1.Layers.findings:type_name -> mooring.agent.v1.Finding
-	134, // 230: mooring.agent.v1.LayerMember.mean:type_name -> google.protobuf.Duration
-	135, // 231: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
-	114, // 232: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	87,  // 233: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
-	113, // 234: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
-	49,  // 235: mooring.agent.v1.HistoryReply.probe:type_name -> mooring.agent.v1.Active
-	108, // 236: mooring.agent.v1.HistoryReply.workload:type_name -> mooring.agent.v1.Workload
-	135, // 237: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
-	135, // 238: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
-	135, // 239: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
-	134, // 240: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
-	134, // 241: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
-	134, // 242: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
-	131, // 243: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	134, // 244: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
-	132, // 245: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
-	84,  // 246: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
-	119, // 247: mooring.agent.v1.HistoryStep.unread:type_name -> mooring.agent.v1.Unread
-	115, // 248: mooring.agent.v1.HistoryStep.peer_traffic:type_name -> mooring.agent.v1.PeerTraffic
-	134, // 249: mooring.agent.v1.HistoryStep.oldest_running:type_name -> google.protobuf.Duration
-	52,  // 250: mooring.agent.v1.HistoryStep.load:type_name -> mooring.agent.v1.TimeSplit
-	52,  // 251: mooring.agent.v1.HistoryStep.time_split:type_name -> mooring.agent.v1.TimeSplit
-	134, // 252: mooring.agent.v1.PeerTraffic.polled:type_name -> google.protobuf.Duration
-	116, // 253: mooring.agent.v1.PeerTraffic.peers:type_name -> mooring.agent.v1.Peer
-	134, // 254: mooring.agent.v1.Peer.round_trip:type_name -> google.protobuf.Duration
-	133, // 255: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
-	134, // 256: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
-	134, // 257: mooring.agent.v1.CountedLately.WaitsEntry.value:type_name -> google.protobuf.Duration
-	134, // 258: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
-	1,   // 259: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
-	31,  // 260: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
-	32,  // 261: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
-	33,  // 262: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
-	76,  // 263: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
-	85,  // 264: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
-	60,  // 265: mooring.agent.v1.Agent.Sessions:input_type -> mooring.agent.v1.SessionsRequest
-	93,  // 266: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
-	97,  // 267: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
-	100, // 268: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
-	107, // 269: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
-	90,  // 270: mooring.agent.v1.Agent.Diagnose:input_type -> mooring.agent.v1.DiagnoseRequest
-	66,  // 271: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
-	105, // 272: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
-	117, // 273: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
-	13,  // 274: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
-	35,  // 275: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
-	35,  // 276: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
-	34,  // 277: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
-	77,  // 278: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
-	86,  // 279: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
-	61,  // 280: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
-	94,  // 281: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
-	98,  // 282: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
-	101, // 283: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
-	112, // 284: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
-	91,  // 285: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
-	67,  // 286: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
-	106, // 287: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
-	118, // 288: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
-	274, // [274:289] is the sub-list for method output_type
-	259, // [259:274] is the sub-list for method input_type
-	259, // [259:259] is the sub-list for extension type_name
-	259, // [259:259] is the sub-list for extension extendee
-	0,   // [0:259] is the sub-list for field type_name
+	95,  // 69: mooring.agent.v1.StatusReply.former_instances:type_name -> mooring.agent.v1.FormerInstance
+	37,  // 70: mooring.agent.v1.Pool.places:type_name -> mooring.agent.v1.PoolPlace
+	38,  // 71: mooring.agent.v1.Pool.moves:type_name -> mooring.agent.v1.PoolMove
+	39,  // 72: mooring.agent.v1.Pool.last:type_name -> mooring.agent.v1.PoolMoved
+	139, // 73: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
+	139, // 74: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
+	40,  // 75: mooring.agent.v1.PoolMoved.clients:type_name -> mooring.agent.v1.LastMove
+	139, // 76: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
+	139, // 77: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
+	41,  // 78: mooring.agent.v1.LastMove.before:type_name -> mooring.agent.v1.StatementTimes
+	41,  // 79: mooring.agent.v1.LastMove.during:type_name -> mooring.agent.v1.StatementTimes
+	41,  // 80: mooring.agent.v1.LastMove.after:type_name -> mooring.agent.v1.StatementTimes
+	138, // 81: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
+	138, // 82: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
+	68,  // 83: mooring.agent.v1.Instance.resources:type_name -> mooring.agent.v1.Resources
+	69,  // 84: mooring.agent.v1.Instance.operations:type_name -> mooring.agent.v1.Operation
+	51,  // 85: mooring.agent.v1.Instance.traffic:type_name -> mooring.agent.v1.Traffic
+	55,  // 86: mooring.agent.v1.Instance.transactions:type_name -> mooring.agent.v1.Transactions
+	56,  // 87: mooring.agent.v1.Instance.open:type_name -> mooring.agent.v1.OpenWork
+	57,  // 88: mooring.agent.v1.Instance.errors:type_name -> mooring.agent.v1.ErrorCount
+	58,  // 89: mooring.agent.v1.Instance.digests:type_name -> mooring.agent.v1.Digest
+	49,  // 90: mooring.agent.v1.Instance.active:type_name -> mooring.agent.v1.Active
+	48,  // 91: mooring.agent.v1.Instance.tls_text:type_name -> mooring.agent.v1.TLSText
+	45,  // 92: mooring.agent.v1.Instance.load:type_name -> mooring.agent.v1.Load
+	46,  // 93: mooring.agent.v1.Instance.recent:type_name -> mooring.agent.v1.Recent
+	47,  // 94: mooring.agent.v1.Instance.volumes:type_name -> mooring.agent.v1.Volume
+	40,  // 95: mooring.agent.v1.Instance.last_move:type_name -> mooring.agent.v1.LastMove
+	16,  // 96: mooring.agent.v1.Instance.resizing:type_name -> mooring.agent.v1.Resizing
+	43,  // 97: mooring.agent.v1.Instance.runtime_spec:type_name -> mooring.agent.v1.RuntimeSpec
+	88,  // 98: mooring.agent.v1.Instance.diagnosis:type_name -> mooring.agent.v1.Diagnosis
+	89,  // 99: mooring.agent.v1.Instance.alerting:type_name -> mooring.agent.v1.Alerting
+	5,   // 100: mooring.agent.v1.Instance.isolation:type_name -> mooring.agent.v1.Isolation
+	28,  // 101: mooring.agent.v1.Instance.autoscale:type_name -> mooring.agent.v1.Autoscale
+	44,  // 102: mooring.agent.v1.RuntimeSpec.drift:type_name -> mooring.agent.v1.Drift
+	138, // 103: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
+	138, // 104: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
+	138, // 105: mooring.agent.v1.Recent.length:type_name -> google.protobuf.Duration
+	123, // 106: mooring.agent.v1.Recent.unread:type_name -> mooring.agent.v1.Unread
+	138, // 107: mooring.agent.v1.Recent.oldest_transaction:type_name -> google.protobuf.Duration
+	138, // 108: mooring.agent.v1.Volume.observed:type_name -> google.protobuf.Duration
+	138, // 109: mooring.agent.v1.Volume.full_in:type_name -> google.protobuf.Duration
+	138, // 110: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
+	138, // 111: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
+	50,  // 112: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
+	139, // 113: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
+	138, // 114: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
+	126, // 115: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
+	138, // 116: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
+	138, // 117: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
+	123, // 118: mooring.agent.v1.Traffic.unread:type_name -> mooring.agent.v1.Unread
+	52,  // 119: mooring.agent.v1.Traffic.time_split:type_name -> mooring.agent.v1.TimeSplit
+	138, // 120: mooring.agent.v1.TimeSplit.cpu:type_name -> google.protobuf.Duration
+	138, // 121: mooring.agent.v1.TimeSplit.run_queue:type_name -> google.protobuf.Duration
+	138, // 122: mooring.agent.v1.TimeSplit.disk:type_name -> google.protobuf.Duration
+	138, // 123: mooring.agent.v1.TimeSplit.client:type_name -> google.protobuf.Duration
+	138, // 124: mooring.agent.v1.TimeSplit.asleep:type_name -> google.protobuf.Duration
+	138, // 125: mooring.agent.v1.TimeSplit.unattributed:type_name -> google.protobuf.Duration
+	138, // 126: mooring.agent.v1.TimeSplit.queued:type_name -> google.protobuf.Duration
+	138, // 127: mooring.agent.v1.RunningStatement.age:type_name -> google.protobuf.Duration
+	138, // 128: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
+	127, // 129: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
+	54,  // 130: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
+	138, // 131: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
+	138, // 132: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
+	53,  // 133: mooring.agent.v1.OpenWork.running:type_name -> mooring.agent.v1.RunningStatement
+	139, // 134: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
+	54,  // 135: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
+	52,  // 136: mooring.agent.v1.Digest.time_split:type_name -> mooring.agent.v1.TimeSplit
+	138, // 137: mooring.agent.v1.SessionsPolicy.long_transaction:type_name -> google.protobuf.Duration
+	139, // 138: mooring.agent.v1.SessionsReply.time:type_name -> google.protobuf.Timestamp
+	62,  // 139: mooring.agent.v1.SessionsReply.sessions:type_name -> mooring.agent.v1.Session
+	63,  // 140: mooring.agent.v1.SessionsReply.blocking:type_name -> mooring.agent.v1.Blocking
+	65,  // 141: mooring.agent.v1.SessionsReply.load:type_name -> mooring.agent.v1.SessionLoad
+	138, // 142: mooring.agent.v1.SessionsReply.load_period:type_name -> google.protobuf.Duration
+	138, // 143: mooring.agent.v1.Session.age:type_name -> google.protobuf.Duration
+	138, // 144: mooring.agent.v1.Session.transaction_age:type_name -> google.protobuf.Duration
+	139, // 145: mooring.agent.v1.Blocking.time:type_name -> google.protobuf.Timestamp
+	64,  // 146: mooring.agent.v1.Blocking.chain:type_name -> mooring.agent.v1.ChainLink
+	62,  // 147: mooring.agent.v1.ChainLink.session:type_name -> mooring.agent.v1.Session
+	139, // 148: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
+	138, // 149: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
+	138, // 150: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
+	138, // 151: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
+	52,  // 152: mooring.agent.v1.Record.time_split:type_name -> mooring.agent.v1.TimeSplit
+	139, // 153: mooring.agent.v1.Record.since:type_name -> google.protobuf.Timestamp
+	138, // 154: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
+	138, // 155: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
+	128, // 156: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
+	138, // 157: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
+	129, // 158: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
+	139, // 159: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
+	139, // 160: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
+	139, // 161: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
+	139, // 162: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
+	138, // 163: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
+	74,  // 164: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
+	130, // 165: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
+	139, // 166: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
+	75,  // 167: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
+	78,  // 168: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
+	80,  // 169: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
+	138, // 170: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
+	138, // 171: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
+	82,  // 172: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
+	131, // 173: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
+	138, // 174: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
+	132, // 175: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
+	83,  // 176: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
+	83,  // 177: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
+	84,  // 178: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
+	79,  // 179: mooring.agent.v1.Counters.lately:type_name -> mooring.agent.v1.CountedLately
+	123, // 180: mooring.agent.v1.Counters.unread:type_name -> mooring.agent.v1.Unread
+	53,  // 181: mooring.agent.v1.Counters.running:type_name -> mooring.agent.v1.RunningStatement
+	138, // 182: mooring.agent.v1.CountedLately.length:type_name -> google.protobuf.Duration
+	133, // 183: mooring.agent.v1.CountedLately.waits:type_name -> mooring.agent.v1.CountedLately.WaitsEntry
+	138, // 184: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
+	81,  // 185: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	52,  // 186: mooring.agent.v1.CountedCalls.time_split:type_name -> mooring.agent.v1.TimeSplit
+	52,  // 187: mooring.agent.v1.CountedCalls.load:type_name -> mooring.agent.v1.TimeSplit
+	134, // 188: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
+	80,  // 189: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
+	138, // 190: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
+	81,  // 191: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	138, // 192: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
+	138, // 193: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
+	139, // 194: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
+	139, // 195: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
+	138, // 196: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
+	87,  // 197: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
+	94,  // 198: mooring.agent.v1.ExplainReply.changes:type_name -> mooring.agent.v1.RecordedChange
+	139, // 199: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
+	139, // 200: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
+	87,  // 201: mooring.agent.v1.Diagnosis.findings:type_name -> mooring.agent.v1.Finding
+	138, // 202: mooring.agent.v1.Alerting.latency:type_name -> google.protobuf.Duration
+	138, // 203: mooring.agent.v1.DiagnoseRequest.since:type_name -> google.protobuf.Duration
+	139, // 204: mooring.agent.v1.DiagnoseRequest.until:type_name -> google.protobuf.Timestamp
+	139, // 205: mooring.agent.v1.DiagnoseRequest.not_before:type_name -> google.protobuf.Timestamp
+	86,  // 206: mooring.agent.v1.DiagnoseReply.explain:type_name -> mooring.agent.v1.ExplainReply
+	118, // 207: mooring.agent.v1.DiagnoseReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	96,  // 208: mooring.agent.v1.DiagnoseReply.digests:type_name -> mooring.agent.v1.DigestLoad
+	77,  // 209: mooring.agent.v1.DiagnoseReply.counters:type_name -> mooring.agent.v1.CountersReply
+	77,  // 210: mooring.agent.v1.DiagnoseReply.counters_before:type_name -> mooring.agent.v1.CountersReply
+	92,  // 211: mooring.agent.v1.DiagnoseReply.incidents:type_name -> mooring.agent.v1.Incidents
+	65,  // 212: mooring.agent.v1.DiagnoseReply.load:type_name -> mooring.agent.v1.SessionLoad
+	93,  // 213: mooring.agent.v1.Incidents.items:type_name -> mooring.agent.v1.Incident
+	139, // 214: mooring.agent.v1.Incidents.since:type_name -> google.protobuf.Timestamp
+	87,  // 215: mooring.agent.v1.Incident.finding:type_name -> mooring.agent.v1.Finding
+	63,  // 216: mooring.agent.v1.Incident.blocking:type_name -> mooring.agent.v1.Blocking
+	139, // 217: mooring.agent.v1.RecordedChange.time:type_name -> google.protobuf.Timestamp
+	139, // 218: mooring.agent.v1.FormerInstance.since:type_name -> google.protobuf.Timestamp
+	139, // 219: mooring.agent.v1.FormerInstance.until:type_name -> google.protobuf.Timestamp
+	138, // 220: mooring.agent.v1.DigestLoad.mean:type_name -> google.protobuf.Duration
+	52,  // 221: mooring.agent.v1.DigestLoad.time_split:type_name -> mooring.agent.v1.TimeSplit
+	139, // 222: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
+	99,  // 223: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
+	100, // 224: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
+	103, // 225: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
+	138, // 226: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
+	139, // 227: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
+	139, // 228: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
+	108, // 229: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
+	107, // 230: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
+	106, // 231: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
+	139, // 232: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	139, // 233: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	138, // 234: mooring.agent.v1.Workload.length:type_name -> google.protobuf.Duration
+	80,  // 235: mooring.agent.v1.Workload.total:type_name -> mooring.agent.v1.CountedCalls
+	82,  // 236: mooring.agent.v1.Workload.digests:type_name -> mooring.agent.v1.CountedDigest
+	113, // 237: mooring.agent.v1.Workload.backends:type_name -> mooring.agent.v1.Backend
+	115, // 238: mooring.agent.v1.Layers.gateways:type_name -> mooring.agent.v1.LayerMember
+	115, // 239: mooring.agent.v1.Layers.data_nodes:type_name -> mooring.agent.v1.LayerMember
+	138, // 240: mooring.agent.v1.Layers.gateway_mean:type_name -> google.protobuf.Duration
+	138, // 241: mooring.agent.v1.Layers.data_mean:type_name -> google.protobuf.Duration
+	87,  // 242: mooring.agent.v1.Layers.findings:type_name -> mooring.agent.v1.Finding
+	138, // 243: mooring.agent.v1.LayerMember.mean:type_name -> google.protobuf.Duration
+	139, // 244: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
+	118, // 245: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	87,  // 246: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
+	117, // 247: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
+	49,  // 248: mooring.agent.v1.HistoryReply.probe:type_name -> mooring.agent.v1.Active
+	112, // 249: mooring.agent.v1.HistoryReply.workload:type_name -> mooring.agent.v1.Workload
+	139, // 250: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
+	139, // 251: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
+	139, // 252: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
+	138, // 253: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
+	138, // 254: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
+	138, // 255: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
+	135, // 256: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	138, // 257: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
+	136, // 258: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
+	84,  // 259: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
+	123, // 260: mooring.agent.v1.HistoryStep.unread:type_name -> mooring.agent.v1.Unread
+	119, // 261: mooring.agent.v1.HistoryStep.peer_traffic:type_name -> mooring.agent.v1.PeerTraffic
+	138, // 262: mooring.agent.v1.HistoryStep.oldest_running:type_name -> google.protobuf.Duration
+	52,  // 263: mooring.agent.v1.HistoryStep.load:type_name -> mooring.agent.v1.TimeSplit
+	52,  // 264: mooring.agent.v1.HistoryStep.time_split:type_name -> mooring.agent.v1.TimeSplit
+	138, // 265: mooring.agent.v1.PeerTraffic.polled:type_name -> google.protobuf.Duration
+	120, // 266: mooring.agent.v1.PeerTraffic.peers:type_name -> mooring.agent.v1.Peer
+	138, // 267: mooring.agent.v1.Peer.round_trip:type_name -> google.protobuf.Duration
+	137, // 268: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
+	138, // 269: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
+	138, // 270: mooring.agent.v1.CountedLately.WaitsEntry.value:type_name -> google.protobuf.Duration
+	138, // 271: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
+	1,   // 272: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
+	31,  // 273: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
+	32,  // 274: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
+	33,  // 275: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
+	76,  // 276: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
+	85,  // 277: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
+	60,  // 278: mooring.agent.v1.Agent.Sessions:input_type -> mooring.agent.v1.SessionsRequest
+	97,  // 279: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
+	101, // 280: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
+	104, // 281: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
+	111, // 282: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
+	90,  // 283: mooring.agent.v1.Agent.Diagnose:input_type -> mooring.agent.v1.DiagnoseRequest
+	66,  // 284: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
+	109, // 285: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
+	121, // 286: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
+	13,  // 287: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
+	35,  // 288: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
+	35,  // 289: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
+	34,  // 290: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
+	77,  // 291: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
+	86,  // 292: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
+	61,  // 293: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
+	98,  // 294: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
+	102, // 295: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
+	105, // 296: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
+	116, // 297: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
+	91,  // 298: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
+	67,  // 299: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
+	110, // 300: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
+	122, // 301: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
+	287, // [287:302] is the sub-list for method output_type
+	272, // [272:287] is the sub-list for method input_type
+	272, // [272:272] is the sub-list for extension type_name
+	272, // [272:272] is the sub-list for extension extendee
+	0,   // [0:272] is the sub-list for field type_name
 }
 
 func init() { file_agent_proto_init() }
@@ -12394,18 +12776,18 @@ func file_agent_proto_init() {
 	file_agent_proto_msgTypes[45].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[48].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[77].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[110].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[112].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[113].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[114].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[116].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[117].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[118].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[121].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_proto_rawDesc), len(file_agent_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   133,
+			NumMessages:   137,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

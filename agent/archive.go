@@ -1,0 +1,161 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/explain"
+	"github.com/mooring-dev/mooring/agent/internal/findings"
+	"github.com/mooring-dev/mooring/agent/internal/history"
+	"github.com/mooring-dev/mooring/agent/internal/reject"
+	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/trend"
+)
+
+// These limit the size of replies.
+const maxFormerInstances, maxIncidents, storedDigests = 256, 100, 50
+
+// wireHistory creates the components that read the steps of a.trends.
+func (a *Agent) wireHistory() {
+	a.findings = findings.NewMonitor(a.trends)
+	a.archive = history.New(history.Config{
+		StateDir: a.cfg.StateDir, MaxBytes: int64(a.cfg.HistoryMiB) << 20, MinFreePercent: a.cfg.HistoryMinFree,
+		NoText: a.cfg.Statements.NoText, Book: a.trends, Incidents: a.findings.Incidents, Log: a.log,
+	})
+}
+
+// identityOf returns the matching instance with a history that was seen last.
+func (a *Agent) identityOf(matches func(trend.Identity) bool) (trend.Identity, bool) {
+	all := a.archive.Identities()
+	if i := slices.IndexFunc(all, matches); i >= 0 {
+		return all[i], true
+	}
+	return trend.Identity{}, false
+}
+
+// formerInstances lists the instances of pods that have a history on this node, but are not running.
+func (a *Agent) formerInstances(snap *state.Snapshot) (all []*agentpb.FormerInstance) {
+	running := make(map[string]bool, len(snap.Instances))
+	for i := range snap.Instances {
+		running[snap.Instances[i].ID] = true
+	}
+	for _, x := range a.archive.Identities() {
+		if x.Owner.Pod != "" && !running[x.ID] && len(all) < maxFormerInstances {
+			all = append(all, &agentpb.FormerInstance{
+				Id: sanitizeUTF8(x.Key), Namespace: x.Owner.Namespace, Pod: x.Owner.Pod, Policy: x.Owner.Policy,
+				Since: timeToPB(x.First), Until: timeToPB(x.Last),
+			})
+		}
+	}
+	return all
+}
+
+func checkSince(since time.Duration) error {
+	if since < minSince || since > history.Retention {
+		return reject.Invalid(fmt.Errorf("since %v is not between %v and %v", since, minSince, history.Retention))
+	}
+	return nil
+}
+
+// explainPeriod diagnoses a period from memory and disk. withNeighbors adds the live findings of isolation.
+func (a *Agent) explainPeriod(
+	ctx context.Context, q history.Query, withNeighbors func(explain.Page, *state.Isolation) explain.Page,
+) (explain.Page, trend.History, error) {
+	p, err := a.archive.Read(ctx, q)
+	if len(p.Points)+len(p.Incidents) == 0 {
+		return explain.Page{}, p.History, reject.Refused(cmp.Or(err, noHistory(q)))
+	}
+	// A step cannot be split, so the window includes all of its last one.
+	if n := len(p.Points); q.Past && n > 0 && p.Points[n-1].End().After(q.To) {
+		q.To = p.Points[n-1].End()
+	}
+	page := explain.Explain(p.History, explain.Options{Now: q.To, Since: q.To.Sub(q.From), Identify: true})
+	in, _ := a.Snapshot().Find(q.ID) // it is nil while the server is down
+	if _, current := a.trends.Last(q.ID); !q.Past && (in == nil || !current) {
+		for i := range page.Findings { // none is known to go on
+			page.Findings[i].Until = cmp.Or(page.Findings[i].Until, p.Points[len(p.Points)-1].End())
+		}
+	}
+	if in != nil {
+		page = withNeighbors(page, in.Isolation)
+	}
+	if err != nil {
+		page.NotMeasured = append(page.NotMeasured, err.Error())
+	}
+	return findings.WithIncidents(page, p.Incidents, !q.Past), p.History, nil
+}
+
+// noHistory explains why a period has no steps.
+func noHistory(q history.Query) error {
+	first := slices.MaxFunc([]time.Time{q.First, q.NotBefore}, time.Time.Compare)
+	switch {
+	case !q.Past && q.Last.After(q.From):
+		return fmt.Errorf("%w of %q: the first measurements are available %v after discovery", trend.ErrUnknown, q.Name, trend.Step)
+	case !first.Before(q.To):
+		return fmt.Errorf("the agent's history of %q starts at %s: choose a later time", q.Name, first.UTC().Format(time.RFC3339))
+	}
+	return fmt.Errorf("the agent has no history of %q in this period: choose another time or a longer window", q.Name)
+}
+
+func (a *Agent) incidentsReply(ctx context.Context, q history.Query) *agentpb.DiagnoseReply {
+	all, err := a.archive.Incidents(ctx, q)
+	r := &agentpb.Incidents{}
+	if err != nil {
+		r.Notes = append(r.Notes, err.Error())
+	}
+	switch first := slices.MaxFunc([]time.Time{q.First, q.NotBefore}, time.Time.Compare); {
+	case a.cfg.HistoryMiB == 0 || a.archive.Err() != nil:
+		r.Notes = append(r.Notes, "incidents may be missing: the history on this node's disk is turned off or failing")
+	case first.After(q.From):
+		r.Since = timeToPB(first)
+	}
+	if len(all) > maxIncidents {
+		r.Notes = append(r.Notes, fmt.Sprintf("only the %d worst incidents are listed: choose a shorter window", maxIncidents))
+	}
+	for _, in := range findings.Worst(all, maxIncidents) {
+		r.Items = append(r.Items, &agentpb.Incident{Finding: findingToPB(in.Finding), Blocking: blockingToPB(in.Blocking)})
+	}
+	return &agentpb.DiagnoseReply{Incidents: r}
+}
+
+// storedCountersReply presents a period as two readings of counters, so that top shows it like a live interval.
+func (a *Agent) storedCountersReply(ctx context.Context, q history.Query) (*agentpb.DiagnoseReply, error) {
+	p, err := a.archive.Read(ctx, q)
+	sum := trend.Merge(slices.DeleteFunc(p.Points, func(s trend.Summary) bool { return !s.End().After(q.From) }), storedDigests)
+	if err != nil || sum.Length == 0 {
+		return nil, reject.Refused(cmp.Or(err, noHistory(q)))
+	}
+	before := trend.Sample{ID: q.ID, Name: q.Name, Engine: q.Engine, Statements: sum.Statements, Limits: sum.Limits}
+	before.CPU.Known, before.Fsync.Known = sum.CPU.Known, sum.Fsync.Known
+	for w, m := range sum.Waits {
+		before.Waits[w].Known = m.Known
+	}
+	after := before
+	after.MainPID = sum.Restarts // a different process shows as a restart
+	after.Total, after.LoadSplit, after.Histogram, after.Unread = sum.Total, sum.LoadSplit, histogramAt(sum.P99), sum.Unread
+	after.Gauges, after.CPU, after.Waits, after.OOMKills = sum.Gauges, sum.CPU, sum.Waits, sum.OOMKills
+	after.Fsync.Count, after.Fsync.Sum = sum.Fsync.Count, sum.Fsync.Sum
+	for _, d := range sum.Digests {
+		after.Digests = append(after.Digests, trend.Digest{
+			ID: d.ID, Text: p.Texts[d.ID], Counts: d.Counts, LoadSplit: d.Time.Scaled(d.Active()), Histogram: histogramAt(d.P99),
+		})
+	}
+	reading := func(s trend.Sample, at time.Time) *agentpb.CountersReply {
+		return &agentpb.CountersReply{Time: timeToPB(at), Instances: []*agentpb.Counters{sampleToPB(s, defaultTextBytes)}}
+	}
+	return &agentpb.DiagnoseReply{CountersBefore: reading(before, sum.Start), Counters: reading(after, sum.End())}, nil
+}
+
+// histogramAt returns a histogram whose quantiles are within 0.3% of d.
+func histogramAt(d time.Duration) trend.Histogram {
+	const schema = 8
+	if d <= 0 {
+		return trend.Histogram{}
+	}
+	return trend.Histogram{Schema: schema, Buckets: map[int]uint64{int(math.Ceil(math.Log2(d.Seconds()) * (1 << schema))): 1}}
+}

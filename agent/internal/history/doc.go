@@ -1,0 +1,20 @@
+// Package history keeps the steps and incidents of each instance on the node's disk.
+//
+// The tick knows nothing of it. Archive.Run copies from the trend.Book and the findings, which remember enough to
+// bridge a slow disk. Archive.Read combines the disk with them, and does without a disk that fails.
+//
+// # Format
+//
+// The state directory has history/v1, with one directory for each trend.Identity.Key:
+//
+//	identity.json
+//	2027-01-14T03.minutes    three hours in one-minute steps; merged into .steps after a day
+//	2027-01-02T00.steps      a day in ten-minute steps
+//	2027-01-02T00.incidents  the incidents that were active on a day, without statement texts
+//	2027-01-02T00.texts      all statement texts of a day, and its incidents with them
+//
+// The dated files are bbolt databases, which are open only during a transaction. There are many small ones because
+// bbolt neither shrinks a file nor erases deleted data: removing a file does both, and corruption costs only one.
+//
+// Fields may be added to the stored types. Any other change needs a new version directory.
+package history

@@ -1,0 +1,199 @@
+package history
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/internal/findings"
+	"github.com/mooring-dev/mooring/agent/trend"
+)
+
+const (
+	// readTimeout is shorter than the controller's, so that the user gets what memory has.
+	readTimeout = 6 * time.Second
+	// baseline is how much history before a period is read. With minBaseline in memory, a recent period needs no disk.
+	baseline, minBaseline = 5 * time.Hour, time.Hour
+	// maxFinePeriod is the longest period that is returned in minutes.
+	maxFinePeriod = 6 * time.Hour
+	// These limit the memory for an instance whose top statements never repeat, or whose findings keep returning.
+	maxTexts, maxIncidents = 10000, 1000
+)
+
+// ErrUnreadable accompanies a result that may lack stored data.
+var ErrUnreadable = errors.New("part of the stored history cannot be read: the node's disk is slow or a file is corrupt")
+
+// Query selects a period of one instance.
+type Query struct {
+	trend.Identity
+	From, To time.Time
+	// Past is false if the period ends now, and so includes the step in progress.
+	Past bool
+	// NotBefore excludes all that started earlier, also from the baseline.
+	NotBefore time.Time
+}
+
+// fromDisk runs read unless the disk is too slow. A read that hangs keeps its place, so goroutines cannot pile up.
+func fromDisk[T any](ctx context.Context, a *Archive, read func() (T, error)) (none T, _ error) {
+	if a.cfg.MaxBytes == 0 {
+		return none, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, a.timeout)
+	defer cancel()
+	select {
+	case a.readers <- struct{}{}:
+	case <-ctx.Done():
+		return none, ErrUnreadable
+	}
+	var result T
+	done := make(chan error, 1)
+	go func() {
+		defer func() { <-a.readers }()
+		var err error
+		if result, err = read(); err != nil {
+			a.cfg.Log.Warn("cannot read history", "component", "history", "err", err)
+			err = ErrUnreadable
+		}
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return result, err
+	case <-ctx.Done():
+		return none, ErrUnreadable
+	}
+}
+
+// Period is a part of an instance's history.
+type Period struct {
+	// History has the steps of the period and of its baseline.
+	trend.History
+	// Incidents overlap the period. They are sorted by their start.
+	Incidents []findings.Incident
+}
+
+// Read returns a period. The result is usable even with an error, which is ErrUnreadable.
+func (a *Archive) Read(ctx context.Context, q Query) (Period, error) {
+	fine := a.cfg.Book.Since(q.ID, time.Time{})
+	h, _ := a.cfg.Book.History(q.ID) // it is empty if only the disk knows the instance
+	h.Key, h.ID, h.Name, h.Engine, h.Owner = q.Key, q.ID, q.Name, q.Engine, q.Owner
+	recent := len(fine) > 0 && len(h.Points) > 0 && fine[0].Start.Before(q.From) && q.From.Sub(h.Points[0].Start) > minBaseline
+	stored, err := fromDisk(ctx, a, func() (p Period, err error) {
+		if !recent {
+			p.History, err = a.storedSteps(q)
+		}
+		incidents, incidentsErr := a.storedIncidents(q)
+		return Period{p.History, incidents}, cmp.Or(err, incidentsErr)
+	})
+	if len(stored.Points) > 0 {
+		older := slices.DeleteFunc(stored.Points, func(s trend.Summary) bool { return len(fine) > 0 && !s.Start.Before(fine[0].Start) })
+		h.Points = fillGaps(older, h.Points)
+		maps.Copy(stored.Texts, h.Texts)
+		h.Texts = stored.Texts
+	}
+	h.Points = slices.DeleteFunc(h.Points, func(s trend.Summary) bool { return s.Start.Before(q.NotBefore) || !s.Start.Before(q.To) })
+	if c := &h.Current; c.Start.Before(q.NotBefore) || c.End().Before(q.From) || q.Past {
+		h.Current, h.Blocking = trend.Summary{}, nil
+	}
+	if q.NoText {
+		h = h.WithoutTexts()
+	}
+	return Period{h, a.withRecent(q, stored.Incidents)}, err
+}
+
+// Incidents is like Read without the steps.
+func (a *Archive) Incidents(ctx context.Context, q Query) ([]findings.Incident, error) {
+	stored, err := fromDisk(ctx, a, func() ([]findings.Incident, error) { return a.storedIncidents(q) })
+	return a.withRecent(q, stored), err
+}
+
+func (a *Archive) storedSteps(q Query) (h trend.History, err error) {
+	from := q.From.Add(-baseline)
+	files, err := listFiles(a.disk.dirOf(q.Key))
+	files = slices.DeleteFunc(files, func(f file) bool { return !f.end().After(from) || !f.start.Before(q.To) })
+	d := newStepDecoder(from, q.To)
+	for _, f := range files {
+		if f.kind != minutesFile && f.kind != stepsFile {
+			continue
+		}
+		d.steps = d.steps[:0]
+		if err = cmp.Or(err, a.disk.read(f, d.visit)); f.kind == minutesFile && q.To.Sub(q.From) > maxFinePeriod {
+			h.Points = fillGaps(h.Points, Coarsen(d.steps, coarseStep))
+		} else {
+			h.Points = fillGaps(h.Points, d.steps)
+		}
+	}
+	h.Texts = map[string]string{}
+	for _, f := range files {
+		if f.kind == textsFile {
+			err = cmp.Or(err, a.disk.read(f, func(key, value []byte) error {
+				if !bytes.HasPrefix(key, []byte(incidentPrefix)) && len(h.Texts) < maxTexts {
+					h.Texts[string(key)] = string(value)
+				}
+				return nil
+			}))
+		}
+	}
+	for i := range h.Points {
+		h.Points[i].Sessions = h.Points[i].Sessions.MapTexts(func(hash string) string { return h.Texts[hash] })
+	}
+	return h, err
+}
+
+// storedIncidents returns the latest version of the incidents that may overlap the period. It also reads the
+// days after the period, which have the end of a long incident.
+func (a *Archive) storedIncidents(q Query) ([]findings.Incident, error) {
+	byID, found := map[string]findings.Incident{}, false
+	visit := func(key, value []byte) error {
+		if !bytes.HasPrefix(key, []byte(incidentPrefix)) {
+			return nil
+		}
+		var in findings.Incident
+		if json.Unmarshal(value, &in) != nil {
+			return errCorrupt
+		}
+		if in.Since.Before(q.To) && !in.Seen.Before(q.From) {
+			byID[in.ID()], found = in.Interrupted(), true
+		}
+		if len(byID) > maxIncidents {
+			for _, minor := range findings.Worst(slices.Collect(maps.Values(byID)), len(byID))[maxIncidents/2:] {
+				delete(byID, minor.ID())
+			}
+		}
+		return nil
+	}
+	files, err := listFiles(a.disk.dirOf(q.Key), incidentsFile)
+	for _, f := range files {
+		if found = false; f.end().After(q.From) {
+			if err = cmp.Or(err, a.disk.read(f, visit)); found && !q.NoText {
+				err = cmp.Or(err, a.disk.read(fileAt(f.dir, textsFile, f.start), visit))
+			}
+		}
+	}
+	return slices.Collect(maps.Values(byID)), err
+}
+
+// withRecent returns the latest version of each incident of the period.
+func (a *Archive) withRecent(q Query, stored []findings.Incident) []findings.Incident {
+	latest := map[string]findings.Incident{}
+	for _, in := range stored {
+		latest[in.ID()] = in
+	}
+	for _, in := range a.cfg.Incidents(q.Key) {
+		if q.NoText {
+			in = in.WithoutTexts()
+		}
+		latest[in.ID()] = in
+	}
+	maps.DeleteFunc(latest, func(_ string, in findings.Incident) bool {
+		return in.Since.Before(q.NotBefore) || !in.Since.Before(q.To) || !in.Until.IsZero() && !in.Until.After(q.From)
+	})
+	return slices.SortedFunc(maps.Values(latest), func(x, y findings.Incident) int {
+		return cmp.Or(x.Since.Compare(y.Since), cmp.Compare(y.Severity, x.Severity), cmp.Compare(x.Title, y.Title))
+	})
+}

@@ -1,0 +1,136 @@
+package history
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/gob"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/klauspost/compress/s2"
+
+	"github.com/mooring-dev/mooring/agent/trend"
+)
+
+// A step is a compressed gob message. The type definitions, which are larger than a step, are a record of their own
+// that sorts first. Each step starts with the hash of its definitions, so that releases can share a file.
+const (
+	typesPrefix, stepPrefix = "d", "s"
+	hashLength              = 16
+	maxStepBytes            = 1 << 20
+)
+
+func hashOf(s string) string {
+	sum := sha256.Sum256([]byte(s))
+	return hex.EncodeToString(sum[:hashLength/2])
+}
+
+func stepKey(start time.Time) string {
+	return string(binary.BigEndian.AppendUint64([]byte(stepPrefix), uint64(max(0, start.UnixMilli()))))
+}
+
+// stepEncoder is ready for use as the zero value.
+type stepEncoder struct {
+	buffer bytes.Buffer
+	gob    *gob.Encoder
+	types  []byte
+}
+
+func (e *stepEncoder) encode(steps []trend.Summary) (records, error) {
+	if e.gob == nil {
+		e.gob = gob.NewEncoder(&e.buffer)
+		if err := e.gob.Encode(&trend.Summary{}); err != nil {
+			return nil, err
+		}
+		e.types = bytes.Clone(e.buffer.Bytes())
+	}
+	types := hashOf(string(e.types))
+	all := records{typesPrefix + types: e.types}
+	for i := range steps {
+		e.buffer.Reset()
+		if err := e.gob.Encode(&steps[i]); err != nil {
+			return nil, err
+		}
+		all[stepKey(steps[i].Start)] = append([]byte(types), s2.EncodeBetter(nil, e.buffer.Bytes())...)
+	}
+	return all, nil
+}
+
+// stepDecoder collects the steps of the records that it visits.
+type stepDecoder struct {
+	from, to string
+	steps    []trend.Summary
+	buffer   bytes.Buffer
+	byTypes  map[string]*gob.Decoder
+	message  []byte
+}
+
+// newStepDecoder skips the steps that do not start in the given period.
+func newStepDecoder(from, to time.Time) *stepDecoder {
+	return &stepDecoder{from: stepKey(from), to: stepKey(to), byTypes: map[string]*gob.Decoder{}}
+}
+
+func (d *stepDecoder) visit(key, value []byte) (err error) {
+	d.buffer.Reset()
+	if types, ok := bytes.CutPrefix(key, []byte(typesPrefix)); ok && d.byTypes[string(types)] == nil {
+		d.buffer.Write(value)
+		decoder := gob.NewDecoder(&d.buffer)
+		if err = decoder.Decode(&trend.Summary{}); err == nil {
+			d.byTypes[string(types)] = decoder
+		}
+	} else if string(key) >= d.from && string(key) < d.to {
+		err = d.decode(value)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %v", errCorrupt, err)
+	}
+	return nil
+}
+
+func (d *stepDecoder) decode(value []byte) (err error) {
+	decoder := d.byTypes[string(value[:min(len(value), hashLength)])]
+	if decoder == nil {
+		return errors.New("a step has no type definitions")
+	}
+	if n, err := s2.DecodedLen(value[hashLength:]); err != nil || n > maxStepBytes {
+		return errors.New("a step has an invalid length")
+	}
+	if d.message, err = s2.Decode(d.message, value[hashLength:]); err != nil {
+		return err
+	}
+	d.buffer.Write(d.message)
+	var s trend.Summary
+	if err := decoder.Decode(&s); err != nil {
+		return err
+	}
+	d.steps = append(d.steps, s)
+	return nil
+}
+
+// Coarsen merges the steps that start in the same period of the clock. It never merges across a gap.
+func Coarsen(steps []trend.Summary, period time.Duration) (merged []trend.Summary) {
+	for len(steps) > 0 {
+		n, end := 1, steps[0].Start.Truncate(period).Add(period)
+		for n < len(steps) && steps[n].Start.Before(end) && steps[n].Start.Equal(steps[n-1].End()) {
+			n++
+		}
+		merged, steps = append(merged, trend.Merge(steps[:n], trend.Digests)), steps[n:]
+	}
+	return merged
+}
+
+// fillGaps inserts into ordered steps those of more that overlap none. Steps overlap if they come from different
+// sources, or if the clock was set back.
+func fillGaps(steps, more []trend.Summary) []trend.Summary {
+	for _, s := range more {
+		i, _ := slices.BinarySearchFunc(steps, s.Start, func(x trend.Summary, t time.Time) int { return x.Start.Compare(t) })
+		if (i == 0 || !steps[i-1].End().After(s.Start)) && (i == len(steps) || !s.End().After(steps[i].Start)) {
+			steps = slices.Insert(steps, i, s)
+		}
+	}
+	return steps
+}

@@ -1,0 +1,174 @@
+package history
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/internal/findings"
+	"github.com/mooring-dev/mooring/agent/trend"
+)
+
+// The keys of a texts file are the ID of a digest, the hash of a session's text, or the key of an incident.
+const incidentPrefix = "incident/"
+
+// writer copies history from memory to disk. Only one goroutine uses it.
+type writer struct {
+	*Archive
+	retention retention
+	encoder   stepEncoder
+	// progress is by the instance's ID.
+	progress map[string]*progress
+}
+
+// progress is what has been stored of an instance.
+type progress struct {
+	// start and end delimit the last stored minute, which is stored again as it grows.
+	start, end time.Time
+	incidents  map[string]incidentVersion
+}
+
+type incidentVersion struct{ seen, until time.Time }
+
+func newWriter(a *Archive) *writer {
+	return &writer{Archive: a, retention: retention{Archive: a}, progress: map[string]*progress{}}
+}
+
+// round stores what is urgent, or everything if flush is true. What fails is tried again while memory has it.
+func (w *writer) round(now time.Time, flush bool) {
+	w.busySince.Store(new(time.Now()))
+	defer w.busySince.Store(nil)
+
+	full := checkFree(w.cfg.StateDir, w.cfg.MinFreePercent)
+	err := cmp.Or(full, w.retention.enforce(now, full == nil))
+	inMemory := map[string]bool{}
+	for _, x := range w.cfg.Book.Identities() {
+		inMemory[x.ID] = true
+	}
+	maps.DeleteFunc(w.progress, func(id string, _ *progress) bool { return !inMemory[id] })
+	for _, x := range w.Identities() {
+		if x.NoText {
+			err = cmp.Or(err, w.removeTexts(x))
+		}
+		if full == nil && inMemory[x.ID] {
+			err = cmp.Or(err, w.store(x, flush), w.retention.enforce(now, true))
+			delete(inMemory, x.ID) // an older key of the same instance may follow
+		}
+	}
+	if flush || err != nil {
+		w.setFailure(err)
+	}
+}
+
+func (w *writer) removeTexts(x trend.Identity) error {
+	dir := w.disk.dirOf(x.Key)
+	stored := w.catalog.get(dir)
+	if stored.NoText {
+		return nil
+	}
+	files, err := listFiles(dir, textsFile)
+	for _, f := range files {
+		err = errors.Join(err, w.disk.remove(f))
+	}
+	if err != nil || stored.Key == "" {
+		return err
+	}
+	return w.catalog.save(dir, x)
+}
+
+func (w *writer) store(x trend.Identity, flush bool) error {
+	done := cmp.Or(w.progress[x.ID], &progress{})
+	next := progress{done.start, done.end, map[string]incidentVersion{}}
+	b := batch{dir: w.disk.dirOf(x.Key), noText: x.NoText, files: map[file]records{}}
+	for _, in := range w.cfg.Incidents(x.Key) {
+		v, stored := done.incidents[in.ID()]
+		if !stored || !v.until.Equal(in.Until) || flush && !v.seen.Equal(in.Seen) {
+			if err := b.addIncident(in); err != nil {
+				return err
+			}
+			v = incidentVersion{in.Seen, in.Until}
+		}
+		next.incidents[in.ID()] = v
+	}
+	if last, _ := w.cfg.Book.Last(x.ID); flush && !last.End().Equal(done.end) {
+		if last.End().Before(done.end) {
+			next.start = time.Time{} // the clock was set back
+		}
+		minutes := Coarsen(w.cfg.Book.Since(x.ID, next.start.Add(-1)), time.Minute)
+		texts := w.cfg.Book.Texts(x.ID)
+		for _, m := range minutes {
+			if err := b.addStep(&w.encoder, m, texts); err != nil {
+				return err
+			}
+			next.start, next.end = m.Start, m.End()
+		}
+	}
+	if err := w.commit(x, b); err != nil {
+		return err
+	}
+	w.progress[x.ID] = &next
+	return nil
+}
+
+func (w *writer) commit(x trend.Identity, b batch) error {
+	if len(b.files) == 0 {
+		return nil
+	}
+	if err := w.catalog.save(b.dir, x); err != nil {
+		return err
+	}
+	// Texts come first, so that a kill leaves no step without them.
+	for _, f := range slices.SortedFunc(maps.Keys(b.files), func(a, b file) int { return cmp.Compare(b.kind, a.kind) }) {
+		if err := w.disk.write(f, b.files[f]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// batch collects the records of one instance, and keeps statement texts out of all files but the texts files.
+type batch struct {
+	dir    string
+	noText bool
+	files  map[file]records
+}
+
+func (b batch) add(k kind, at time.Time, more records) {
+	if k == textsFile && b.noText {
+		return
+	}
+	f := fileAt(b.dir, k, at)
+	if b.files[f] == nil {
+		b.files[f] = records{}
+	}
+	maps.Copy(b.files[f], more)
+}
+
+func (b batch) addStep(e *stepEncoder, s trend.Summary, texts map[string]string) error {
+	for id := range s.DigestIDs {
+		if text := texts[id]; text != "" {
+			b.add(textsFile, s.Start, records{id: []byte(text)})
+		}
+	}
+	s.Sessions = s.Sessions.MapTexts(func(text string) string {
+		b.add(textsFile, s.Start, records{hashOf(text): []byte(text)})
+		return hashOf(text)
+	})
+	encoded, err := e.encode([]trend.Summary{s})
+	b.add(minutesFile, s.Start, encoded)
+	return err
+}
+
+func (b batch) addIncident(in findings.Incident) error {
+	for k, variant := range map[kind]findings.Incident{textsFile: in, incidentsFile: in.WithoutTexts()} {
+		data, err := json.Marshal(variant)
+		if err != nil {
+			return err
+		}
+		b.add(k, in.Seen, records{incidentPrefix + in.ID(): data})
+	}
+	return nil
+}
