@@ -27,7 +27,9 @@ func (c *Controller) answerQueries(ctx context.Context) {
 
 func (c *Controller) registerDiagnosis() {
 	service := diagnosis.Service{Inventory: c.r.inventory, Agents: c.fleet}
-	for _, t := range []v1alpha1.QueryType{v1alpha1.QueryTop, v1alpha1.QuerySessions, v1alpha1.QueryDiagnose} {
+	for _, t := range []v1alpha1.QueryType{
+		v1alpha1.QueryTop, v1alpha1.QuerySessions, v1alpha1.QueryDiagnose, v1alpha1.QueryIncidents,
+	} {
 		c.r.queries[t] = service.Handle
 	}
 }

@@ -276,7 +276,7 @@ func TestRolesSayExactlyWhatTheyAllow(t *testing.T) {
 		"mooringconfigs  get,list,watch", "nodepools  get,list,watch", "nodepools/status  patch", "nodes  get,list,watch", "mooringconfigs/status  patch", "databasepolicies/status  patch", "instanceresizes/status  patch", "chaosexperiments/status  patch", "chaosschedules/status  patch", "chaosworkflows/status  patch", "chaosworkflows  patch,create,delete", "chaostemplates  get",
 		"chaosexperiments  patch,create,delete", "chaosexperiments/finalizers  update", "chaosschedules/finalizers  update", "chaosworkflows/finalizers  update", "pods  get,list,watch", "services  get,list", "poddisruptionbudgets  list", "pods/resize  patch", "resourcequotas  list", "limitranges  list", "configmaps  create", "events  create,patch",
 		"instanceresizes  create,delete", "instanceresizes  patch", "verticalpodautoscalers  list",
-		"diagnosticqueries  get,watch,delete", "diagnosticqueries/status  patch",
+		"diagnosticqueries  get,watch,delete", "diagnosticqueries/status  patch", "namespaces  get",
 	}, lines("ClusterRole mooring-controller"))
 	require.ElementsMatch(t, []string{"leases  create", "leases mooring-controller get,update"}, lines("Role mooring-controller"))
 	require.Equal(t, []string{"diagnosticqueries  create,get,delete", "databasepolicies  get,list"}, lines("ClusterRole mooring-diagnose"))

@@ -201,9 +201,8 @@ func (c *client) explainCommand() *cobra.Command {
 		Short: "Diagnose an instance and show findings, evidence and next steps",
 		Long: "explain prints the findings for an instance, most severe first, followed by what was checked and\n" +
 			"what is not measured. You can omit INSTANCE if the node has exactly one instance.\n\n" +
-			"The agent keeps 10 minutes of history at 10s resolution and 5 hours at 5m resolution. It uses this\n" +
-			"history to determine when a finding started and what the instance's baseline is (the lower\n" +
-			"quartile).\n\n" +
+			"The agent keeps 14 days of history and incidents, also of a server that is down. The baseline is the\n" +
+			"lower quartile of the window and the 5 hours before it.\n\n" +
 			"Thresholds:\n" +
 			b.String(),
 		Example: "  mooringctl explain\n  mooringctl explain orders-db\n  mooringctl explain orders-db --since 30m -o json",
@@ -225,6 +224,6 @@ func (c *client) explainCommand() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().DurationVar(&since, "since", explain.DefaultSince, "time window to analyze, from 30s to 6h")
+	cmd.Flags().DurationVar(&since, "since", explain.DefaultSince, "time window to analyze, from 30s to 336h")
 	return cmd
 }

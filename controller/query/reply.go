@@ -7,7 +7,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/agentpb"
 )
 
-// Reply answers a query of type Top, Sessions or Diagnose.
+// Reply answers a query of type Top, Sessions, Diagnose or Incidents.
 type Reply struct {
 	Instances []Instance `json:"instances"`
 	// Layers compare the gateways and data nodes of each database that has several.
@@ -16,7 +16,7 @@ type Reply struct {
 
 // Instance has the data of one database server.
 type Instance struct {
-	// Name is the pod, with the container if the pod has several servers.
+	// Name is the pod, with the container if the pod has several servers, or the node if it has left that.
 	Name string `json:"name"`
 	// Error is why data is missing.
 	Error     string                          `json:"error,omitempty"`

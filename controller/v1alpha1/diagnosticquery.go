@@ -4,15 +4,16 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // QueryType is the command that a DiagnosticQuery serves.
 //
-// +kubebuilder:validation:Enum=Top;Sessions;Diagnose;Inspect
+// +kubebuilder:validation:Enum=Top;Sessions;Diagnose;Inspect;Incidents
 type QueryType string
 
 // Types of queries.
 const (
-	QueryTop      QueryType = "Top"
-	QuerySessions QueryType = "Sessions"
-	QueryDiagnose QueryType = "Diagnose"
-	QueryInspect  QueryType = "Inspect"
+	QueryTop       QueryType = "Top"
+	QuerySessions  QueryType = "Sessions"
+	QueryDiagnose  QueryType = "Diagnose"
+	QueryInspect   QueryType = "Inspect"
+	QueryIncidents QueryType = "Incidents"
 )
 
 // DiagnosticQuery is a short-lived request of kubectl mooring for live data about the databases in its namespace.
@@ -51,13 +52,13 @@ type DiagnosticQuerySpec struct {
 	// allNamespaces extends Inspect to all namespaces. It is accepted only in the controller's namespace.
 	// +optional
 	AllNamespaces bool `json:"allNamespaces,omitempty"`
-	// at is the end of the window of Diagnose. Defaults to now.
+	// at is the end of the window of Diagnose and Incidents. Defaults to now. With it, Top also covers a window.
 	// +optional
 	At *metav1.Time `json:"at,omitempty"`
 	// windowSeconds is the length of that window. Defaults to 300.
 	// +optional
 	// +kubebuilder:validation:Minimum=30
-	// +kubebuilder:validation:Maximum=21600
+	// +kubebuilder:validation:Maximum=1209600
 	WindowSeconds int32 `json:"windowSeconds,omitempty"`
 	// publicKey is the P-256 key for which the reply is encrypted.
 	// +required

@@ -72,6 +72,7 @@ var compatJSONRuns = map[string][]string{
 	"resize approve":         {"running"},
 	"resize resume":          {"running"},
 	"resize suspend":         {"running"},
+	"incidents":              {""},
 	"sessions":               {""},
 	"status":                 {""},
 	"top":                    {"--interval 2ms"},

@@ -36,11 +36,11 @@ func (d Diagnosis) Instance(name string, r *agentpb.DiagnoseReply, blocking *age
 	if n := len(page.GetNotMeasured()); d.Brief && n > 0 {
 		verdict += fmt.Sprintf(" (%d not measured, see -o wide)", n)
 	}
-	text := Sections(pageFindings(page, verdict, d.Columns, d.Zone), Blockers(blocking))
+	text := Sections(pageFindings(name, page, verdict, d.Columns, d.Zone), Blockers(blocking))
 	if d.Brief {
 		return text
 	}
-	return Sections(text, d.digests(r.GetDigests()), pageCoverage(page, d.Columns))
+	return Sections(text, d.digests(r.GetDigests()), sessionLoad(r.GetLoad(), "this window"), pageCoverage(page, d.Columns))
 }
 
 func (d Diagnosis) digests(all []*agentpb.DigestLoad) string {

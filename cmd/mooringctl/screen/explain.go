@@ -13,7 +13,7 @@ import (
 
 // WritePage prints the reply of the Explain RPC, wrapped to the given width.
 func WritePage(w io.Writer, r *agentpb.ExplainReply, columns int, zone *time.Location) error {
-	_, err := io.WriteString(w, pageFindings(r, verdictOf(r), columns, zone)+pageCoverage(r, columns))
+	_, err := io.WriteString(w, pageFindings(r.GetInstance(), r, verdictOf(r), columns, zone)+pageCoverage(r, columns))
 	return err
 }
 
@@ -36,13 +36,20 @@ func clockFor(day time.Time, zone *time.Location) func(*timestamppb.Timestamp) s
 	}
 }
 
-func pageFindings(r *agentpb.ExplainReply, verdict string, columns int, zone *time.Location) string {
+func pageFindings(name string, r *agentpb.ExplainReply, verdict string, columns int, zone *time.Location) string {
 	var b strings.Builder
 	clock := clockFor(r.GetTo().AsTime(), zone)
 	writeLine(&b, columns, "", "", fmt.Sprintf("%s (%s)  %s to %s, history of %s",
-		r.GetInstance(), r.GetEngine(), clock(r.GetFrom()), clock(r.GetTo()), shortDuration(r.GetHistory().AsDuration())))
+		name, r.GetEngine(), clock(r.GetFrom()), clock(r.GetTo()), shortDuration(r.GetHistory().AsDuration())))
 	writeLine(&b, columns, "", "", verdict)
-	return b.String() + findingsText(r.GetFindings(), columns, clock)
+	b.WriteString(findingsText(r.GetFindings(), columns, clock))
+	if len(r.GetChanges()) > 0 {
+		b.WriteString("\nChanges:\n")
+	}
+	for _, c := range r.GetChanges() {
+		writeLine(&b, columns, "  ", clock(c.GetTime())+" ", c.GetKind()+": "+c.GetDetail())
+	}
+	return b.String()
 }
 
 func findingsText(all []*agentpb.Finding, columns int, clock func(*timestamppb.Timestamp) string) string {

@@ -28,7 +28,8 @@ func Sessions(r *agentpb.SessionsReply) string {
 	for _, note := range r.GetNotes() {
 		writeLine(&notes, 110, "", "note: ", note)
 	}
-	parts := []string{Clean(title) + "\n", Blockers(r.GetBlocking()), sessionList(r), sessionLoad(r), notes.String()}
+	load := sessionLoad(r.GetLoad(), shortDuration(r.GetLoadPeriod().AsDuration()))
+	parts := []string{Clean(title) + "\n", Blockers(r.GetBlocking()), sessionList(r), load, notes.String()}
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), "\n")
 }
 
@@ -101,14 +102,15 @@ func sessionList(r *agentpb.SessionsReply) string {
 	return ""
 }
 
-func sessionLoad(r *agentpb.SessionsReply) string {
-	if len(r.GetLoad()) == 0 {
+func sessionLoad(all []*agentpb.SessionLoad, period string) string {
+	if len(all) == 0 {
 		return ""
 	}
 	t := table{head: []string{"BY", "NAME", "LOAD"}, left: map[int]bool{0: true, 1: true}}
-	for _, dimension := range state.LoadDimensions() {
+	dimensions := state.LoadDimensions()
+	for _, dimension := range append(dimensions[:], state.LoadByWait) {
 		sums := map[string]float64{}
-		for _, l := range r.GetLoad() {
+		for _, l := range all {
 			if l.GetDimension() == dimension {
 				sums[cmp.Or(l.GetWorkload(), l.GetName())] += l.GetSessions()
 			}
@@ -127,6 +129,5 @@ func sessionLoad(r *agentpb.SessionsReply) string {
 			t.add(dimension, state.LoadOther, number(other))
 		}
 	}
-	return fmt.Sprintf("Running statements on average, sampled over %s:\n%s\n",
-		shortDuration(r.GetLoadPeriod().AsDuration()), strings.Join(t.lines(), "\n"))
+	return fmt.Sprintf("Running statements on average, sampled over %s:\n%s\n", period, strings.Join(t.lines(), "\n"))
 }

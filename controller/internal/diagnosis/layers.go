@@ -14,18 +14,20 @@ import (
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/query"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
+
+// maxComparedWindow is the limit of a HistoryRequest.
+const maxComparedWindow = 6 * time.Hour
 
 // clusterOf identifies a server's database cluster. A pod without one is its own.
 func clusterOf(x inventory.Server) string { return cmp.Or(x.Cluster, "pod/"+x.Pod.Name) }
 
 // layers compares the gateways and data nodes of each selected cluster. Clusters behind one gateway share a result.
 func (s Service) layers(
-	ctx context.Context, all, selected []inventory.Server, spec v1alpha1.DiagnosticQuerySpec,
+	ctx context.Context, all, selected []inventory.Server, p period,
 ) (out []query.Message[*agentpb.Layers]) {
 	servers := candidates(all, selected)
-	members := s.members(ctx, servers, spec)
+	members := s.members(ctx, servers, p)
 	compared, shown := map[string]bool{}, map[string]bool{}
 	for _, x := range selected {
 		if compared[clusterOf(x)] || shown[x.Name] {
@@ -72,13 +74,9 @@ func candidates(all, selected []inventory.Server) []inventory.Server {
 	return own[:min(len(own), maxServers)]
 }
 
-func (s Service) members(ctx context.Context, servers []inventory.Server, spec v1alpha1.DiagnosticQuerySpec) []explain.Member {
+func (s Service) members(ctx context.Context, servers []inventory.Server, p period) []explain.Member {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
-	until := time.Now()
-	if spec.At != nil {
-		until = spec.At.Time
-	}
 	members := make([]explain.Member, len(servers))
 	kube.Parallelize(len(servers), func(i int) {
 		x := servers[i]
@@ -87,7 +85,7 @@ func (s Service) members(ctx context.Context, servers []inventory.Server, spec v
 			// CompareLayers reports a missing history.
 			members[i].History, _ = s.Agents.History(ctx, x.Pod.Spec.NodeName, &agentpb.HistoryRequest{
 				Instance: x.Instance.GetId(), Workload: true,
-				Since: timestamppb.New(until.Add(-window(spec))), Until: timestamppb.New(until),
+				Since: timestamppb.New(p.since), Until: timestamppb.New(p.until),
 			})
 		}
 	})

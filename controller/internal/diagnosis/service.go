@@ -35,7 +35,7 @@ type Agents interface {
 	History(ctx context.Context, node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error)
 }
 
-// Service answers queries of type Top, Sessions and Diagnose.
+// Service answers queries of type Top, Sessions, Diagnose and Incidents.
 type Service struct {
 	Inventory *inventory.Inventory
 	Agents    Agents
@@ -58,24 +58,53 @@ func (s Service) Query(ctx context.Context, namespace string, spec v1alpha1.Diag
 			all = append(all, inventory.Server{Pod: pod, Name: pod.Name})
 		}
 	}
-	selected, err := selectServers(all, namespace, spec)
+	p, err := s.periodOf(ctx, namespace, spec)
 	if err != nil {
 		return nil, err
 	}
+	former, err := s.formerServers(ctx, namespace, all, p)
+	if err != nil {
+		return nil, err
+	}
+	selected, err := selectServers(slices.Concat(all, former), namespace, spec)
+	if err != nil {
+		return nil, err
+	}
+	reply := &query.Reply{Instances: s.fetchAll(ctx, selected, spec, p)}
 	clients := indexClients(pods)
-	reply := &query.Reply{Instances: make([]query.Instance, len(selected))}
-	kube.Parallelize(len(selected), func(i int) {
-		in := &reply.Instances[i]
-		in.Name = selected[i].Name
-		if err := s.fetch(ctx, selected[i], spec, in); err != nil {
-			in.Error = errorText(err)
-		}
+	for _, in := range reply.Instances {
 		clients.resolve(in.Sessions.Value)
-	})
-	if spec.Type == v1alpha1.QueryDiagnose {
-		reply.Layers = s.layers(ctx, all, selected, spec)
+	}
+	if spec.Type == v1alpha1.QueryDiagnose && window(spec) <= maxComparedWindow {
+		selected = slices.DeleteFunc(selected, func(x inventory.Server) bool { return slices.Contains(former, x) })
+		reply.Layers = s.layers(ctx, all, selected, p)
 	}
 	return reply, nil
+}
+
+// fetchAll omits a node that has no history of the period, if another node has that of the same pod.
+func (s Service) fetchAll(
+	ctx context.Context, servers []inventory.Server, spec v1alpha1.DiagnosticQuerySpec, p period,
+) (all []query.Instance) {
+	results, errs := make([]query.Instance, len(servers)), make([]error, len(servers))
+	kube.Parallelize(len(servers), func(i int) { errs[i] = s.fetch(ctx, servers[i], spec, p, &results[i]) })
+	answeredBy := map[string]string{}
+	for i, x := range servers {
+		if errs[i] == nil {
+			answeredBy[x.Pod.Name] = x.Pod.Spec.NodeName
+		}
+	}
+	for i, x := range servers {
+		node, answered := answeredBy[x.Pod.Name]
+		if spec.At != nil && answered && node != x.Pod.Spec.NodeName && status.Code(errs[i]) == codes.FailedPrecondition {
+			continue
+		}
+		if results[i].Name = x.Name; errs[i] != nil {
+			results[i].Error = errorText(errs[i])
+		}
+		all = append(all, results[i])
+	}
+	return all
 }
 
 func selectServers(all []inventory.Server, namespace string, spec v1alpha1.DiagnosticQuerySpec) ([]inventory.Server, error) {
@@ -108,7 +137,9 @@ func window(spec v1alpha1.DiagnosticQuerySpec) time.Duration {
 }
 
 // fetch fills in what it gets, even if it returns an error.
-func (s Service) fetch(ctx context.Context, x inventory.Server, spec v1alpha1.DiagnosticQuerySpec, out *query.Instance) (err error) {
+func (s Service) fetch(
+	ctx context.Context, x inventory.Server, spec v1alpha1.DiagnosticQuerySpec, p period, out *query.Instance,
+) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 	node := x.Pod.Spec.NodeName
@@ -124,15 +155,13 @@ func (s Service) fetch(ctx context.Context, x inventory.Server, spec v1alpha1.Di
 	r := &agentpb.DiagnoseRequest{
 		Namespace: x.Pod.Namespace, Pod: x.Pod.Name, Instance: x.Instance.GetId(),
 		Since: durationpb.New(window(spec)), Counters: spec.Type == v1alpha1.QueryTop,
+		Incidents: spec.Type == v1alpha1.QueryIncidents, NotBefore: timestamppb.New(p.created), NoText: p.noText[x.Policy],
 	}
 	if spec.At != nil {
 		r.Until = timestamppb.New(spec.At.Time)
 	}
-	if out.Diagnosis.Value, err = s.Agents.Diagnose(ctx, node, r); err == nil && spec.Pod == "" {
-		out.Diagnosis.Value.Steps = nil // they would be most of the reply
-	}
-	adviseKubectl(out.Diagnosis.Value.GetExplain().GetFindings())
-	if r.Counters || spec.At != nil {
+	out.Diagnosis.Value, err = s.diagnose(ctx, node, r, spec.Pod == "")
+	if r.Counters || r.Incidents || spec.At != nil {
 		return err
 	}
 	// The findings already name lasting blockers, and say if sessions are not measured.
@@ -141,6 +170,33 @@ func (s Service) fetch(ctx context.Context, x inventory.Server, spec v1alpha1.Di
 		out.Sessions.Value = &agentpb.SessionsReply{Time: current.GetTime(), Blocking: current.GetBlocking()}
 	}
 	return err
+}
+
+// diagnose sends a request. If brief is true, it removes what would be most of a reply about many instances.
+func (s Service) diagnose(ctx context.Context, node string, r *agentpb.DiagnoseRequest, brief bool) (*agentpb.DiagnoseReply, error) {
+	reply, err := s.Agents.Diagnose(ctx, node, r)
+	// An older agent rejects a long window, and ignores the fields that it does not know.
+	ignored := r.Incidents && reply.GetIncidents() == nil || r.Counters && r.Until != nil && reply.GetCountersBefore() == nil
+	if status.Code(err) == codes.InvalidArgument || err == nil && ignored {
+		err = status.Error(codes.Unimplemented, "no stored history")
+	}
+	if err != nil {
+		return nil, err
+	}
+	if brief {
+		reply.Steps = nil
+	}
+	adviseKubectl(reply.GetExplain().GetFindings())
+	for _, in := range reply.GetIncidents().GetItems() {
+		in.Finding = cmp.Or(in.Finding, &agentpb.Finding{})
+		if adviseKubectl([]*agentpb.Finding{in.Finding}); brief {
+			in.Finding.Evidence = nil
+		}
+		if chain := in.GetBlocking().GetChain(); brief && len(chain) > 1 {
+			in.Blocking.Chain = chain[:1]
+		}
+	}
+	return reply, nil
 }
 
 var kubectlCommands = strings.NewReplacer(

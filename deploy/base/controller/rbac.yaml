@@ -30,6 +30,10 @@ rules:
 - apiGroups: [mooring.dev]
   resources: [diagnosticqueries/status]
   verbs: [patch]
+# When a namespace was created: it must not inherit the history of a deleted one.
+- apiGroups: [""]
+  resources: [namespaces]
+  verbs: [get]
 # Which nodes belong to a pool.
 - apiGroups: [""]
   resources: [nodes]

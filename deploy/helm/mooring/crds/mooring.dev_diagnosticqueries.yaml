@@ -55,8 +55,8 @@ spec:
                   accepted only in the controller's namespace.
                 type: boolean
               at:
-                description: at is the end of the window of Diagnose. Defaults to
-                  now.
+                description: at is the end of the window of Diagnose and Incidents.
+                  Defaults to now. With it, Top also covers a window.
                 format: date-time
                 type: string
               pod:
@@ -79,12 +79,13 @@ spec:
                 - Sessions
                 - Diagnose
                 - Inspect
+                - Incidents
                 type: string
               windowSeconds:
                 description: windowSeconds is the length of that window. Defaults
                   to 300.
                 format: int32
-                maximum: 21600
+                maximum: 1209600
                 minimum: 30
                 type: integer
             required:

@@ -3,8 +3,10 @@ package plugin
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -37,7 +39,7 @@ func (c *Client) Print(v any, text func() error) error {
 		}
 		return nil
 	case "yaml":
-		text, err := yaml.Marshal(v)
+		text, err := marshalYAML(v)
 		if err != nil {
 			return fmt.Errorf("encode YAML: %w", err)
 		}
@@ -47,6 +49,21 @@ func (c *Client) Print(v any, text func() error) error {
 		return nil
 	}
 	return screen.JSON(c.Document, v)
+}
+
+// notInYAML matches the characters that JSON leaves unescaped, but a YAML parser rejects or takes for a line break.
+var notInYAML = regexp.MustCompile(`[\x{7f}-\x{9f}\x{feff}\x{fffe}\x{ffff}]`)
+
+// marshalYAML is yaml.Marshal for any text. That function parses its JSON as YAML.
+func marshalYAML(v any) ([]byte, error) {
+	text, err := json.Marshal(v)
+	if err != nil {
+		return nil, err
+	}
+	return yaml.JSONToYAML(notInYAML.ReplaceAllFunc(text, func(b []byte) []byte {
+		r, _ := utf8.DecodeRune(b)
+		return fmt.Appendf(nil, `\u%04x`, r)
+	}))
 }
 
 // PrintObject prints o if -o selects a machine-readable format. Otherwise it prints nothing.

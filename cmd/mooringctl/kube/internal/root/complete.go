@@ -33,6 +33,7 @@ func completions() map[string]completer {
 		"wait":                   typesAndNames,
 		"doctor":                 firstArg(nodes),
 		"top":                    firstArg(resourceNames("instances")),
+		"incidents":              firstArg(resourceNames("instances")),
 		"sessions":               firstArg(resourceNames("instances")),
 		"diagnose":               firstArg(resourceNames("instances")),
 		"chaos abort":            firstArg(resourceNames("experiments")),

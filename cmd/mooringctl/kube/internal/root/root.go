@@ -63,6 +63,7 @@ func New(c *plugin.Client, version string) *cobra.Command {
 		get.NewInstancesCommand(c),
 		diagnose.NewTopCommand(c),
 		diagnose.NewSessionsCommand(c),
+		diagnose.NewIncidentsCommand(c),
 		diagnose.NewCommand(c),
 		adopt.NewCommand(c),
 		chaos.NewCommand(c),

@@ -1,4 +1,4 @@
-// Package diagnose implements the commands top, sessions and diagnose, which get live data from the controller.
+// Package diagnose implements the commands top, sessions, diagnose and incidents, which get data from the controller.
 package diagnose
 
 import (

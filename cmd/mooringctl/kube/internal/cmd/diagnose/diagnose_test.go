@@ -30,7 +30,12 @@ func run(t *testing.T, line string) (out string, sent v1alpha1.DiagnosticQuerySp
 			Explain: &agentpb.ExplainReply{
 				Findings: []*agentpb.Finding{{Severity: "critical", Title: "a lock\x1b[2J"}}, NotMeasured: []string{"fsync"},
 			},
-			Digests: []*agentpb.DigestLoad{{Id: "00c0ffee", Text: "update balances\x1b[2J"}},
+			Incidents: &agentpb.Incidents{Items: []*agentpb.Incident{{
+				Finding:  &agentpb.Finding{Severity: "critical", Title: "a lock\x1b[2J", Until: &timestamppb.Timestamp{Seconds: 45}},
+				Blocking: &agentpb.Blocking{Chain: []*agentpb.ChainLink{{Session: &agentpb.Session{Application: "payroll\x7f"}}}},
+			}}},
+			CountersBefore: &agentpb.CountersReply{Instances: []*agentpb.Counters{{Id: "shop/orders-0/pg", Statements: true}}},
+			Digests:        []*agentpb.DigestLoad{{Id: "00c0ffee", Text: "update balances\x1b[2J"}},
 			Counters: &agentpb.CountersReply{Time: &timestamppb.Timestamp{Seconds: second}, Instances: []*agentpb.Counters{
 				{Id: "shop/orders-0/pg", Statements: true, Total: &agentpb.CountedCalls{Calls: uint64(70 * second)}},
 			}},
@@ -57,6 +62,9 @@ func TestOutputAndMissingInstances(t *testing.T) {
 	for line, want := range map[string]string{
 		"sessions":                  `alice.*job/settlement`,
 		"sessions -o json":          `"workload": "job/settlement"`,
+		"incidents --since 7d":      `45\S* ?s +orders-0 +critical +payroll.*a lock`,
+		"incidents -o yaml":         `"payroll\\x7F"`,
+		"top --at 2d":               `orders-0 +70.0 `,
 		"diagnose -o wide":          `(?s)CRITICAL a lock.*alice.*update balances.*Not measured:\n  fsync`,
 		"top --once --interval 2ms": `(?s)^namespace shop .*orders-0 +70.0 `,
 	} {
@@ -80,7 +88,8 @@ func TestDiagnoseOfAPolicyInThePast(t *testing.T) {
 
 func TestInvalidInputSendsNoQuery(t *testing.T) {
 	for _, line := range []string{
-		"diagnose --at yesterday", "diagnose --at 2999-01-01T00:00:00Z", "diagnose --since 1s", "diagnose --since 7h",
+		"diagnose --at yesterday", "diagnose --at 2999-01-01T00:00:00Z", "diagnose --since 1s", "diagnose --since 15d",
+		"incidents --since 1w", "top --since 1s", "top --at soon",
 		"sessions -A", "sessions shop/orders-0", "sessions pod/", "top --interval 0", "top --sort size", "top --digests -1",
 	} {
 		_, sent, err := run(t, line)

@@ -23,6 +23,7 @@ func NewSessionsCommand(c *plugin.Client) *cobra.Command {
 		return r.show(ctx, func(reply *query.Reply) (sections []string) {
 			for _, in := range reply.Instances {
 				if in.Sessions.Value != nil {
+					in.Sessions.Value.Instance = in.Name
 					sections = append(sections, screen.Sessions(in.Sessions.Value))
 				}
 			}

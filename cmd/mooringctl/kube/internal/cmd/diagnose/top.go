@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -23,6 +24,7 @@ type top struct {
 	once     bool
 	sort     string
 	digests  int
+	window   window
 
 	old, now sample
 }
@@ -41,7 +43,8 @@ func NewTopCommand(c *plugin.Client) *cobra.Command {
 		Use:   "top [POD]",
 		Short: "Show live load, top statements and waits",
 		Long: "top shows the screen of `mooringctl top` for instances on any node. LOAD is the average number of active\n" +
-			"statements. Press s to change the sort order and q to quit. -o json and -o yaml imply --once.",
+			"statements. Press s to change the sort order and q to quit. -o json and -o yaml imply --once.\n" +
+			"With --at or --since, it prints one frame from the history. P99 and the gauges are then the highest values.",
 		Example: "  " + c.Name + " top -n shop\n  " + c.Name + " top -n shop --policy orders --once",
 	}, t.run)
 	f := cmd.Flags()
@@ -49,6 +52,7 @@ func NewTopCommand(c *plugin.Client) *cobra.Command {
 	f.BoolVar(&t.once, "once", false, "print one frame and exit")
 	f.StringVar(&t.sort, "sort", "load", "sort order: "+strings.Join(screen.Sorts(), ", "))
 	f.IntVar(&t.digests, "digests", 20, "number of statement digests to show")
+	t.window.addFlags(cmd, defaultWindow)
 	return cmd
 }
 
@@ -63,6 +67,8 @@ func (t *top) run(ctx context.Context, r *request) error {
 		return plugin.Invalidf("invalid --sort %q: use one of %s", t.sort, strings.Join(screen.Sorts(), ", "))
 	case t.digests < 0:
 		return plugin.Invalidf("--digests %d must not be negative", t.digests)
+	case t.window.at != "" || t.window.since.given:
+		return t.stored(ctx)
 	}
 	if err := t.sample(ctx); err != nil {
 		return err
@@ -80,8 +86,40 @@ func (t *top) run(ctx context.Context, r *request) error {
 	if err != nil {
 		return err
 	}
-	if err := r.Print(&f, func() error {
-		_, err := fmt.Fprintln(r.Out, strings.Join(f.Lines(screen.Columns(r.Out, math.MaxInt32)), "\n"))
+	return t.print(f)
+}
+
+// stored prints one frame for a window of the history.
+func (t *top) stored(ctx context.Context) error {
+	t.window.at = cmp.Or(t.window.at, "0s") // without an end, the query is for live counters
+	if err := t.window.apply(t.request); err != nil {
+		return err
+	}
+	reply, err := t.send(ctx)
+	if err != nil {
+		return err
+	}
+	var before, after []trend.Sample
+	var covered time.Duration
+	for _, in := range reply.Instances {
+		old, now := screen.Samples(in.Diagnosis.Value.GetCountersBefore()), screen.Samples(in.Diagnosis.Value.GetCounters())
+		if len(old) != 1 || len(now) != 1 {
+			continue
+		}
+		now[0].Name = in.Name
+		if slices.ContainsFunc(after, func(s trend.Sample) bool { return s.ID == now[0].ID }) {
+			old[0].ID, now[0].ID = in.Name, in.Name // a pod that has moved has the same ID on both nodes
+		}
+		before, after, covered = append(before, old[0]), append(after, now[0]), max(covered, now[0].Time.Sub(old[0].Time))
+	}
+	f := screen.Build(before, after, t.digests, t.sort)
+	f.Namespace, f.Missing, f.Time, f.Interval = t.session.Namespace, failures(reply), t.spec.At.Time, covered.Seconds()
+	return t.print(f)
+}
+
+func (t *top) print(f screen.Frame) error {
+	if err := t.Print(&f, func() error {
+		_, err := fmt.Fprintln(t.Out, strings.Join(f.Lines(screen.Columns(t.Out, math.MaxInt32)), "\n"))
 		return err
 	}); err != nil {
 		return err
