@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,6 +16,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/version"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -141,7 +143,7 @@ func New(o Options) (*Controller, error) {
 	d := dependencies{
 		kube: &kube.Client{}, agents: c.fleet, endpoints: c.fleet.Set, registry: c.registry, log: o.Log, now: time.Now,
 		place:    inventory.AgentLocation{Namespace: o.Namespace, Selector: selector, Port: o.AgentPort},
-		identity: o.Identity, nodeTopologies: o.NodeTopologies,
+		identity: o.Identity, keyFile: filepath.Join(o.TLSDir, "tls.key"), nodeTopologies: o.NodeTopologies,
 	}
 	if d.prometheus, err = experiment.NewQuerier(o.Prometheus.URL, o.Prometheus.TokenFile, o.Prometheus.CAFile); err != nil {
 		return nil, err
@@ -197,8 +199,11 @@ func (c *Controller) cached() client.Reader {
 // Run serves metrics and health checks on l, and reconciles until ctx ends. It waits for the API server
 // and the CRDs, so an error means invalid settings or a port that is in use.
 func (c *Controller) Run(ctx context.Context, l net.Listener) error {
-	ctx, cancel := context.WithCancelCause(ctx)
+	shutdown := ctx
+	ctx, cancel := context.WithCancelCause(context.WithoutCancel(shutdown))
 	defer cancel(nil)
+	detach := context.AfterFunc(shutdown, func() { cancel(context.Cause(shutdown)) })
+	defer detach()
 	defer c.queues.shutDown()
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -277,9 +282,11 @@ func (c *Controller) Run(ctx context.Context, l net.Listener) error {
 	c.wait("")
 	wg.Go(func() { crdcheck.New(c.r.kube.Live, c.registry, c.log).Run(ctx) })
 	c.log.Info("controller ready", "component", "controller", "identity", c.opts.Identity, "namespace", c.opts.Namespace)
-	if err := c.elect(ctx); err != nil {
+	detach() // a leader serves its webhooks until it has handed over
+	if err := c.electUntil(ctx, shutdown); err != nil {
 		return err
 	}
+	cancel(context.Cause(shutdown))
 	return exitError(ctx)
 }
 
@@ -385,6 +392,7 @@ func (c *Controller) lead(ctx context.Context, epoch uint64) {
 	}
 	var wg sync.WaitGroup
 	wg.Go(func() { c.answerQueries(ctx) })
+	wg.Go(func() { wait.UntilWithContext(ctx, c.r.markOriginals, markInterval) })
 	wg.Go(func() { c.r.inspector.Export(ctx) })
 	for range workers {
 		for _, q := range c.queues.all() {

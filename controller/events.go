@@ -65,10 +65,13 @@ func (s *source) register(ctx context.Context, c cache.Cache) error {
 
 // event handles an object that was created (old is nil), updated or deleted (new is nil).
 func (s *source) event(old, new any) {
-	if !s.leading.Load() {
+	leading := s.leading.Load()
+	if h := &s.r.handover; leading || h.started.Load() && !h.replaced.Load() {
+		s.r.observe(old, new)
+	}
+	if !leading {
 		return
 	}
-	s.r.observe(old, new)
 	o := new
 	if o == nil {
 		o = old

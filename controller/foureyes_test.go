@@ -131,3 +131,77 @@ func TestFourEyesProtectsAPrimaryWithAStaleLabel(t *testing.T) {
 	require.Equal(t, v1alpha1.ResizeRefused, w.turnsOf("grow").Status.Phase)
 	require.Empty(t, k.order)
 }
+
+func TestApprovalCoversOnlyWhatWasApproved(t *testing.T) {
+	type settings struct{ suspend, ignoreWindows bool }
+	for name, test := range map[string]struct {
+		approved settings
+		later    []settings
+		starts   bool
+	}{
+		"ignoreWindows is set":     {later: []settings{{ignoreWindows: true}}},
+		"approved while suspended": {approved: settings{suspend: true}, later: []settings{{}}},
+		"ignoreWindows is unset":   {settings{ignoreWindows: true}, []settings{{}}, true},
+		"paused and resumed":       {settings{}, []settings{{suspend: true}, {}}, true},
+	} {
+		for _, user := range []string{"alice", ""} {
+			w := fourEyesWorld(t)
+			k := newKubelets(w)
+			set := func(s settings) func(*v1alpha1.InstanceResize) {
+				return func(z *v1alpha1.InstanceResize) { z.Spec.Suspend, z.Spec.IgnoreWindows = s.suspend, s.ignoreWindows }
+			}
+			w.newResize(set(test.approved))
+			w.submit("alice", nil, w.resized("grow"))
+			changeAs(w, "bob", w.turnsOf("grow"), func(z *v1alpha1.InstanceResize) { z.Spec.Approved = []string{"pg-1"} })
+			for _, s := range test.later {
+				changeAs(w, user, w.resized("grow"), set(s))
+			}
+			w.fresh()
+			z := w.turnsOf("grow")
+			require.Equal(t, test.starts, len(k.order) > 0, name)
+			changeAs(w, "bob", z, func(z *v1alpha1.InstanceResize) { z.Spec.Reapproved = []string{"pg-1"} })
+			w.turnsOf("grow")
+			require.Equal(t, []string{"pg-1"}, k.order, name)
+		}
+	}
+}
+
+func TestWidenedWorkflowWaitsForANewApproval(t *testing.T) {
+	w := fourEyesWorld(t)
+	w.workflow([]v1alpha1.WorkflowStep{approvedSteps[0], {Name: "rest", Pause: new(v1alpha1.Duration("1m"))}, approvedSteps[1]})
+	w.submit("alice", nil, w.payday())
+	changeAs(w, "bob", w.payday(), func(o *v1alpha1.ChaosWorkflow) { o.Spec.Approved = []string{"look"} })
+	o, _ := w.march()
+	require.Equal(t, "1/3", o.Status.Progress)
+	changeAs(w, "alice", o, func(o *v1alpha1.ChaosWorkflow) { o.Spec.OnFailure = v1alpha1.FailureContinue })
+	w.after(time.Minute)
+	for _, user := range []string{"alice", "carol"} {
+		o, _ = w.march()
+		require.Equal(t, v1alpha1.WorkflowWaiting, o.Status.Phase)
+		require.Empty(t, w.born())
+		changeAs(w, user, o, func(o *v1alpha1.ChaosWorkflow) { o.Spec.Reapproved = append(o.Spec.Reapproved, "look") })
+	}
+	o, _ = w.march()
+	require.Equal(t, "carol", o.Status.Steps[0].ApprovedBy)
+	require.Len(t, w.born(), 1)
+}
+
+func TestNamesThatAreOnlyInTheStatusSurviveAnUpgrade(t *testing.T) {
+	for widened, next := range map[bool]string{false: "pg-2", true: "pg-1"} {
+		w := fourEyesWorld(t)
+		newKubelets(w)
+		w.newResize()
+		w.submit("alice", nil, w.resized("grow"))
+		z := w.turnsOf("grow")
+		z.Annotations, z.Spec.Approved, z.Spec.IgnoreWindows = nil, []string{"pg-1"}, widened
+		w.update(z)
+		z.Status.Targets[0].ApprovedBy = "bob"
+		require.NoError(t, w.kube.Status().Update(t.Context(), z))
+		w.fresh()
+		require.Equal(t, next, w.turnsOf("grow").Status.Next)
+		changeAs(w, "carol", w.resized("grow"), func(z *v1alpha1.InstanceResize) {
+			z.Spec.Approved, z.Spec.Reapproved = []string{"pg-0", "pg-1", "pg-2"}, []string{"pg-1"}
+		})
+		require.Equal(t, v1alpha1.ResizeDone, w.resizeAll().Status.Phase)
+	}
+}

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+	admissionv1 "k8s.io/api/admission/v1"
 
 	"github.com/mooring-dev/mooring/agent/crowd"
 	"github.com/mooring-dev/mooring/agent/tlsdir"
@@ -145,5 +146,11 @@ func (r *reconcilers) serveWebhook(ctx context.Context, l net.Listener) error {
 // serveAdmission serves the webhook of package admission on l until ctx ends.
 func (r *reconcilers) serveAdmission(ctx context.Context, l net.Listener) error {
 	l = tls.NewListener(crowd.New(l, maxClients), r.enforcerRegistrar.TLSConfig())
-	return serveOn(ctx, l, r.enforcerRegistrar.Protect(webhook.Reviewer(r.enforcer.Review)))
+	review := func(ctx context.Context, q *admissionv1.AdmissionRequest) *admissionv1.AdmissionResponse {
+		if r.handover.started.Load() {
+			return nil // the next leader would revert what it has not reviewed
+		}
+		return r.enforcer.Review(ctx, q)
+	}
+	return serveOn(ctx, l, r.enforcerRegistrar.Protect(webhook.Reviewer(review)))
 }

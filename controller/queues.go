@@ -26,7 +26,7 @@ func (l workQueues) all() []queue { return []queue{l.halt, l.faults, l.rest} }
 // Add adds a key to the queue for its kind.
 func (l workQueues) Add(k key) {
 	switch k.kind {
-	case kindConfig:
+	case kindConfig, kindUsers, kindAdmission: // the previous leader serves these webhooks only briefly
 		l.halt.Add(k)
 	case kindChaos, kindWorkflow:
 		l.faults.Add(k)

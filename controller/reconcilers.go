@@ -50,6 +50,8 @@ type dependencies struct {
 	place     inventory.AgentLocation
 	// identity is the name of this controller's pod.
 	identity string
+	// keyFile is the private key that all controllers share.
+	keyFile  string
 	registry prometheus.Registerer
 	log      *slog.Logger
 	now      func() time.Time
@@ -89,8 +91,9 @@ type reconcilers struct {
 	enforcer          *admission.Enforcer
 	enforcerRegistrar *webhook.Registrar
 
-	trail          *requester.Trail
-	usersRegistrar *webhook.Registrar
+	trail    *requester.Trail
+	users    *webhook.Users
+	handover handover
 }
 
 // newReconcilers builds the components in dependency order. Each receives only components that precede it.
@@ -101,7 +104,7 @@ func newReconcilers(d dependencies) *reconcilers {
 
 	r.term = leader.NewTerm(d.now)
 	r.inventory = inventory.New(d.kube, d.agents, d.place)
-	requesters := requester.NewRegistry(d.kube)
+	requesters := requester.NewRegistry(d.kube, d.place.Namespace)
 	d.kube.BeforeWrite = requesters.RecordOwn
 	r.trail = requester.NewTrail(requesters, d.log)
 	gate := disruption.NewGate(d.kube, d.agents, r.inventory, r.term, d.now)
@@ -124,10 +127,12 @@ func newReconcilers(d dependencies) *reconcilers {
 	d.registry.MustRegister(r.inspector)
 
 	r.extender = extender.New(nodepool.NewFilter(d.kube, d.agents, r.inventory), d.registry, d.log)
-	r.registrar = webhook.NewRegistrar(d.kube, webhook.Name, self, d.webhookPort, d.log, d.now)
+	r.registrar = webhook.NewRegistrar(d.kube, webhook.Name, self, d.webhookPort, d.keyFile, d.log, d.now)
 	r.admission = webhook.NewHandler(d.kube, r.inventory, requesters, webhook.Validators{
 		Experiments: experimentPlanner, Workflows: workflowPlanner, Schedules: schedules, Resizes: resizes, Nodes: r.syncer,
-	}, d.place.Namespace, d.registry)
+	}, d.registry)
+	r.users = webhook.NewUsers(
+		webhook.NewRegistrar(d.kube, webhook.UsersName, self, d.usersPort, d.keyFile, d.log, d.now), requesters, d.registry)
 
 	r.byKind = map[kind]reconcileFunc{
 		kindAgents:   func(ctx context.Context, _ types.NamespacedName) (time.Duration, error) { return 0, r.findAgents(ctx) },
@@ -148,8 +153,7 @@ func newReconcilers(d dependencies) *reconcilers {
 		r.byKind[kindWebhook] = r.registrar.Reconcile
 	}
 	if d.usersPort != 0 {
-		r.usersRegistrar = webhook.NewRegistrar(d.kube, webhook.UsersName, self, d.usersPort, d.log, d.now)
-		r.byKind[kindUsers] = r.usersRegistrar.Reconcile
+		r.byKind[kindUsers] = r.users.Reconcile
 	}
 	if d.admissionPort != 0 {
 		r.enforceAdmission(self)
@@ -168,7 +172,7 @@ func newReconcilers(d dependencies) *reconcilers {
 func (r *reconcilers) enforceAdmission(self types.NamespacedName) {
 	r.enforcer = admission.New(r.kube)
 	r.admission.Valid = r.enforcer.Valid
-	r.enforcerRegistrar = webhook.NewRegistrar(r.kube, webhook.AdmissionName, self, r.admissionPort, r.log, r.now)
+	r.enforcerRegistrar = webhook.NewRegistrar(r.kube, webhook.AdmissionName, self, r.admissionPort, r.keyFile, r.log, r.now)
 	r.byKind[kindAdmission] = r.enforcerRegistrar.Reconcile
 	for k, resource := range map[kind]string{
 		kindPolicy: "DatabasePolicy", kindPool: "NodePool", kindResize: "InstanceResize", kindChaos: "ChaosExperiment",

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	admissionv1 "k8s.io/api/admission/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -15,8 +14,8 @@ import (
 func TestRequesterIsRecorded(t *testing.T) {
 	w := newWorld(t)
 	e := w.unwritten()
-	require.True(t, w.ask(e, nil, func(q *admissionv1.AdmissionRequest) { q.DryRun, q.UserInfo.Username = new(true), "bob" }).Allowed)
-	require.True(t, w.ask(e, nil).Allowed)
+	w.submit("bob", nil, e) // as in an export
+	w.submit("alice", nil, e)
 	require.NoError(t, w.kube.Create(t.Context(), e))
 	w.chaos("lag")
 	require.Equal(t, "alice", w.lag().Status.RequestedBy)
@@ -37,7 +36,7 @@ func TestStepApproverIsRecorded(t *testing.T) {
 	turn()
 	after := o.DeepCopy()
 	after.Spec.Approved = []string{"look"}
-	require.True(t, w.ask(after, o).Allowed)
+	w.submit("alice", o, after)
 	w.update(after)
 	turn()
 	require.Equal(t, "alice", o.Status.Steps[0].ApprovedBy)
@@ -56,7 +55,7 @@ func TestReportsNameWorkflowRequesterAndApprover(t *testing.T) {
 			w.workflow([]v1alpha1.WorkflowStep{{Name: "look", Approval: &v1alpha1.Approval{Question: "Well?"}}, {Name: "go", Run: []string{"slow"}}})
 			o := w.payday()
 			if c.webhook {
-				require.True(t, w.ask(o, nil).Allowed)
+				w.submit("alice", nil, o)
 			}
 			turn := func() {
 				_, err := w.r.reconcile(t.Context(), key{kindWorkflow, "db", "payday"})
@@ -66,7 +65,7 @@ func TestReportsNameWorkflowRequesterAndApprover(t *testing.T) {
 			after := w.payday()
 			after.Spec.Approved = []string{"look"}
 			if c.webhook {
-				require.True(t, w.ask(after, o).Allowed)
+				w.submit("alice", o, after)
 			}
 			w.update(after)
 			w.march()
@@ -84,22 +83,13 @@ func TestReportsNameWorkflowRequesterAndApprover(t *testing.T) {
 func TestLastScheduleEditorIsTheRequester(t *testing.T) {
 	w := newWorld(t)
 	w.drills()
-	by := func(who string) func(*admissionv1.AdmissionRequest) {
-		return func(q *admissionv1.AdmissionRequest) { q.UserInfo.Username = who }
-	}
 	s, _, _ := w.drill()
-	require.True(t, w.ask(s, nil).Allowed)
+	w.submit("alice", nil, s)
 	s, _, _ = w.drill()
 	require.Equal(t, "alice", s.Status.RequestedBy)
-	after := s.DeepCopy()
-	after.Generation, after.Spec.Experiment.Target.Policy = 2, "nobody's"
-	require.NotEmpty(t, w.ask(after, s, by("carol")).Warnings)
-	after.Spec.Schedule = "61 * * * *"
-	require.False(t, w.ask(after, s, by("mallory")).Allowed)
-	after.Spec = s.Spec
-	after.Spec.Schedule = "5 * * * *"
-	require.True(t, w.ask(after, s, by("bob")).Allowed)
-	w.update(after)
+	reschedule := func(s *v1alpha1.ChaosSchedule) { s.Spec.Schedule = "5 * * * *" }
+	attemptAs(w, "carol", s, reschedule)
+	changeAs(w, "bob", s, reschedule)
 	w.drill()
 	w.after(time.Hour + 5*time.Minute)
 	_, own, _ := w.drill()
@@ -117,7 +107,7 @@ func TestEarlyStepApproverSurvivesFailover(t *testing.T) {
 	o, _ := w.march()
 	after := o.DeepCopy()
 	after.Spec.Approved = []string{"look"}
-	require.True(t, w.ask(after, o).Allowed)
+	w.submit("alice", o, after)
 	w.update(after)
 	w.march()
 	w.fresh()

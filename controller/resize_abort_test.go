@@ -21,6 +21,7 @@ func (w *world) abort() []string {
 	after := z.DeepCopy()
 	after.Spec.Abort = true
 	after.Generation++
+	w.submit("alice", z, after)
 	answer := w.ask(after, z)
 	require.True(w, answer.Allowed)
 	w.update(after)
@@ -165,7 +166,7 @@ func TestResizeRequesterIsRecorded(t *testing.T) {
 		w := newWorld(t)
 		newKubelets(w)
 		w.newResize(func(z *v1alpha1.InstanceResize) { z.Spec.Target.Policy = policy })
-		require.True(t, w.ask(w.resized("grow"), nil).Allowed)
+		w.submit("alice", nil, w.resized("grow"))
 		w.after(lifecycle.StartGrace + time.Second)
 		w.resizeTurn("grow")
 		w.fresh()

@@ -32,7 +32,7 @@ func TestTheFirstAndEachOtherTurnIsApproved(t *testing.T) {
 		requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonApproval, next)
 		after := z.DeepCopy()
 		after.Spec.Approved = append(after.Spec.Approved, next)
-		require.True(t, w.ask(after, z).Allowed)
+		w.submit("alice", z, after)
 		w.update(after)
 	}
 	z := w.turnsOf("grow")
@@ -123,7 +123,7 @@ func TestEarlyResizeApproverSurvivesFailover(t *testing.T) {
 	z := w.turnsOf("grow")
 	after := z.DeepCopy()
 	after.Spec.Approved = []string{"pg-0", "pg-1", "pg-2"}
-	require.True(t, w.ask(after, z).Allowed)
+	w.submit("alice", z, after)
 	w.update(after)
 	w.resizeTurn("grow")
 	w.fresh()

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net"
 
+	admissionv1 "k8s.io/api/admission/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -20,8 +21,17 @@ import (
 // serveUsers serves the webhook that records users on l until ctx ends.
 func (r *reconcilers) serveUsers(ctx context.Context, l net.Listener) error {
 	const connections = 256 // the kill switch aborts 128 experiments concurrently
-	l = tls.NewListener(crowd.New(l, connections), r.usersRegistrar.TLSConfig())
-	return serveOn(ctx, l, r.usersRegistrar.Protect(webhook.Reviewer(r.admission.RecordUser)))
+	l = tls.NewListener(crowd.New(l, connections), r.users.TLSConfig())
+	review := func(ctx context.Context, q *admissionv1.AdmissionRequest) *admissionv1.AdmissionResponse {
+		r.handover.called.Store(true)
+		if q.Operation == admissionv1.Delete && r.handover.replaced.Load() {
+			return nil // this name is not stored, so the controller that reports it must receive it
+		}
+		return r.users.Review(ctx, q)
+	}
+	s := newServer(r.users.Protect(webhook.Reviewer(review)))
+	s.SetKeepAlivesEnabled(false) // an open connection would keep leading to a previous leader
+	return runServer(ctx, s, l)
 }
 
 // observe passes a watch event to the trail if users act through objects of its kind.
@@ -37,17 +47,26 @@ func (r *reconcilers) observe(old, new any) {
 
 // catchUp reports the changes that no leader has seen. It must run before the reconcilers update any status.
 func (r *reconcilers) catchUp(ctx context.Context) {
+	all, err := r.userObjects(ctx)
+	if err != nil {
+		r.log.Error("cannot report the changes that were made without a leader", "component", "controller", "err", err)
+	}
+	for _, o := range all {
+		r.trail.CatchUp(o)
+	}
+}
+
+// userObjects returns the cached objects through which users act. The caller must not modify them.
+func (r *reconcilers) userObjects(ctx context.Context) (all []client.Object, err error) {
 	for _, list := range []client.ObjectList{
 		&v1alpha1.ChaosExperimentList{}, &v1alpha1.ChaosWorkflowList{}, &v1alpha1.ChaosScheduleList{},
 		&v1alpha1.InstanceResizeList{}, &v1alpha1.DatabasePolicyList{}, &v1alpha1.NodePoolList{},
 		&v1alpha1.MooringConfigList{},
 	} {
-		err := errors.Join(r.kube.List(ctx, list, kube.NoCopy), meta.EachListItem(list, func(o runtime.Object) error {
-			r.trail.CatchUp(o.(client.Object))
+		err = errors.Join(err, r.kube.List(ctx, list, kube.NoCopy), meta.EachListItem(list, func(o runtime.Object) error {
+			all = append(all, o.(client.Object))
 			return nil
 		}))
-		if err != nil {
-			r.log.Error("cannot report the changes that were made without a leader", "component", "controller", "err", err)
-		}
 	}
+	return all, err
 }

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"cmp"
+	"encoding/json"
 	"reflect"
 	"slices"
 	"strings"
@@ -17,8 +18,16 @@ import (
 
 const controllerUser = "system:serviceaccount:mooring-system:mooring-controller"
 
-// submit passes a request to the webhook that records users. For the user "", the webhook is unreachable.
+// submit records the user of a request. An object that the test has already created is stored again.
 func (w *world) submit(user string, was, is client.Object) {
+	w.stamp(user, was, is)
+	if was == nil && is.GetResourceVersion() != "" {
+		w.update(is)
+	}
+}
+
+// stamp applies the patch of the webhook that records users. For the user "", the webhook is unreachable.
+func (w *world) stamp(user string, was, is client.Object) {
 	if user == "" {
 		return
 	}
@@ -30,7 +39,13 @@ func (w *world) submit(user string, was, is client.Object) {
 	} else if is == nil {
 		q.Operation, q.Object.Raw = admissionv1.Delete, nil
 	}
-	require.True(w, w.r.admission.RecordUser(w.Context(), q).Allowed)
+	response := w.r.users.Review(w.Context(), q)
+	require.True(w, response.Allowed)
+	if response.Patch != nil {
+		var patch []struct{ Value map[string]string }
+		require.NoError(w, json.Unmarshal(response.Patch, &patch))
+		is.SetAnnotations(patch[0].Value)
+	}
 }
 
 // attemptAs submits a change that the API server does not store.
@@ -89,7 +104,8 @@ func TestTrailNeverGuessesAUser(t *testing.T) {
 		"no webhook":                    {want: "by unknown user"},
 		"anonymous":                     {user: "system:anonymous", want: "by unknown user"},
 		"the controller":                {user: controllerUser, want: "automatically"},
-		"concurrent users":              {rival: "bob", user: "alice", want: "by unknown user"},
+		"concurrent users":              {rival: "bob", user: "alice", want: "by alice"},
+		"unseen after a direct call":    {rival: "bob", want: "by unknown user"},
 		"a retry":                       {rival: "alice", user: "alice", want: "by alice"},
 		"after a failed request":        {earlier: "bob", user: "alice", want: "by alice"},
 		"unseen after a failed request": {earlier: "bob", want: "by unknown user"},

@@ -326,7 +326,7 @@ func TestAPIServerReachesTheLeadersWebhook(t *testing.T) {
 	flood(t, l.Addr().String())
 	require.NoError(t, call())
 
-	// The next to lead has a certificate of its own, and so has this one after three months.
+	// The certificate is renewed after three months.
 	w.after(certificateFor + time.Hour)
 	bundle := func() []byte {
 		var c admissionregistrationv1.ValidatingWebhookConfiguration

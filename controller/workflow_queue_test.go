@@ -265,6 +265,7 @@ func TestClaimExpires(t *testing.T) {
 	again := w.payday()
 	require.NoError(t, w.kube.Delete(t.Context(), w.payday()))
 	again.UID, again.ResourceVersion, again.Status = "wwwwwww2", "", v1alpha1.ChaosWorkflowStatus{}
+	again.Annotations = nil
 	require.NoError(t, w.kube.Create(t.Context(), again))
 	w.requireStepWaits("is ahead in the queue")
 	w.after(lifecycle.StartGrace + time.Second)

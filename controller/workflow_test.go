@@ -329,6 +329,7 @@ func TestAWorkflowThatIsMadeAgainWaitsForTheOneBefore(t *testing.T) {
 	again := o.DeepCopy()
 	require.NoError(t, w.kube.Delete(t.Context(), o))
 	again.UID, again.ResourceVersion, again.Status = "wwwwwww2", "", v1alpha1.ChaosWorkflowStatus{}
+	again.Annotations = nil
 	require.NoError(t, w.kube.Create(t.Context(), again))
 	_, after := w.march()
 	require.Equal(t, waitAgain, after, "its experiment is about to begin")

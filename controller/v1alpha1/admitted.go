@@ -6,7 +6,8 @@ type AdmittedSpec struct {
 	Generation int64 `json:"generation"`
 	// spec is the spec as JSON.
 	Spec string `json:"spec"`
-	// owners are the schedules and workflows that own the object, as KIND/UID.
+	// owners are the schedules and workflows that own the object, as KIND/UID, and its verified user annotations, as
+	// KEY=USER.
 	// +optional
 	// +listType=atomic
 	Owners []string `json:"owners,omitempty"`

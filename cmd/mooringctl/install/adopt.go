@@ -37,6 +37,7 @@ func adoptedManifest(current *object) (map[string]any, error) {
 	}
 	released, err := releaseObjects()
 	previous := maps.Clone(current.Object)
+	previous["rules"] = []any{} // for a role of a later release
 	for _, o := range released {
 		if o.GetKind() == current.GetKind() && o.GetName() == current.GetName() {
 			previous["rules"] = o.Object["rules"]

@@ -37,12 +37,18 @@ func (s *APIServer) route(t *testing.T, name string, port int) {
 
 func (s *APIServer) changeWebhooks(t *testing.T, name string, change func(webhook map[string]any)) {
 	t.Helper()
-	o := admissionConfiguration()
-	require.NoError(t, s.client.Get(context.Background(), client.ObjectKey{Name: name}, o))
-	for _, webhook := range children(o.Object, "webhooks") {
-		change(webhook)
+	kinds := []string{"ValidatingWebhookConfiguration"}
+	if name == usersName {
+		kinds = append(kinds, "MutatingWebhookConfiguration")
 	}
-	require.NoError(t, s.client.Update(context.Background(), o))
+	for _, kind := range kinds {
+		o := reference("admissionregistration.k8s.io/v1", kind, "", name)
+		require.NoError(t, s.client.Get(context.Background(), client.ObjectKey{Name: name}, o))
+		for _, webhook := range children(o.Object, "webhooks") {
+			change(webhook)
+		}
+		require.NoError(t, s.client.Update(context.Background(), o))
+	}
 }
 
 const usersName = "mooring-users"
@@ -54,7 +60,8 @@ func (s *APIServer) awaitUsers(t *testing.T) {
 		pool := resource(t, "NodePool", "ping", "nodeSelector: {}")
 		require.NoError(t, s.client.Create(t.Context(), pool))
 		require.NoError(t, s.client.Delete(t.Context(), pool))
-		return slices.Contains(s.trail(t, "ping"), "Deleted admin")
+		trail := s.trail(t, "ping")
+		return slices.Contains(trail, "Created admin") && slices.Contains(trail, "Deleted admin")
 	})
 }
 

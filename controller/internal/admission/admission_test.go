@@ -188,3 +188,21 @@ func TestTransportRewritesListsAndWatches(t *testing.T) {
 	}
 	require.Equal(t, bookmark, documents[2])
 }
+
+func TestOnlyReviewedNamesAreVisible(t *testing.T) {
+	const key = kube.UserPrefix + "aborted"
+	e := newEnforcer()
+	old := experiment(t, 1, "", experiment(t, 1, "", nil))
+	named := experiment(t, 2, "abort: true", old)
+	named.Annotations = map[string]string{key: "tester"}
+	require.False(t, e.Review(t.Context(), update("operator", old, named)).Allowed)
+	require.True(t, e.Review(t.Context(), update("tester", named, named)).Allowed, "this request does not write the name")
+	viewed := viewOf(t, e, named)
+	require.NotContains(t, viewed.Annotations, key)
+	require.Contains(t, viewed.Annotations[pendingAnnotation], `"annotations":{}`)
+	require.Equal(t, named.Spec, viewed.Spec, "the abort does not depend on the name")
+
+	require.True(t, e.Review(t.Context(), update("tester", old, named)).Allowed)
+	named.Status = experiment(t, 2, "", viewOf(t, e, named)).Status
+	require.Equal(t, named.Annotations, viewOf(t, newEnforcer(), named).Annotations)
+}

@@ -5,8 +5,8 @@
 // for updates of experiments, workflows, schedules and resizes: old API servers cannot tell an abort from another
 // update, and aborts must work without a controller. The controller therefore does not trust the stored spec:
 //
-//   - The webhook remembers each spec that it admits, and Reconcile copies it to status.admitted, which users cannot
-//     write.
+//   - The webhook remembers each spec and user name that it admits, and Reconcile copies them to status.admitted, which
+//     users cannot write.
 //   - Transport rewrites every object that the controller reads. A spec that was not reviewed is replaced by the
 //     admitted one, keeping only abort and suspend. An invalid spec is replaced by one that does nothing. This happens
 //     before decoding, because one undecodable object would block the cache of its whole kind.

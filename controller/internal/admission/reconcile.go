@@ -92,12 +92,15 @@ func (e *Enforcer) restore(ctx context.Context, o client.Object, to *restoration
 		// Mark the restored spec as admitted here, because the webhook may still be unreachable.
 		e.remember(o.GetUID(), o.GetGeneration()+1, to.Spec)
 	}
-	patch := encode([]map[string]any{
+	patch := []map[string]any{
 		{"op": "replace", "path": "/metadata/resourceVersion", "value": o.GetResourceVersion()},
 		{"op": "add", "path": "/metadata/ownerReferences", "value": append([]metav1.OwnerReference{}, to.Owners...)},
 		{"op": "add", "path": "/spec", "value": to.Spec},
-	})
-	if err := e.kube.Patch(ctx, o, client.RawPatch(types.JSONPatchType, []byte(patch))); err != nil {
+	}
+	if to.Annotations != nil {
+		patch = append(patch, map[string]any{"op": "add", "path": "/metadata/annotations", "value": to.Annotations})
+	}
+	if err := e.kube.Patch(ctx, o, client.RawPatch(types.JSONPatchType, []byte(encode(patch)))); err != nil {
 		return client.IgnoreNotFound(fmt.Errorf("revert a change that was not reviewed: %w", err))
 	}
 	e.kube.Events.Eventf(o, nil, corev1.EventTypeWarning, "ChangeReverted", "Admit", "%s",

@@ -75,6 +75,7 @@ func (e *Enforcer) review(ctx context.Context, q *admissionv1.AdmissionRequest) 
 	if trusted {
 		e.remember(r.UID, r.Generation, r.Spec)
 	}
+	e.rememberNames(r, old)
 	for _, owner := range r.OwnerReferences {
 		if r.reserved(owner) {
 			e.remember(r.UID, ownerKey(owner))

@@ -2,10 +2,12 @@ package admission
 
 import (
 	"encoding/json"
+	"maps"
 	"reflect"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -28,7 +30,12 @@ type restoration struct {
 	Spec        spec                    `json:"spec"`
 	SpecChanged bool                    `json:"specChanged"`
 	Owners      []metav1.OwnerReference `json:"owners"`
+	// Annotations is nil unless names must be removed.
+	Annotations map[string]string `json:"annotations"`
 }
+
+// Pending reports whether Reconcile has yet to store the admission result of an object.
+func Pending(o client.Object) bool { return o.GetAnnotations()[pendingAnnotation] != "" }
 
 // view rewrites a stored object for the reconcilers: it removes unreviewed changes and replaces an
 // invalid spec. Documents of unknown kinds are returned unchanged.
@@ -50,14 +57,19 @@ func (e *Enforcer) view(kind string, data []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.Annotations = e.verifiedAnnotations(stored)
+	unverified := kind != kindConfig && len(r.Annotations) != len(stored.Annotations)
 	var pending pendingWrite
 	switch specChanged := !sameSpec(r.Spec, stored.Spec); {
 	case problem != "":
 		metav1.SetMetaDataAnnotation(&r.ObjectMeta, kube.InvalidAnnotation, problem)
 		r.Spec = inertSpec(r)
 		pending.Reject = kinds[kind].condition != "" && !reportsInvalid(r)
-	case specChanged || len(r.OwnerReferences) != len(stored.OwnerReferences):
+	case specChanged || unverified || len(r.OwnerReferences) != len(stored.OwnerReferences):
 		pending.Restore = &restoration{Spec: r.Spec, SpecChanged: specChanged, Owners: r.OwnerReferences}
+		if unverified {
+			pending.Restore.Annotations = r.Annotations
+		}
 	case kinds[kind].stops != nil:
 		if record := newRecord(r); !reflect.DeepEqual(record, recordOf(r)) {
 			pending.Record = record
@@ -83,6 +95,11 @@ func newRecord(r *resource) *v1alpha1.AdmittedSpec {
 	for _, owner := range r.OwnerReferences {
 		if r.reserved(owner) {
 			record.Owners = append(record.Owners, ownerKey(owner))
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(r.Annotations)) {
+		if kube.IsUserKey(key) {
+			record.Owners = append(record.Owners, nameKey(key, r.Annotations[key]))
 		}
 	}
 	return record

@@ -200,7 +200,7 @@ func (p *pass) expand(ctx context.Context, claim *corev1.PersistentVolumeClaim, 
 	case err != nil:
 		return notChecked(fmt.Errorf("expand claim %q: %w", claim.Name, err))
 	}
-	p.trail.LogAutomatic(p.policy, "ExpandingVolume", fmt.Sprintf("claim %q from %s to %s", claim.Name, from, to))
+	p.trail.LogExpansion(p.policy, want.Reason == reasonRequested, fmt.Sprintf("claim %q from %s to %s", claim.Name, from, to))
 	p.event(after, corev1.EventTypeNormal, "ExpandingVolume", "claim %q from %s to %s: %s", claim.Name, from, to, want.Evidence)
 	return kube.RejectTransient(obstacleExpanding, "%s", progress(after))
 }

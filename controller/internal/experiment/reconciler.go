@@ -138,6 +138,14 @@ func (r *Reconciler) start(ctx context.Context, e *v1alpha1.ChaosExperiment) (ti
 		}
 		return 0, r.close(ctx, e, v1alpha1.ExperimentAborted, kube.Reject(lifecycle.ReasonAborted, "aborted before it started"))
 	}
+	if !e.Spec.DryRun {
+		if no := kube.CheckOriginal(e); no != nil {
+			return 0, r.close(ctx, e, v1alpha1.ExperimentRefused, no)
+		}
+		if err := r.kube.MarkOriginal(ctx, e); err != nil {
+			return 0, err
+		}
+	}
 	if e.Spec.Suspend {
 		return 0, r.postpone(ctx, e, lifecycle.ReasonSuspended, "the experiment is suspended: unset spec.suspend to start it")
 	}
@@ -229,7 +237,7 @@ func (r *Reconciler) awaitStartTime(ctx context.Context, e *v1alpha1.ChaosExperi
 func (r *Reconciler) postpone(ctx context.Context, e *v1alpha1.ChaosExperiment, reason, message string) error {
 	after := e.DeepCopy()
 	after.Status.ObservedGeneration, after.Status.Phase = e.Generation, v1alpha1.ExperimentPending
-	r.requesters.Attribute(ctx, after) // record the requester now, because the next leader will not know it
+	r.requesters.Attribute(ctx, after)
 	meta.RemoveStatusCondition(&after.Status.Conditions, v1alpha1.CanaryReady)
 	meta.SetStatusCondition(&after.Status.Conditions, kube.Condition(v1alpha1.TargetsResolved, metav1.ConditionUnknown, e.Generation, reason, message))
 	return r.update(ctx, e, after)
@@ -437,7 +445,7 @@ func (r *Reconciler) update(ctx context.Context, e, after *v1alpha1.ChaosExperim
 		r.requesters.Attribute(ctx, after)
 	}
 	if e.Spec.Abort {
-		after.Status.AbortedBy = cmp.Or(e.Status.AbortedBy, r.requesters.User(requester.StopKey(e)), requester.Unknown)
+		after.Status.AbortedBy = cmp.Or(e.Status.AbortedBy, r.requesters.Aborter(e), requester.Unknown)
 	}
 	if err := r.kube.WriteStatus(ctx, e, after); err != nil {
 		return err

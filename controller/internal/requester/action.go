@@ -1,9 +1,7 @@
 package requester
 
 import (
-	"crypto/sha256"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -18,115 +16,71 @@ import (
 type action struct {
 	// reason is the reason of the event, and the action in the log.
 	reason, detail string
-	// keys are where the Registry keeps the user. An approval has one for each step or pod.
-	keys []string
+	// key identifies the action to Registry.user.
+	key string
 }
 
-const reasonCreated, reasonChanged, reasonDeleted = "Created", "Changed", "Deleted"
+const reasonCreated, reasonChanged, reasonDeleted, reasonApproved = "Created", "Changed", "Deleted", "Approved"
 
-// StopKey identifies the abort of an object, or the activation of the kill switch.
-func StopKey(o client.Object) string { return string(o.GetUID()) + "/stop" }
-
-func deleteKey(o client.Object) string { return string(o.GetUID()) + "/delete" }
-
-// nameKey identifies the creation of an object that has no UID yet.
-func nameKey(o client.Object) string {
-	return fmt.Sprintf("%T/%s/%s", o, o.GetNamespace(), o.GetName())
-}
-
-// ChangeKey identifies the request that gave an object its current spec.
-func ChangeKey(o client.Object) string {
-	return fmt.Sprintf("%s/%d/%x", o.GetUID(), o.GetGeneration(), sha256.Sum256(fmt.Append(nil, specOf(o))))
-}
-
-// ApprovalKey identifies the latest approval of a workflow's step or a resize's pod.
-func ApprovalKey(o client.Object, name string) string {
-	return fmt.Sprintf("%s/approve/%s/%d", o.GetUID(), name, controlsOf(o).approvals[name])
-}
-
-// controls are the fields of a spec whose changes are actions of their own.
-type controls struct {
-	abort, halt, suspend bool
-	// approvals counts how often each step or pod was approved.
-	approvals map[string]int
-}
-
+// controlFields are the fields whose changes are actions of their own.
 var controlFields = []string{"spec.abort", "spec.chaos.halt", "spec.suspend", "spec.approved", "spec.reapproved"}
-
-func controlsOf(o client.Object) controls {
-	switch o := o.(type) {
-	case *v1alpha1.ChaosExperiment:
-		return controls{abort: o.Spec.Abort, suspend: o.Spec.Suspend}
-	case *v1alpha1.ChaosWorkflow:
-		return controls{abort: o.Spec.Abort, suspend: o.Spec.Suspend, approvals: count(o.Spec.Approved, o.Spec.Reapproved)}
-	case *v1alpha1.InstanceResize:
-		return controls{abort: o.Spec.Abort, suspend: o.Spec.Suspend, approvals: count(o.Spec.Approved, o.Spec.Reapproved)}
-	case *v1alpha1.ChaosSchedule:
-		return controls{suspend: o.Spec.Suspend}
-	case *v1alpha1.MooringConfig:
-		return controls{halt: o.Spec.Chaos.Halt}
-	}
-	return controls{}
-}
-
-func count(approved, reapproved []string) map[string]int {
-	counts := map[string]int{}
-	for _, name := range approved {
-		counts[name] = 1
-	}
-	for _, name := range reapproved {
-		if counts[name] > 0 {
-			counts[name]++
-		}
-	}
-	return counts
-}
 
 // actionsOf compares two versions of an object. was is nil for a creation, and is is nil for a deletion.
 func actionsOf(was, is client.Object) []action {
 	switch {
 	case was == nil:
-		created := action{reasonCreated, summary(is), []string{string(is.GetUID()), ChangeKey(is)}}
-		return append([]action{created}, controlActions(controls{}, is)...)
+		return append([]action{{reasonCreated, summary(is), keyCreated}}, controlActions(&record{}, recordOf(is))...)
 	case was.GetDeletionTimestamp() != nil:
 		return nil
 	case is == nil || is.GetDeletionTimestamp() != nil:
-		deleted := action{reason: reasonDeleted, keys: []string{deleteKey(was)}}
-		if controlsOf(was).halt {
+		deleted := action{reason: reasonDeleted, key: keyDeleted}
+		if recordOf(was).Spec.Chaos.Halt {
 			deleted.detail = "this turns the kill switch off"
 		}
 		return []action{deleted}
 	}
-	actions, fields := controlActions(controlsOf(was), is), changedFields("spec", specOf(was), specOf(is))
+	before, now := recordOf(was), recordOf(is)
+	actions, fields := controlActions(before, now), changedFields("spec", specOf(was), specOf(is))
 	if len(actions) > 0 {
 		fields = slices.DeleteFunc(fields, func(f string) bool { return slices.Contains(controlFields, f) })
 	}
-	if len(fields) > 0 || len(actions) == 0 && was.GetGeneration() != is.GetGeneration() {
-		actions = append(actions, action{reasonChanged, strings.Join(fields, ", "), []string{ChangeKey(is)}})
+	if len(fields) > 0 || len(actions) == 0 {
+		actions = append(actions, action{reasonChanged, strings.Join(fields, ", "), soleChange(before, now)})
 	}
 	return actions
 }
 
-func controlActions(was controls, o client.Object) (actions []action) {
-	is := controlsOf(o)
-	add := func(happened bool, reason string, key func(client.Object) string) {
+// soleChange returns the key of the request between two versions, or "" if there were several.
+func soleChange(was, is *record) string {
+	if is.Metadata.Generation > was.Metadata.Generation+1 {
+		return ""
+	}
+	return is.changeKey()
+}
+
+func controlActions(was, is *record) (actions []action) {
+	add := func(happened bool, reason, key string) {
 		if happened {
-			actions = append(actions, action{reason: reason, keys: []string{key(o)}})
+			actions = append(actions, action{reason: reason, key: key})
 		}
 	}
-	add(is.abort && !was.abort, "AbortRequested", StopKey)
-	add(is.halt && !was.halt, "HaltRequested", StopKey)
-	add(was.halt && !is.halt, "HaltLifted", ChangeKey)
-	add(is.suspend && !was.suspend, "SuspendRequested", ChangeKey)
-	add(was.suspend && !is.suspend, "Resumed", ChangeKey)
-	var names, keys []string
-	for _, name := range slices.Sorted(maps.Keys(is.approvals)) {
-		if is.approvals[name] > was.approvals[name] {
-			names, keys = append(names, name), append(keys, ApprovalKey(o, name))
+	add(is.Spec.Abort && !was.Spec.Abort, "AbortRequested", keyAborted)
+	add(is.Spec.Chaos.Halt && !was.Spec.Chaos.Halt, "HaltRequested", is.haltKey())
+	add(was.Spec.Chaos.Halt && !is.Spec.Chaos.Halt, "HaltLifted", soleChange(was, is))
+	add(is.Spec.Suspend && !was.Spec.Suspend, "SuspendRequested", soleChange(was, is))
+	add(was.Spec.Suspend && !is.Spec.Suspend, "Resumed", soleChange(was, is))
+	users := is.Metadata.Annotations
+	for _, name := range slices.Sorted(slices.Values(is.Spec.Approved)) {
+		if is.approvals(name) <= was.approvals(name) {
+			continue
 		}
-	}
-	if names != nil {
-		actions = append(actions, action{"Approved", strings.Join(names, ", "), keys})
+		key, _ := is.storedApproval(name)
+		sameUser := func(a action) bool { return a.reason == reasonApproved && users[a.key] == users[key] }
+		if i := slices.IndexFunc(actions, sameUser); i >= 0 {
+			actions[i].detail += ", " + name
+		} else {
+			actions = append(actions, action{reasonApproved, name, key})
+		}
 	}
 	return actions
 }

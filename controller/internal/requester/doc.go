@@ -1,6 +1,8 @@
 // Package requester records who did what, and decides whether an approval comes from a second person.
 //
-// Only a webhook learns a user's name, and it cannot know whether the API server will store the request. The Registry
-// therefore keeps the name in memory under the key of each action. Once the change is stored, the Trail derives the
-// same actions from the watch event and reports them, and reconcilers copy the names to the status.
+// Names are stored in the object, with one annotation for each action. A mutating webhook computes them with Stamp. It
+// keeps no state and is not trusted: the admission policy mooring-users lets a request write no name but that of its
+// own user. Each key says what was done, so a change that the webhook missed has no name, rather than an earlier one.
+//
+// Reconcilers copy the names to the status, and the Trail reports them.
 package requester

@@ -18,7 +18,7 @@ func Objection(requester, approver string) string {
 	case requester == "":
 		return "the requester is unknown, so no approval can count: abort and repeat the request"
 	case person(approver) == "":
-		return fmt.Sprintf("no known user has approved, and the approver must be someone other than %q", requester)
+		return fmt.Sprintf("no known user has approved the current spec, and the approver must be someone other than %q", requester)
 	case approver == requester:
 		return fmt.Sprintf("%q is the requester, so another user must approve", requester)
 	}
@@ -28,7 +28,7 @@ func Objection(requester, approver string) string {
 // RejectUnknown rejects work that needs four eyes but has no known requester.
 func RejectUnknown(policy string) *kube.Rejection {
 	return kube.Reject(ReasonFourEyes, "policy %q requires approval by a second user, but the requester is unknown: "+
-		"check the installation option record-users, then repeat the request, or suspend and resume its schedule", policy)
+		"run `kubectl mooring status`, then repeat the request, or suspend and resume its schedule", policy)
 }
 
 // OfWorkflow returns the user who created a workflow or last changed its schedule, or "" if unknown.
@@ -45,13 +45,21 @@ func OfWorkflow(w *v1alpha1.ChaosWorkflow) string {
 	return who
 }
 
-// WorkflowObjection is the Objection to the latest approval step that a workflow has reached.
-func WorkflowObjection(w *v1alpha1.ChaosWorkflow) string {
-	approver := ""
+// LastApproval returns the latest approval step that a workflow has reached, or nil.
+func LastApproval(w *v1alpha1.ChaosWorkflow) (last *v1alpha1.WorkflowStepStatus) {
 	for _, step := range w.Spec.Steps {
 		if x := lifecycle.StepStatus(w, step.Name); x != nil && step.Approval != nil {
-			approver = x.ApprovedBy
+			last = x
 		}
+	}
+	return last
+}
+
+// WorkflowObjection is the Objection to the LastApproval.
+func WorkflowObjection(w *v1alpha1.ChaosWorkflow) string {
+	approver := ""
+	if x := LastApproval(w); x != nil {
+		approver = x.ApprovedBy
 	}
 	return Objection(OfWorkflow(w), approver)
 }

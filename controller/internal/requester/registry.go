@@ -1,8 +1,11 @@
 package requester
 
 import (
-	"sync"
+	"cmp"
+	"fmt"
+	"strconv"
 
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/lru"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -12,106 +15,77 @@ import (
 // These stand in for the name of a user. Automatic is the controller itself.
 const Automatic, Unknown = "automatic", "unknown user"
 
-// maxEntries and maxNameLength bound the memory of a Registry.
+// maxEntries bounds the memory of a Registry, and maxNameLength is the limit of a name in a status.
 const maxEntries, maxNameLength = 8192, 512
 
-// Registry maps actions to the users who requested them. The key for creating an object is the object's
-// UID. Functions such as ApprovalKey return the keys for other actions. Registry is safe for
-// concurrent use.
+// Registry finds the users of actions. It is safe for concurrent use.
 type Registry struct {
 	kube *kube.Client
-
-	mu      sync.Mutex
-	entries *lru.Cache
+	// controller is the user name of the controller.
+	controller string
+	// unstored has what no annotation can say: who deleted an object, and what the controller wrote while the webhook
+	// was off. It never contains a person's request or approval.
+	unstored *lru.Cache
 }
 
-type entry struct {
-	user string
-	// generation is the generation that the request would produce.
-	generation int64
+// NewRegistry returns the Registry of a controller that runs in a namespace.
+func NewRegistry(c *kube.Client, namespace string) *Registry {
+	controller := "system:serviceaccount:" + namespace + ":mooring-controller"
+	return &Registry{kube: c, controller: controller, unstored: lru.New(maxEntries)}
 }
 
-// NewRegistry returns an empty Registry.
-func NewRegistry(c *kube.Client) *Registry { return &Registry{kube: c, entries: lru.New(maxEntries)} }
+// IsController reports whether an authenticated user is the controller.
+func (reg *Registry) IsController(user string) bool { return user == reg.controller }
 
-// Record remembers the user who asks to change an object. was is nil for a creation, and is is nil for a deletion.
-func (reg *Registry) Record(was, is client.Object, who string) {
-	if len(who) > maxNameLength {
-		who = ""
+// RecordDeletion remembers the user who asks to delete an object.
+func (reg *Registry) RecordDeletion(uid types.UID, user string) {
+	key, who := string(uid)+keyDeleted, reg.display(user)
+	if earlier, ok := reg.unstored.Get(key); ok && earlier != who {
+		who = "" // only one of the requests deletes the object, and nothing tells which
 	}
-	actions := actionsOf(was, is)
-	_, generation := generations(was, is)
-	reg.mu.Lock()
-	defer reg.mu.Unlock()
-	for _, a := range actions {
-		for _, key := range a.keys {
-			switch earlier, ok := reg.entry(key); {
-			case !ok || earlier.generation < generation:
-				reg.entries.Add(key, entry{who, generation})
-			case earlier.generation == generation && earlier.user != who:
-				// At most one of the two requests is stored, and nothing tells which.
-				reg.entries.Add(key, entry{"", generation})
-			}
-		}
-	}
+	reg.unstored.Add(key, who)
 }
 
 // RecordOwn marks a write of the controller as automatic, also if no webhook sees it; see kube.Client.BeforeWrite.
 func (reg *Registry) RecordOwn(w kube.Write, o client.Object) (failed func()) {
-	key := map[kube.Write]string{kube.WriteCreate: nameKey(o), kube.WriteAbort: StopKey(o), kube.WriteDelete: deleteKey(o)}[w]
-	generation := o.GetGeneration() + 1
-	reg.mu.Lock()
-	defer reg.mu.Unlock()
-	if earlier, ok := reg.entry(key); ok && earlier.generation >= generation {
-		return func() {} // someone was faster, and the cache does not show it yet
+	key := memoryKey(o, map[kube.Write]string{
+		kube.WriteCreate: keyCreated, kube.WriteAbort: keyAborted, kube.WriteDelete: keyDeleted,
+	}[w])
+	if _, ok := reg.unstored.Get(key); ok {
+		return func() {} // an earlier request was faster, and the cache does not show it yet
 	}
-	reg.entries.Add(key, entry{Automatic, generation})
-	return func() { reg.forget(key, generation) }
+	reg.unstored.Add(key, Automatic)
+	return func() { reg.unstored.Remove(key) }
 }
 
-// User returns the user who requested an action, Automatic, or "" if unknown.
-func (reg *Registry) User(key string) string {
-	e, _ := reg.entry(key)
-	return e.user
+func memoryKey(o client.Object, key string) string {
+	if key == keyCreated { // the object has no UID yet
+		return fmt.Sprintf("%T/%s/%s", o, o.GetNamespace(), o.GetName())
+	}
+	return string(o.GetUID()) + key
 }
 
-func (reg *Registry) entry(key string) (entry, bool) {
-	value, _ := reg.entries.Get(key)
-	e, ok := value.(entry)
-	return e, ok
+// user returns the user of an action on an object, Automatic, or "" if unknown.
+func (reg *Registry) user(o client.Object, key string) string {
+	value, _ := reg.unstored.Get(memoryKey(o, key))
+	remembered, _ := value.(string)
+	if !kube.IsUserKey(key) {
+		return remembered
+	}
+	return cmp.Or(reg.display(o.GetAnnotations()[key]), remembered)
 }
 
-// confirm returns the user of an action that was stored between two generations, or "". It forgets older requests,
-// which failed or were undone.
-func (reg *Registry) confirm(a action, from, to int64) (who string) {
-	for i, key := range a.keys {
-		reg.forget(key, from)
-		if e, _ := reg.entry(key); e.generation > to || i > 0 && e.user != who {
-			who = ""
-		} else {
-			who = e.user
-		}
+// display returns how an authenticated user is reported, or "" if the name identifies nobody.
+func (reg *Registry) display(user string) string {
+	switch {
+	case user == reg.controller:
+		return Automatic
+	case user == Automatic, user == Unknown:
+		return strconv.Quote(user)
+	case len(user) > maxNameLength, user == "system:anonymous", user == "system:unsecured": // the old insecure port
+		return ""
 	}
-	return who
-}
-
-// forget drops a request unless it is newer than a generation.
-func (reg *Registry) forget(key string, generation int64) {
-	reg.mu.Lock()
-	defer reg.mu.Unlock()
-	if e, ok := reg.entry(key); ok && e.generation <= generation {
-		reg.entries.Remove(key)
-	}
-}
-
-func generations(was, is client.Object) (from, to int64) {
-	if was != nil {
-		from = was.GetGeneration()
-	}
-	if is == nil {
-		return from, from + 1
-	}
-	return from, is.GetGeneration()
+	return user
 }
 
 // person returns "" for the controller.

@@ -8,41 +8,70 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/internal/lifecycle"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// StepApprovers returns the users who approved a workflow's steps, by step name. The caller writes them
-// to the status even before the steps start, because the Registry is lost when the leader changes.
-func (reg *Registry) StepApprovers(w *v1alpha1.ChaosWorkflow) map[string]string {
-	by := map[string]string{}
-	for _, step := range w.Spec.Approved {
-		if who := cmp.Or(reg.User(ApprovalKey(w, step)), w.Status.Approvals[step]); who != "" {
-			by[step] = who
+// approver returns who last approved a step or pod, or "" if unknown. With fourEyes, the approval must cover the
+// current spec. inStatus is the previous result.
+func (reg *Registry) approver(r *record, name, inStatus string, fourEyes bool) string {
+	key, approved := r.storedApproval(name)
+	who := reg.display(r.Metadata.Annotations[key])
+	if key == "" && r.Metadata.Annotations[keyCreated] == "" && r.approvals(name) > 0 {
+		// Releases up to v0.5.0 kept the name only in the status, and no scope.
+		who, approved = inStatus, notSuspended
+		if r.Status.ObservedGeneration == r.Metadata.Generation {
+			approved |= continuesAfterFailure
 		}
 	}
-	return by
+	if fourEyes && !approved.covers(r.scope()) {
+		return ""
+	}
+	return who
 }
+
+// AttributeTargets sets the approvers of a resize's pending targets, and reports whether one has changed.
+func (reg *Registry) AttributeTargets(z *v1alpha1.InstanceResize) (changed bool) {
+	r := recordOf(z)
+	for i := range z.Status.Targets {
+		if x := &z.Status.Targets[i]; x.State == v1alpha1.TargetPending {
+			who := reg.approver(r, x.Pod, x.ApprovedBy, z.Status.FourEyes)
+			x.ApprovedBy, changed = who, changed || who != x.ApprovedBy
+		}
+	}
+	return changed
+}
+
+// Aborter returns the user who set spec.abort, Automatic, or "" if unknown.
+func (reg *Registry) Aborter(o client.Object) string { return reg.user(o, keyAborted) }
 
 // Attribute sets the requester and the approvers in an experiment's status.
 func (reg *Registry) Attribute(ctx context.Context, e *v1alpha1.ChaosExperiment) {
 	owner, approved := reg.Owner(ctx, e)
-	e.Status.RequestedBy = cmp.Or(person(reg.User(string(e.UID))), owner, e.Status.RequestedBy)
+	e.Status.RequestedBy = cmp.Or(person(reg.user(e, keyCreated)), owner, e.Status.RequestedBy)
 	e.Status.ApprovedBy = approved
 }
 
-// AttributeWorkflow sets the requester and the approvers in a workflow's status.
-func (reg *Registry) AttributeWorkflow(ctx context.Context, w *v1alpha1.ChaosWorkflow) {
+// AttributeWorkflow sets the requester and the approvers in a workflow's status. Call it before observedGeneration is
+// updated.
+func (reg *Registry) AttributeWorkflow(ctx context.Context, w *v1alpha1.ChaosWorkflow, fourEyes bool) {
 	owner, _ := reg.Owner(ctx, w)
-	w.Status.RequestedBy = cmp.Or(w.Status.RequestedBy, person(reg.User(string(w.UID))), owner)
-	w.Status.Approvals = reg.StepApprovers(w)
+	w.Status.RequestedBy = cmp.Or(w.Status.RequestedBy, person(reg.user(w, keyCreated)), owner)
+	r, approvers := recordOf(w), map[string]string{}
+	for _, step := range w.Spec.Approved {
+		if who := reg.approver(r, step, w.Status.Approvals[step], fourEyes); who != "" {
+			approvers[step] = who
+		}
+	}
+	w.Status.Approvals = approvers
 }
 
 // AttributeSchedule sets the user who last changed a schedule, and is therefore responsible for its runs.
 func (reg *Registry) AttributeSchedule(s *v1alpha1.ChaosSchedule) {
-	if who := reg.User(ChangeKey(s)); who != "" || observedGeneration(s) != s.Generation {
+	if who := reg.user(s, recordOf(s).changeKey()); who != "" || observedGeneration(s) != s.Generation {
 		s.Status.RequestedBy = person(who)
 	}
 }
@@ -54,20 +83,20 @@ func (reg *Registry) AttributeHalt(c *v1alpha1.MooringConfig) {
 		c.Status.HaltedBy = ""
 	}
 	if c.Spec.Chaos.Halt {
-		c.Status.HaltedBy = cmp.Or(c.Status.HaltedBy, reg.User(StopKey(c)), Unknown)
+		c.Status.HaltedBy = cmp.Or(c.Status.HaltedBy, reg.user(c, recordOf(c).haltKey()), Unknown)
 	}
 }
 
 // Creator returns the user who created an object, Automatic, or "" if that is unknown.
-func (reg *Registry) Creator(o metav1.Object) string {
-	who := reg.User(string(o.GetUID()))
+func (reg *Registry) Creator(o client.Object) string {
+	who := reg.user(o, keyCreated)
 	if who != "" {
 		return who
 	}
 	// Only the controller can set these owners; see deploy/base/guard.yaml.
 	switch o := o.(type) {
 	case *v1alpha1.InstanceResize:
-		if lifecycle.Automatic(o) || reg.User(nameKey(o)) == Automatic {
+		if lifecycle.Automatic(o) {
 			return Automatic
 		}
 	case *v1alpha1.ChaosExperiment, *v1alpha1.ChaosWorkflow:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"log/slog"
 	"reflect"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -32,17 +33,11 @@ func (t *Trail) Observe(was, is client.Object) {
 		t.Observe(was, nil)
 		was = nil
 	}
-	if from, to := generations(was, is); from != to {
-		t.reportRequests(cmp.Or(is, was), actionsOf(was, is), from, to)
-		remaining := controlsOf(is).approvals
-		for name, n := range controlsOf(was).approvals {
-			if remaining[name] != n { // other users must not restore a withdrawn approval
-				t.users.forget(ApprovalKey(was, name), from)
-			}
-		}
+	if was == nil || is == nil || was.GetGeneration() != is.GetGeneration() {
+		t.reportRequests(cmp.Or(is, was), actionsOf(was, is))
 	}
 	if is == nil {
-		t.users.forget(nameKey(was), was.GetGeneration()) // a user can take the name now
+		t.users.unstored.Remove(memoryKey(was, keyCreated)) // a user can take the name now
 	}
 	switch is := is.(type) {
 	case *v1alpha1.ChaosExperiment:
@@ -58,43 +53,42 @@ func (t *Trail) Observe(was, is client.Object) {
 
 // CatchUp reports what happened to an object while no controller led, as far as its status shows that.
 func (t *Trail) CatchUp(o client.Object) {
-	was, finished := observedControls(o)
-	if finished {
+	was, finished := observedRecord(o)
+	if finished || was.Metadata.Generation >= o.GetGeneration() {
 		return
 	}
-	from, to := observedGeneration(o), o.GetGeneration()
-	actions := controlActions(was, o)
+	is := recordOf(o)
+	actions := controlActions(was, is)
 	switch {
-	case from >= to:
-		return
-	case from == 0:
+	case was.Metadata.Generation == 0:
 		actions = actionsOf(nil, o)
 	case o.GetDeletionTimestamp() != nil:
 		actions = append(actions, action{reason: reasonDeleted})
 	case actions == nil:
-		actions = []action{{reasonChanged, "no controller was leading", []string{ChangeKey(o)}}}
+		actions = []action{{reasonChanged, "no controller was leading", is.changeKey()}}
 	}
-	t.reportRequests(o, actions, from, to)
+	t.reportRequests(o, actions)
 }
 
-// observedControls returns the controls on which the last leader acted.
-func observedControls(o client.Object) (c controls, finished bool) {
-	c = controlsOf(o)
+// observedRecord returns the version of an object on which the last leader acted.
+func observedRecord(o client.Object) (r *record, finished bool) {
+	r, awaited := recordOf(o), ""
+	r.Metadata.Generation = observedGeneration(o)
 	switch o := o.(type) {
 	case *v1alpha1.ChaosExperiment:
-		c.abort, finished = o.Status.AbortedBy != "", lifecycle.Finished(o.Status.Phase)
+		r.Spec.Abort, finished = o.Status.AbortedBy != "", lifecycle.Finished(o.Status.Phase)
 	case *v1alpha1.ChaosWorkflow:
-		c.abort, finished = false, o.Status.Phase.Over()
+		r.Spec.Abort, finished = false, o.Status.Phase.Over()
 		if _, last := lifecycle.StepsStarted(o); last != nil && last.State == v1alpha1.StepRunning {
-			delete(c.approvals, last.Name)
+			awaited = last.Name
 		}
 	case *v1alpha1.InstanceResize:
-		c.abort, finished = false, lifecycle.ResizeFinished(o.Status.Phase)
-		delete(c.approvals, o.Status.Next)
+		r.Spec.Abort, finished, awaited = false, lifecycle.ResizeFinished(o.Status.Phase), o.Status.Next
 	case *v1alpha1.MooringConfig:
-		c.halt = o.Status.HaltedBy != ""
+		r.Spec.Chaos.Halt = o.Status.HaltedBy != ""
 	}
-	return c, finished
+	r.Spec.Approved = slices.DeleteFunc(r.Spec.Approved, func(name string) bool { return name == awaited })
+	return r, finished
 }
 
 // observedGeneration also reads the conditions, because schedules and earlier releases record it only there.
@@ -110,9 +104,9 @@ func observedGeneration(o client.Object) int64 {
 	return s.ObservedGeneration
 }
 
-func (t *Trail) reportRequests(o client.Object, actions []action, from, to int64) {
+func (t *Trail) reportRequests(o client.Object, actions []action) {
 	for _, a := range actions {
-		who := t.users.confirm(a, from, to)
+		who := t.users.user(o, a.key)
 		if a.reason == reasonCreated {
 			who = t.users.Creator(o)
 		}
@@ -129,9 +123,14 @@ func (t *Trail) report(o client.Object, reason, who, detail string) {
 	t.kube.Events.Eventf(o, nil, corev1.EventTypeNormal, reason, "Record", "%s", kube.Clip(note))
 }
 
-// LogAutomatic logs an action of the controller that changes no Mooring object and has an event of its own.
-func (t *Trail) LogAutomatic(o client.Object, reason, detail string) {
-	t.writeLog(o, reason, Automatic, detail)
+// LogExpansion logs the expansion of a volume, which has an event of its own. If it was requested, its user is the one
+// who set spec.volume.size.
+func (t *Trail) LogExpansion(p *v1alpha1.DatabasePolicy, requested bool, detail string) {
+	who := Automatic
+	if requested {
+		who = t.users.user(p, recordOf(p).volumeKey())
+	}
+	t.writeLog(p, "ExpandingVolume", who, detail)
 }
 
 func (t *Trail) writeLog(o client.Object, reason, who, detail string) {

@@ -104,9 +104,13 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	if ok, err := r.kube.Fetch(ctx, "resize", name, &z); !ok {
 		return 0, err
 	}
-	switch {
+	switch copied := kube.CheckOriginal(&z); {
 	case z.DeletionTimestamp != nil:
 		return 0, nil
+	case copied != nil && lifecycle.ResizeFinished(z.Status.Phase):
+		return 0, nil // a restored status must not reapply an old size
+	case copied != nil && !z.Spec.DryRun:
+		return 0, r.reject(ctx, &z, nil, copied)
 	case lifecycle.ResizeFinished(z.Status.Phase) && reapplies(&z):
 		return 0, nil // the parent resize watches the pod
 	case lifecycle.ResizeFinished(z.Status.Phase) && lifecycle.Automatic(&z):
@@ -121,6 +125,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 
 // start checks a resize as a whole and writes its targets to the status.
 func (r *Reconciler) start(ctx context.Context, z *v1alpha1.InstanceResize) (time.Duration, error) {
+	if !z.Spec.DryRun {
+		if err := r.kube.MarkOriginal(ctx, z); err != nil {
+			return 0, err
+		}
+	}
 	if no := r.term.CheckDeadline(z.CreationTimestamp.Time, 0); no != nil {
 		return 0, r.reject(ctx, z, nil, no)
 	}
@@ -322,6 +331,7 @@ func (r *Reconciler) checkHeld(ctx context.Context, z *v1alpha1.InstanceResize, 
 	}
 	if p, err := policyOf(ctx, r.kube, z); err == nil {
 		requireFourEyes(z, p) // the policy may have changed while the resize waited
+		r.requesters.AttributeTargets(z)
 		if closed := disruption.WindowBlocker(p, z, x, r.now()); closed != "" {
 			return reasonWaits, closed
 		}
@@ -450,19 +460,10 @@ func (r *Reconciler) awaitAdmission(ctx context.Context, z *v1alpha1.InstanceRes
 	return waitInterval, r.status.update(ctx, z, after)
 }
 
-// recordApprovals writes the approvers to the status immediately, because the next leader will not know them.
+// recordApprovals writes the approvers to the status, also while the resize waits for something else.
 func (r *Reconciler) recordApprovals(ctx context.Context, z *v1alpha1.InstanceResize) error {
-	after, changed := z.DeepCopy(), false
-	for i := range after.Status.Targets {
-		x := &after.Status.Targets[i]
-		if x.State != v1alpha1.TargetPending && x.ApprovedBy != "" {
-			continue // keep the approval that started this target
-		}
-		if who := r.requesters.User(requester.ApprovalKey(z, x.Pod)); who != "" && who != x.ApprovedBy {
-			x.ApprovedBy, changed = who, true
-		}
-	}
-	if !changed {
+	after := z.DeepCopy()
+	if !r.requesters.AttributeTargets(after) {
 		return nil
 	}
 	return r.status.update(ctx, z, after)
@@ -478,7 +479,7 @@ func (r *Reconciler) recordAbort(ctx context.Context, z *v1alpha1.InstanceResize
 	st := &after.Status
 	st.Next = ""
 	message := "the resize was aborted"
-	if who := r.requesters.User(requester.StopKey(z)); who != "" {
+	if who := r.requesters.Aborter(z); who != "" {
 		message += " " + requester.By(who)
 	}
 	for i := range st.Targets {

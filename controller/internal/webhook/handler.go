@@ -69,19 +69,17 @@ type Handler struct {
 	inventory  *inventory.Inventory
 	requesters *requester.Registry
 	validators Validators
-	// namespace is the namespace of the controller's service account.
-	namespace string
-	busy      chan struct{}
-	reviews   *prometheus.CounterVec
+	busy       chan struct{}
+	reviews    *prometheus.CounterVec
 }
 
 // NewHandler returns a Handler and registers its metric. Serve it behind Registrar.Protect.
 func NewHandler(
-	c *kube.Client, inv *inventory.Inventory, requesters *requester.Registry, validators Validators, namespace string,
+	c *kube.Client, inv *inventory.Inventory, requesters *requester.Registry, validators Validators,
 	reg prometheus.Registerer,
 ) *Handler {
 	return &Handler{
-		kube: c, inventory: inv, requesters: requesters, validators: validators, namespace: namespace,
+		kube: c, inventory: inv, requesters: requesters, validators: validators,
 		busy: make(chan struct{}, maxReviews),
 		reviews: promauto.With(reg).NewCounterVec(prometheus.CounterOpts{
 			Name: "mooring_controller_webhook_reviews_total",
@@ -102,7 +100,7 @@ func (h *Handler) ServeHTTP(out http.ResponseWriter, in *http.Request) {
 	Reviewer(h.Review).ServeHTTP(out, in)
 }
 
-// A Reviewer decides on an admission request.
+// A Reviewer decides on an admission request. It returns nil to leave the decision to the next leader.
 type Reviewer func(context.Context, *admissionv1.AdmissionRequest) *admissionv1.AdmissionResponse
 
 // ServeHTTP answers one AdmissionReview.
@@ -114,10 +112,23 @@ func (decide Reviewer) ServeHTTP(out http.ResponseWriter, in *http.Request) {
 	}
 	ctx, cancel := context.WithTimeout(in.Context(), reviewTimeout)
 	defer cancel()
-	review.Response = decide(ctx, review.Request)
+	if review.Response = decide(ctx, review.Request); review.Response == nil {
+		requestRetry(out, in)
+		return
+	}
 	review.Response.UID, review.Request = review.Request.UID, nil
 	out.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(out).Encode(&review) // if the API server has stopped waiting, it accepts the object
+}
+
+// requestRetry makes the API server repeat a call on a new connection. Its client does that ten times (see checkWait
+// in client-go), so the attempts are spread over the timeout that it sends.
+func requestRetry(out http.ResponseWriter, in *http.Request) {
+	timeout, _ := time.ParseDuration(in.URL.Query().Get("timeout"))
+	time.Sleep(min(timeout/10, reviewTimeout))
+	out.Header().Set("Connection", "close")
+	out.Header().Set("Retry-After", "0")
+	http.Error(out, "the leading controller is changing; try again", http.StatusServiceUnavailable)
 }
 
 // Review denies a request that the reconciler would certainly reject. It allows all other requests, and
@@ -148,9 +159,6 @@ func (h *Handler) Review(ctx context.Context, q *admissionv1.AdmissionRequest) *
 		yes = &admissionv1.AdmissionResponse{Result: &metav1.Status{
 			Status: metav1.StatusFailure, Code: http.StatusForbidden, Reason: metav1.StatusReasonForbidden, Message: no.Reason + ": " + no.Message,
 		}}
-	}
-	if yes.Allowed {
-		h.record(q)
 	}
 	h.reviews.WithLabelValues(q.Kind.Kind, result).Inc()
 	return yes
@@ -192,7 +200,7 @@ func unchanged(q *admissionv1.AdmissionRequest) bool {
 // fromController reports whether the Mooring controller sent the request. The webhook allows such
 // requests, so that any rejection appears in the object's status.
 func (h *Handler) fromController(q *admissionv1.AdmissionRequest) bool {
-	return q.UserInfo.Username == "system:serviceaccount:"+h.namespace+":mooring-controller"
+	return h.requesters.IsController(q.UserInfo.Username)
 }
 
 func (h *Handler) experiment(ctx context.Context, q *admissionv1.AdmissionRequest, e *v1alpha1.ChaosExperiment) (*kube.Rejection, error) {

@@ -11,7 +11,9 @@ import (
 
 func TestStrangeRequestsAreNotAnswered(t *testing.T) {
 	reviews := &Handler{busy: make(chan struct{}, 1)}
-	h := (&Registrar{path: "/here"}).Protect(reviews)
+	var registrar Registrar
+	registrar.current.Store(&credentials{path: "/here"})
+	h := registrar.Protect(reviews)
 	for _, body := range []string{"", "{}", "[]", `{"request": 5}`} {
 		out := httptest.NewRecorder()
 		h.ServeHTTP(out, httptest.NewRequest(http.MethodPost, "/here", bytes.NewReader([]byte(body))))

@@ -9,15 +9,14 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"strings"
-	"sync"
+	"os"
+	"sync/atomic"
 	"time"
 
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/util/cert"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/controller/internal/kube"
@@ -41,30 +40,23 @@ type Registrar struct {
 	port int32
 	log  *slog.Logger
 	now  func() time.Time
-
-	mu   sync.Mutex
-	pair *tls.Certificate
-	// pem is the certificate with its CA, and path is the URL path that the API server calls.
-	pem   []byte
-	path  string
-	until time.Time
+	// keyFile is the controllers' private key, from which the credentials are derived.
+	keyFile string
+	current atomic.Pointer[credentials]
 }
 
 // NewRegistrar returns a Registrar for a webhook on a port of the controller's pod.
 func NewRegistrar(
-	c *kube.Client, name string, pod types.NamespacedName, port int32, log *slog.Logger, now func() time.Time,
+	c *kube.Client, name string, pod types.NamespacedName, port int32, keyFile string, log *slog.Logger, now func() time.Time,
 ) *Registrar {
-	return &Registrar{kube: c, name: name, pod: pod, port: port, log: log, now: now}
+	return &Registrar{kube: c, name: name, pod: pod, port: port, keyFile: keyFile, log: log, now: now}
 }
 
-// Protect rejects requests that do not use the webhook's random, secret URL path. Review responses
+// Protect rejects requests that do not use the webhook's secret URL path. Review responses
 // contain details that other pods must not see.
 func (reg *Registrar) Protect(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(out http.ResponseWriter, in *http.Request) {
-		reg.mu.Lock()
-		path := reg.path
-		reg.mu.Unlock()
-		if subtle.ConstantTimeCompare([]byte(in.URL.Path), []byte(path)) == 0 {
+		if c := reg.current.Load(); c == nil || subtle.ConstantTimeCompare([]byte(in.URL.Path), []byte(c.path)) == 0 {
 			http.NotFound(out, in)
 			return
 		}
@@ -75,63 +67,77 @@ func (reg *Registrar) Protect(next http.Handler) http.Handler {
 // TLSConfig serves the current certificate. Handshakes fail until Reconcile has generated one.
 func (reg *Registrar) TLSConfig() *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-		reg.mu.Lock()
-		defer reg.mu.Unlock()
-		if reg.pair == nil {
-			return nil, errors.New("this controller is not the leader")
+		if c := reg.current.Load(); c != nil {
+			return &c.pair, nil
 		}
-		return reg.pair, nil
+		return nil, errors.New("this controller is not the leader")
 	}}
 }
 
-// credentials returns the CA bundle and the secret path, and generates both if they are missing or old.
-func (reg *Registrar) credentials(host string, now time.Time) (pem []byte, path string, err error) {
-	reg.mu.Lock()
-	defer reg.mu.Unlock()
-	if reg.pair != nil && now.Before(reg.until) {
-		return reg.pem, reg.path, nil
+// renew generates the credentials if they are missing or old, or if the controllers' key has changed.
+func (reg *Registrar) renew() error {
+	host := fmt.Sprintf("%s.%s.svc", reg.name, reg.pod.Namespace)
+	secret, _ := os.ReadFile(reg.keyFile) // package fleet reports a missing key
+	c := reg.current.Load()
+	if c != nil && reg.now().Before(c.renewAt) && (len(secret) == 0 || c.path == secretPath(secret, host)) {
+		return nil
 	}
-	certificate, key, err := cert.GenerateSelfSignedCertKey(host, nil, nil)
+	if len(secret) == 0 {
+		secret = []byte(rand.Text())
+	}
+	c, err := newCredentials(secret, host, reg.now().Add(certificateFor))
 	if err != nil {
-		return nil, "", fmt.Errorf("create the webhook's certificate: %w", err)
+		return fmt.Errorf("create the webhook's certificate: %w", err)
 	}
-	pair, err := tls.X509KeyPair(certificate, key)
-	if err != nil {
-		return nil, "", fmt.Errorf("read the webhook's certificate: %w", err)
-	}
-	reg.pair, reg.pem, reg.path, reg.until = &pair, certificate, "/"+strings.ToLower(rand.Text()), now.Add(certificateFor)
-	return reg.pem, reg.path, nil
+	reg.current.Store(c)
+	return nil
 }
 
 // Reconcile routes the webhook's Service to this controller and publishes the CA bundle and the path. It ignores
 // the name.
 func (reg *Registrar) Reconcile(ctx context.Context, _ types.NamespacedName) (time.Duration, error) {
+	if err := reg.renew(); err != nil {
+		return 0, err
+	}
 	address, err := reg.kube.RouteWebhook(ctx, reg.pod, reg.name, reg.port)
 	if err != nil {
 		return 0, err
 	}
-	trusted, path, err := reg.credentials(fmt.Sprintf("%s.%s.svc", reg.name, reg.pod.Namespace), reg.now())
-	if err != nil {
-		return 0, err
+	if reg.name == UsersName {
+		err = reg.publish(ctx, &admissionregistrationv1.MutatingWebhookConfiguration{}, address)
 	}
-	var c admissionregistrationv1.ValidatingWebhookConfiguration
-	if err := reg.kube.Live.Get(ctx, types.NamespacedName{Name: reg.name}, &c); apierrors.IsNotFound(err) {
-		return kube.RouteInterval, nil // users disable the webhook by deleting its configuration
+	return kube.RouteInterval, errors.Join(err, reg.publish(ctx, &admissionregistrationv1.ValidatingWebhookConfiguration{}, address))
+}
+
+// publish writes the CA bundle and the path to the webhook's configuration of one kind.
+func (reg *Registrar) publish(ctx context.Context, configuration client.Object, address string) error {
+	if err := reg.kube.Live.Get(ctx, types.NamespacedName{Name: reg.name}, configuration); apierrors.IsNotFound(err) {
+		return nil // users disable the webhook by deleting its configuration
 	} else if err != nil {
-		return 0, fmt.Errorf("register the webhook: %w", err)
+		return fmt.Errorf("register the webhook: %w", err)
 	}
-	after := c.DeepCopy()
-	for i := range after.Webhooks {
-		if to := &after.Webhooks[i].ClientConfig; to.Service != nil {
-			to.CABundle, to.Service.Path = trusted, &path
+	before, c := configuration.DeepCopyObject().(client.Object), reg.current.Load()
+	set := func(to *admissionregistrationv1.WebhookClientConfig) {
+		if to.Service != nil {
+			to.CABundle, to.Service.Path = c.caBundle, new(c.path)
 		}
 	}
-	if equality.Semantic.DeepEqual(c.Webhooks, after.Webhooks) {
-		return kube.RouteInterval, nil
+	switch o := configuration.(type) {
+	case *admissionregistrationv1.MutatingWebhookConfiguration:
+		for i := range o.Webhooks {
+			set(&o.Webhooks[i].ClientConfig)
+		}
+	case *admissionregistrationv1.ValidatingWebhookConfiguration:
+		for i := range o.Webhooks {
+			set(&o.Webhooks[i].ClientConfig)
+		}
 	}
-	if err := reg.kube.Patch(ctx, after, client.StrategicMergeFrom(&c)); err != nil {
-		return 0, fmt.Errorf("set the webhook's CA bundle: %w", err)
+	if equality.Semantic.DeepEqual(before, configuration) {
+		return nil
+	}
+	if err := reg.kube.Patch(ctx, configuration, client.StrategicMergeFrom(before)); err != nil {
+		return fmt.Errorf("set the webhook's CA bundle: %w", err)
 	}
 	reg.log.Info("webhook registered", "component", "webhook", "name", reg.name, "address", address, "port", reg.port)
-	return kube.RouteInterval, nil
+	return nil
 }

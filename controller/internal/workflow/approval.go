@@ -44,6 +44,22 @@ func (sr *stepRunner) runApproval(
 	return limit - since, nil
 }
 
+// awaitReapproval reports whether the next step must wait, because the completed approval step before it no longer
+// satisfies fourEyes.
+func awaitReapproval(w *v1alpha1.ChaosWorkflow) bool {
+	x, requestedBy := requester.LastApproval(w), requester.OfWorkflow(w)
+	if x == nil || x.State != v1alpha1.StepDone || requestedBy == "" {
+		return false // no approval can help, so the experiments are rejected
+	}
+	if why := requester.Objection(requestedBy, w.Status.Approvals[x.Name]); why != "" {
+		x.Message = kube.Clip(why)
+		setPhase(w, v1alpha1.WorkflowWaiting, "step %q must be approved again: %s", x.Name, why)
+		return true
+	}
+	x.ApprovedBy, x.Message = w.Status.Approvals[x.Name], ""
+	return false
+}
+
 // validateApprovals rejects a workflow that would run an experiment that needs four eyes before any approval step.
 func (pl *Planner) validateApprovals(ctx context.Context, w *v1alpha1.ChaosWorkflow) (*kube.Rejection, error) {
 	steps := w.Spec.Steps

@@ -74,6 +74,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	if w.Status.Phase.Over() {
 		return r.reporter.ReportWorkflow(ctx, &w)
 	}
+	if w.Status.Phase == "" && !w.Spec.Abort {
+		if err := r.kube.MarkOriginal(ctx, &w); err != nil {
+			return 0, err
+		}
+	}
 	after := w.DeepCopy()
 	again, err := r.advance(ctx, after)
 	if err != nil || equality.Semantic.DeepEqual(w.Status, after.Status) {
@@ -97,11 +102,14 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 // advance updates the status of w and returns the requeue interval.
 func (r *Reconciler) advance(ctx context.Context, w *v1alpha1.ChaosWorkflow) (time.Duration, error) {
 	st := &w.Status
+	fourEyesPolicy, err := r.planner.fourEyesPolicy(ctx, w, w.Spec.Steps)
+	if err != nil {
+		return 0, err
+	}
+	r.requesters.AttributeWorkflow(ctx, w, fourEyesPolicy != "")
 	st.ObservedGeneration = w.Generation
-	r.requesters.AttributeWorkflow(ctx, w)
-	no := validateRecord(w)
+	no := cmp.Or(kube.CheckOriginal(w), validateRecord(w))
 	if no == nil {
-		var err error
 		if no, err = r.checkOverdue(ctx, w); err != nil {
 			return 0, err
 		}
@@ -155,6 +163,9 @@ func (r *Reconciler) advance(ctx context.Context, w *v1alpha1.ChaosWorkflow) (ti
 		}
 	}
 	step := &w.Spec.Steps[startedAt]
+	if fourEyesPolicy != "" && step.Approval == nil && awaitReapproval(w) {
+		return haltInterval, nil // a change of the policy causes no event
+	}
 	no, again, err := r.admitStep(ctx, w, step, since)
 	if again > 0 || err != nil {
 		return again, err

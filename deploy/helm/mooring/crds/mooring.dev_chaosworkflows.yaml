@@ -598,8 +598,9 @@ spec:
                     format: int64
                     type: integer
                   owners:
-                    description: owners are the schedules and workflows that own the
-                      object, as KIND/UID.
+                    description: |-
+                      owners are the schedules and workflows that own the object, as KIND/UID, and its verified user annotations, as
+                      KEY=USER.
                     items:
                       type: string
                     type: array

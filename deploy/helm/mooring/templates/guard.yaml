@@ -180,7 +180,10 @@ spec:
       && !(has(object.spec.suspend) && object.spec.suspend)
       && !(has(object.spec.abort) && object.spec.abort)
   validations:
-  - expression: authorizer.group('mooring.dev').resource('chaosexperiments').namespace(object.metadata.namespace).check('create').allowed()
+  - expression: >-
+      authorizer.group('mooring.dev').resource('chaosexperiments').namespace(object.metadata.namespace).check('create').allowed()
+      || request.operation == 'UPDATE' && has(dyn(object).spec.steps)
+      && authorizer.group('mooring.dev').resource('chaosworkflows').namespace(object.metadata.namespace).check('approve').allowed()
     message: schedules and workflows create experiments, so they require permission to create chaosexperiments in this namespace
     reason: Forbidden
   - expression: >-
@@ -227,5 +230,75 @@ metadata:
     app.kubernetes.io/part-of: mooring
 spec:
   policyName: mooring-drills
+  validationActions: [Deny]
+---
+# An approver must not widen the work and then approve it alone.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: mooring-approvers
+  labels:
+    app.kubernetes.io/part-of: mooring
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [mooring.dev]
+      apiVersions: [v1alpha1]
+      resources: [instanceresizes, chaosworkflows]
+      operations: [UPDATE]
+  validations:
+  - expression: >-
+      [[dyn(oldObject).spec, dyn(object).spec].map(s, has(s.ignoreWindows) && s.ignoreWindows
+      || has(s.onFailure) && s.onFailure == 'Continue')].all(wide, wide[0] || !wide[1])
+      || authorizer.group('mooring.dev').resource(request.resource.resource).namespace(object.metadata.namespace).check('create').allowed()
+    message: setting ignoreWindows or onFailure widens the request, so it requires permission to create this kind of object
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: mooring-approvers
+  labels:
+    app.kubernetes.io/part-of: mooring
+spec:
+  policyName: mooring-approvers
+  validationActions: [Deny]
+---
+# A request can write no name but that of its own user, and the creator never changes. No name is required, so halting
+# and aborting work without the webhook that adds them.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: mooring-users
+  labels:
+    app.kubernetes.io/part-of: mooring
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [mooring.dev]
+      apiVersions: [v1alpha1]
+      resources: [chaosexperiments, chaosworkflows, chaosschedules, instanceresizes, databasepolicies, nodepools, mooringconfigs]
+      operations: [CREATE, UPDATE]
+  validations:
+  - expression: >-
+      !has(object.metadata.annotations)
+      || object.metadata.annotations.all(k, !k.startsWith('users.mooring.dev/')
+      || request.operation == 'UPDATE' && has(oldObject.metadata.annotations) && k in oldObject.metadata.annotations
+      && oldObject.metadata.annotations[k] == object.metadata.annotations[k]
+      || object.metadata.annotations[k] == request.userInfo.username
+      && (request.operation == 'CREATE' || k != 'users.mooring.dev/created'))
+    message: the annotations users.mooring.dev/* cannot name another user or change the creator; remove them from the request
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: mooring-users
+  labels:
+    app.kubernetes.io/part-of: mooring
+spec:
+  policyName: mooring-users
   validationActions: [Deny]
 {{- end }}

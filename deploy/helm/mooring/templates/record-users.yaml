@@ -13,7 +13,33 @@ spec:
     port: 443
     targetPort: 9757
 ---
-# The leading controller adds the CA bundle and the path.
+# Writes user names to annotations. The leading controller adds the CA bundle and the path.
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingWebhookConfiguration
+metadata:
+  name: mooring-users
+  labels:
+    app.kubernetes.io/part-of: mooring
+webhooks:
+- name: users.mooring.dev
+  admissionReviewVersions: [v1]
+  # Halting and aborting must work, and be fast, without a controller.
+  failurePolicy: Ignore
+  timeoutSeconds: 2
+  sideEffects: None
+  # Another webhook can change the spec, and with it the actions.
+  reinvocationPolicy: IfNeeded
+  clientConfig:
+    service:
+      name: mooring-users
+      namespace: {{ .Release.Namespace }}
+  rules:
+  - apiGroups: [mooring.dev]
+    apiVersions: [v1alpha1]
+    resources: [chaosexperiments, chaosworkflows, chaosschedules, instanceresizes, databasepolicies, nodepools, mooringconfigs]
+    operations: [CREATE, UPDATE]
+---
+# Reports the users of deletions, which leave no object to annotate.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
@@ -35,7 +61,7 @@ webhooks:
   - apiGroups: [mooring.dev]
     apiVersions: [v1alpha1]
     resources: [chaosexperiments, chaosworkflows, chaosschedules, instanceresizes, databasepolicies, nodepools, mooringconfigs]
-    operations: [CREATE, UPDATE, DELETE]
+    operations: [DELETE]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -46,6 +72,10 @@ metadata:
 rules:
 - apiGroups: [admissionregistration.k8s.io]
   resources: [validatingwebhookconfigurations]
+  resourceNames: [mooring-users]
+  verbs: [get, patch]
+- apiGroups: [admissionregistration.k8s.io]
+  resources: [mutatingwebhookconfigurations]
   resourceNames: [mooring-users]
   verbs: [get, patch]
 ---

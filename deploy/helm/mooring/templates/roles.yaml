@@ -51,6 +51,39 @@ rules:
   resources: [databasepolicies, instanceresizes, chaostemplates]
   verbs: [get, list, watch]
 ---
+# Requests resizes within what the policies allow. mooring-chaos is the same for drills.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: mooring-requester
+  labels:
+    app.kubernetes.io/part-of: mooring
+rules:
+- apiGroups: [mooring.dev]
+  resources: [instanceresizes]
+  verbs: [get, list, watch, create, update, patch, delete]
+- apiGroups: [mooring.dev]
+  resources: [databasepolicies, chaosexperiments]
+  verbs: [get, list, watch]
+---
+# Approves, suspends and aborts what others have requested. guard.yaml checks the verb approve.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: mooring-approver
+  labels:
+    app.kubernetes.io/part-of: mooring
+rules:
+- apiGroups: [mooring.dev]
+  resources: [instanceresizes, chaosworkflows]
+  verbs: [get, list, watch, update, patch]
+- apiGroups: [mooring.dev]
+  resources: [chaosworkflows]
+  verbs: [approve]
+- apiGroups: [mooring.dev]
+  resources: [databasepolicies, chaosexperiments, chaosschedules, chaostemplates]
+  verbs: [get, list, watch]
+---
 # For `kubectl mooring top`, `sessions`, `diagnose` and `inspect`. It reveals the
 # statements, users and clients of the databases in the namespace where it is bound.
 apiVersion: rbac.authorization.k8s.io/v1

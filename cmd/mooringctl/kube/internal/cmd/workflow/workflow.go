@@ -98,8 +98,8 @@ func newApproveCommand(c *plugin.Client) *cobra.Command {
 				if !slices.ContainsFunc(w.Spec.Steps, func(s v1alpha1.WorkflowStep) bool { return s.Name == step && s.Approval != nil }) {
 					return plugin.Invalidf("workflow %s has no approval step %q", w.Name, step)
 				}
-			} else if n := len(w.Status.Steps); w.Status.Phase == v1alpha1.WorkflowWaiting && n > 0 {
-				step = w.Status.Steps[n-1].Name
+			} else if w.Status.Phase == v1alpha1.WorkflowWaiting && len(w.Status.Steps) > 0 {
+				step = awaitedStep(w)
 			} else {
 				return plugin.Failf("workflow %s is not waiting for approval: its phase is %s", w.Name, w.Status.Phase)
 			}
@@ -133,11 +133,24 @@ func newApproveCommand(c *plugin.Client) *cobra.Command {
 	}
 }
 
+// awaitedStep returns the last approval step that a waiting workflow has reached. If the workflow was widened, other
+// steps can have run since.
+func awaitedStep(w *v1alpha1.ChaosWorkflow) string {
+	name := w.Status.Steps[len(w.Status.Steps)-1].Name
+	for _, step := range w.Spec.Steps {
+		reached := slices.ContainsFunc(w.Status.Steps, func(s v1alpha1.WorkflowStepStatus) bool { return s.Name == step.Name })
+		if reached && step.Approval != nil {
+			name = step.Name
+		}
+	}
+	return name
+}
+
 // needsSecondUser reports whether an approval step waits under a policy's fourEyes. Only then does it have a message
-// while it runs.
+// without having failed.
 func needsSecondUser(w *v1alpha1.ChaosWorkflow, step string) bool {
 	return slices.ContainsFunc(w.Status.Steps, func(s v1alpha1.WorkflowStepStatus) bool {
-		return s.Name == step && s.State == v1alpha1.StepRunning && s.Message != ""
+		return s.Name == step && s.State != v1alpha1.StepFailed && s.Message != ""
 	})
 }
 
