@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/system"
@@ -88,6 +89,7 @@ func (o *Overview) checkInstallation(ctx context.Context, c *plugin.Client, s *p
 		o.checkCertificate(c, "the controller's", f, "mooring_controller_certificate_expiration_timestamp_seconds")
 		o.checkConnections(f)
 		o.checkCRDs(c, f)
+		o.checkUsers(c, f)
 	}
 	// All agents mount the same Secret.
 	if f, err := readMetrics(ctx, c, s, o.Agents.ready); err != nil {
@@ -151,6 +153,27 @@ func (o *Overview) checkCRDs(c *plugin.Client, f system.Metrics) {
 	if outdated != nil {
 		o.problem("these CRDs are older than the controller, so new fields are lost: %s; run `%s install`, or with "+
 			"Helm apply the CRDs of the controller's release", strings.Join(outdated, ", "), c.Name)
+	}
+}
+
+// checkUsers reports that names are not recorded, unless recording is off and no policy needs it.
+func (o *Overview) checkUsers(c *plugin.Client, f system.Metrics) {
+	recorded, checked := f.Value("mooring_controller_users_recorded")
+	enabled := slices.ContainsFunc(o.Controller.leader.Spec.Containers, func(c corev1.Container) bool {
+		return strings.Contains(strings.Join(c.Args, " "), "--record-users")
+	})
+	needed := slices.ContainsFunc(o.Policies, func(x client.Object) bool {
+		s := &x.(*v1alpha1.DatabasePolicy).Spec
+		return s.Chaos.FourEyes || s.Resize != nil && s.Resize.FourEyes
+	})
+	switch {
+	case checked && recorded == 0:
+		o.problem("users are not recorded, because the API server does not call the webhook mooring-users: check its " +
+			"MutatingWebhookConfiguration, and allow connections from the API server to port 9757 of the controller pods")
+	case !checked && enabled:
+		o.notChecked("whether users are recorded", errors.New("the controller has just started or is older than this CLI"))
+	case !checked && needed:
+		o.problem("users are not recorded, so no approval satisfies fourEyes: run `%s install --record-users`", c.Name)
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/plugintest"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/system"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
 // pages has the metrics of pods by NAME:PORT.
@@ -105,6 +106,7 @@ func TestStatusReportsProblemsOfReadyPods(t *testing.T) {
 		"the agents' certificate is missing":      {agent, ""},
 		"the controller's certificate expired on": {leader, certificate("mooring_controller", -1) + crds(0)},
 		"new fields are lost: nodepools":          {leader, valid + crds(1)},
+		"users are not recorded":                  {leader, valid + crds(0) + gauge("mooring_controller_users_recorded", 0)},
 		"cannot check the CRDs":                   {leader, valid},
 		"cannot check the agents' certificate":    {agent, "<html>"},
 		"2 of the nodes (AgentCertificate)": {
@@ -138,4 +140,14 @@ func TestDoctorSummarizesAllNodes(t *testing.T) {
 
 	clear(metrics)
 	require.Contains(t, run(t, c, "doctor", 1), "none of the first 16 agents responded")
+}
+
+func TestStatusReportsFourEyesWithoutRecordedUsers(t *testing.T) {
+	c, metrics := installation(t, interceptor.Funcs{}, 1)
+	policy := &v1alpha1.DatabasePolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders"}}
+	policy.Spec.Chaos.FourEyes = true
+	require.NoError(t, c.WithWatch.Create(t.Context(), policy))
+	require.Contains(t, run(t, c, "status -A", 0), "install --record-users")
+	metrics[leader] += gauge("mooring_controller_users_recorded", 1)
+	require.NotContains(t, run(t, c, "status -A", 0), "not recorded")
 }
