@@ -1,0 +1,14 @@
+package testbed
+
+import (
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+)
+
+// BlockPort keeps the node and the API server from reaching a port of any pod, until the result is called.
+func (b *Bed) BlockPort(port uint16) (unblock func()) {
+	rule := netlink.NewRule()
+	rule.Dport, rule.Type = netlink.NewRulePortRange(port, port), unix.FR_ACT_PROHIBIT
+	b.check(netlink.RuleAdd(rule))
+	return func() { b.check(netlink.RuleDel(rule)) }
+}
