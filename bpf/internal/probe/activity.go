@@ -43,55 +43,44 @@ type silentSocket struct {
 const silentCheck = 5 * time.Second
 
 // SeesClients reports whether the probe knows client addresses. If so, a connection without one is a Unix socket.
-func (s *Statements) SeesClients() bool { return !s.syscalls }
-
-// DigestOf returns the digest under which a server's text counts, or 0.
-func (s *Statements) DigestOf(id string, hash uint64) uint32 {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	var text queryCoreTextValue
-	if server, ok := s.servers[id]; ok {
-		_ = s.coll.Maps["texts"].Lookup(&queryCoreTextKey{Hash: hash, Slot: server.slot}, &text) // 0 if it is missing
-	}
-	return text.Digest
-}
+func (pr *programs) SeesClients() bool { return !pr.syscalls }
 
 // Activity returns the connections that are not known to be idle, by Watched.ID.
-func (s *Statements) Activity() (map[string][]Activity, error) {
-	s.sampling.Lock()
-	defer s.sampling.Unlock()
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	scanErr := s.findSilentSockets()
+func (sa *sampler) Activity() (map[string][]Activity, error) {
+	sa.sampling.Lock()
+	defer sa.sampling.Unlock()
+	sa.mu.RLock()
+	defer sa.mu.RUnlock()
+	scanErr := sa.findSilentSockets()
 	all, now := map[string][]Activity{}, monotonic()
-	err := kernel.Each(s.coll.Maps["connections"], func(key uint64, c *queryCoreConnection) {
-		id, ok := s.ids[c.Slot]
+	err := kernel.Each(sa.coll.Maps["connections"], func(key uint64, c *queryCoreConnection) {
+		id, ok := sa.ids[c.Slot]
 		if !ok || c.Started == 0 && c.Flags&connStream == 0 {
 			return
 		}
-		if silent := s.silent[c.Slot]; len(silent) > 0 {
-			delete(silent, s.socketName(key, c))
+		if silent := sa.silent[c.Slot]; len(silent) > 0 {
+			delete(silent, sa.socketName(key, c))
 		}
 		if c.Flags&(connIgnored|connListener) != 0 {
 			return
 		}
-		if a := s.activityOf(key, c, now, s.servers[id].Polls); a.Running || a.Unreadable || a.Transaction != 0 {
+		if a := sa.activityOf(key, c, now, sa.servers[id].Polls); a.Running || a.Unreadable || a.Transaction != 0 {
 			all[id] = append(all[id], a)
 		}
 	})
-	for slot, id := range s.ids {
-		all[id] = s.appendSilent(all[id], s.silent[slot], now)
+	for slot, id := range sa.ids {
+		all[id] = sa.appendSilent(all[id], sa.silent[slot], now)
 	}
 	return all, errors.Join(scanErr, err)
 }
 
-func (s *Statements) activityOf(key uint64, c *queryCoreConnection, now time.Duration, polls bool) Activity {
+func (sa *sampler) activityOf(key uint64, c *queryCoreConnection, now time.Duration, polls bool) Activity {
 	a := Activity{
 		Connection: key, Client: addrPort(c.Family, c.Address, c.Port), PID: int(c.Mark.Thread),
 		Hash: cmp.Or(c.Counted, c.Text), Operation: operationName(c.Operation),
 		Age: max(0, now-time.Duration(max(c.Sent, c.Started))),
 	}
-	if s.syscalls {
+	if sa.syscalls {
 		a.PID = int(key >> 32)
 	}
 	if a.Operation == "auth" {
@@ -109,31 +98,31 @@ func (s *Statements) activityOf(key uint64, c *queryCoreConnection, now time.Dur
 }
 
 // socketName returns a connection's inode number, or its key in system call mode.
-func (s *Statements) socketName(key uint64, c *queryCoreConnection) uint64 {
+func (pr *programs) socketName(key uint64, c *queryCoreConnection) uint64 {
 	switch {
-	case s.syscalls:
+	case pr.syscalls:
 		return key
-	case s.mode == ModeFentry:
+	case pr.mode == ModeFentry:
 		return uint64(uint32(c.Cookie)) // see cookie_of
 	}
 	return c.Socket
 }
 
 // findSilentSockets lists the connections of each new server, because the programs see only those with traffic.
-func (s *Statements) findSilentSockets() error {
-	if s.silent == nil {
-		s.silent = map[uint32]map[uint64]silentSocket{}
+func (sa *sampler) findSilentSockets() error {
+	if sa.silent == nil {
+		sa.silent = map[uint32]map[uint64]silentSocket{}
 	}
-	maps.DeleteFunc(s.silent, func(slot uint32, _ map[uint64]silentSocket) bool { return s.ids[slot] == "" })
+	maps.DeleteFunc(sa.silent, func(slot uint32, _ map[uint64]silentSocket) bool { return sa.ids[slot] == "" })
 	var errs []error
-	tables := newSocketTables(s.proc)
-	for _, server := range s.servers {
-		if s.silent[server.slot] != nil {
+	tables := newSocketTables(sa.proc)
+	for _, server := range sa.servers {
+		if sa.silent[server.slot] != nil {
 			continue
 		}
-		s.silent[server.slot] = map[uint64]silentSocket{}
+		sa.silent[server.slot] = map[uint64]silentSocket{}
 		for _, pid := range server.PIDs {
-			if err := s.addSilentSockets(server, pid, tables); err != nil && s.proc.Alive(pid) {
+			if err := sa.addSilentSockets(server, pid, tables); err != nil && sa.proc.Alive(pid) {
 				errs = append(errs, err)
 			}
 		}
@@ -141,8 +130,8 @@ func (s *Statements) findSilentSockets() error {
 	return errors.Join(errs...)
 }
 
-func (s *Statements) addSilentSockets(server *watchedServer, pid int, tables *socketTables) error {
-	fds, err := socketsOf(s.proc, pid)
+func (sa *sampler) addSilentSockets(server *watchedServer, pid int, tables *socketTables) error {
+	fds, err := socketsOf(sa.proc, pid)
 	if err != nil {
 		return err
 	}
@@ -150,18 +139,18 @@ func (s *Statements) addSilentSockets(server *watchedServer, pid int, tables *so
 	ports := portSet(server.Ports)
 	for fd, inode := range fds {
 		if end := table[inode]; end.role(ports) == connServer {
-			name := s.socketName(uint64(pid)<<32|uint64(fd), &queryCoreConnection{Cookie: inode, Socket: inode})
-			s.silent[server.slot][name] = silentSocket{descriptor: descriptor{pid, fd}, inode: inode, client: end.peer}
+			name := sa.socketName(uint64(pid)<<32|uint64(fd), &queryCoreConnection{Cookie: inode, Socket: inode})
+			sa.silent[server.slot][name] = silentSocket{descriptor: descriptor{pid, fd}, inode: inode, client: end.peer}
 		}
 	}
 	return err
 }
 
 // appendSilent appends the sockets that are still open, and forgets the others.
-func (s *Statements) appendSilent(all []Activity, sockets map[uint64]silentSocket, now time.Duration) []Activity {
+func (sa *sampler) appendSilent(all []Activity, sockets map[uint64]silentSocket, now time.Duration) []Activity {
 	for name, x := range sockets {
 		if now-x.checked >= silentCheck {
-			if !isSocket(s.proc, x.pid, x.fd, x.inode) {
+			if !isSocket(sa.proc, x.pid, x.fd, x.inode) {
 				delete(sockets, name)
 				continue
 			}

@@ -27,6 +27,13 @@ const (
 	FirstDigest uint32 = 16
 )
 
+// digestTable maps texts to digests, and reads their counters.
+type digestTable struct {
+	*registry
+	// dropped is true if texts may still refer to a dropped digest. mu guards it.
+	dropped bool
+}
+
 // DigestCounts has the counters of one digest of one server.
 type DigestCounts struct {
 	Digest uint32
@@ -48,10 +55,10 @@ type DigestCounts struct {
 // For AuditSession, see SessionHandler.
 //
 // The error wraps ErrDigestsFull if the digest table is full.
-func (s *Statements) MapText(id string, hash uint64, digest uint32, holds AuditClass) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	server, ok := s.servers[id]
+func (dt *digestTable) MapText(id string, hash uint64, digest uint32, holds AuditClass) error {
+	dt.mu.Lock()
+	defer dt.mu.Unlock()
+	server, ok := dt.servers[id]
 	if !ok {
 		return fmt.Errorf("map text: server %q is not watched", id)
 	}
@@ -59,7 +66,7 @@ func (s *Statements) MapText(id string, hash uint64, digest uint32, holds AuditC
 		return fmt.Errorf("map text: digest %d is reserved", digest)
 	}
 	if !server.digests[digest] {
-		err := s.createDigest(server, digest)
+		err := dt.createDigest(server, digest)
 		if errors.Is(err, kernel.ErrMapFull) {
 			return fmt.Errorf("map text: %w: %w", ErrDigestsFull, err)
 		}
@@ -70,15 +77,26 @@ func (s *Statements) MapText(id string, hash uint64, digest uint32, holds AuditC
 	}
 	key := queryCoreTextKey{Hash: hash, Slot: server.slot}
 	value := queryCoreTextValue{Digest: digest, AuditMask: holds.operations() | textSession*boolean(holds&AuditSession != 0)}
-	if err := s.coll.Maps["texts"].Put(&key, &value); err != nil {
+	if err := dt.coll.Maps["texts"].Put(&key, &value); err != nil {
 		return fmt.Errorf("map text: %w", err)
 	}
 	return nil
 }
 
-func (s *Statements) createDigest(server *watchedServer, digest uint32) error {
+// DigestOf returns the digest under which a server's text counts, or 0.
+func (dt *digestTable) DigestOf(id string, hash uint64) uint32 {
+	dt.mu.RLock()
+	defer dt.mu.RUnlock()
+	var text queryCoreTextValue
+	if server, ok := dt.servers[id]; ok {
+		_ = dt.coll.Maps["texts"].Lookup(&queryCoreTextKey{Hash: hash, Slot: server.slot}, &text) // 0 if it is missing
+	}
+	return text.Digest
+}
+
+func (dt *digestTable) createDigest(server *watchedServer, digest uint32) error {
 	key := queryCoreDigestKey{Slot: server.slot, Digest: digest}
-	return kernel.Create(s.coll.Maps["digests"], &key, &queryCoreDigestValue{})
+	return kernel.Create(dt.coll.Maps["digests"], &key, &queryCoreDigestValue{})
 }
 
 // kernelDigests lists the digests that the kernel assigns.
@@ -86,10 +104,10 @@ func kernelDigests() []uint32 { return []uint32{DigestNone, DigestTLS, DigestUns
 
 // Digests returns the counters of a server's digests, including the reserved ones. It omits those without
 // statements.
-func (s *Statements) Digests(id string) ([]DigestCounts, error) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	server, ok := s.servers[id]
+func (dt *digestTable) Digests(id string) ([]DigestCounts, error) {
+	dt.mu.RLock()
+	defer dt.mu.RUnlock()
+	server, ok := dt.servers[id]
 	if !ok {
 		return nil, fmt.Errorf("read digests: server %q is not watched", id)
 	}
@@ -99,7 +117,7 @@ func (s *Statements) Digests(id string) ([]DigestCounts, error) {
 		numbers = append(numbers, digest)
 	}
 	for _, digest := range numbers {
-		counts, err := s.digest(server, digest)
+		counts, err := dt.digest(server, digest)
 		if err != nil {
 			return nil, fmt.Errorf("read digests of server %q: %w", id, err)
 		}
@@ -111,29 +129,29 @@ func (s *Statements) Digests(id string) ([]DigestCounts, error) {
 }
 
 // digest reads one digest; one that has no counter has counted nothing.
-func (s *Statements) digest(server *watchedServer, digest uint32) (DigestCounts, error) {
+func (dt *digestTable) digest(server *watchedServer, digest uint32) (DigestCounts, error) {
 	key := queryCoreDigestKey{Slot: server.slot, Digest: digest}
 	var v queryCoreDigestValue
-	if err := s.coll.Maps["digests"].Lookup(&key, &v); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
+	if err := dt.coll.Maps["digests"].Lookup(&key, &v); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
 		return DigestCounts{}, err
 	}
-	return s.digestCounts(digest, &v), nil
+	return dt.digestCounts(digest, &v), nil
 }
 
-func (s *Statements) digestCounts(digest uint32, v *queryCoreDigestValue) DigestCounts {
+func (dt *digestTable) digestCounts(digest uint32, v *queryCoreDigestValue) DigestCounts {
 	return DigestCounts{
 		Digest: digest, Errors: v.Errors, Rows: v.Rows, Abandoned: v.Abandoned, Batched: v.Batched,
-		Time: s.split(v.Duration.Sum, 0, v.Cpu, &v.Spent), Distribution: distribution(&v.Duration),
+		Time: dt.split(v.Duration.Sum, 0, v.Cpu, &v.Spent), Distribution: distribution(&v.Duration),
 	}
 }
 
 // DropDigest removes a digest's counter and returns its values. Its statements then arrive as uncounted Records
 // until MapText maps their texts again. After the next Set, the texts are also reported again, except for those
 // already prepared.
-func (s *Statements) DropDigest(id string, digest uint32) (DigestCounts, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	server, ok := s.servers[id]
+func (dt *digestTable) DropDigest(id string, digest uint32) (DigestCounts, error) {
+	dt.mu.Lock()
+	defer dt.mu.Unlock()
+	server, ok := dt.servers[id]
 	if !ok {
 		return DigestCounts{}, fmt.Errorf("drop digest: server %q is not watched", id)
 	}
@@ -141,37 +159,37 @@ func (s *Statements) DropDigest(id string, digest uint32) (DigestCounts, error) 
 	var v queryCoreDigestValue
 	// Read and delete atomically if the kernel can (5.14), so that no count is lost. Kernels before 4.20 do not
 	// have the command.
-	err := s.coll.Maps["digests"].LookupAndDelete(&key, &v)
+	err := dt.coll.Maps["digests"].LookupAndDelete(&key, &v)
 	if errors.Is(err, ebpf.ErrNotSupported) || errors.Is(err, unix.EINVAL) {
-		if err = s.coll.Maps["digests"].Lookup(&key, &v); err == nil {
-			err = s.coll.Maps["digests"].Delete(&key)
+		if err = dt.coll.Maps["digests"].Lookup(&key, &v); err == nil {
+			err = dt.coll.Maps["digests"].Delete(&key)
 		}
 	}
 	if err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
 		return DigestCounts{}, fmt.Errorf("drop digest %d of server %q: %w", digest, id, err)
 	}
 	delete(server.digests, digest)
-	s.dropped = true
-	return s.digestCounts(digest, &v), nil
+	dt.dropped = true
+	return dt.digestCounts(digest, &v), nil
 }
 
 // forgetTexts deletes the texts of dropped digests, so that the kernel reports them again. It keeps audited
 // prepared statements, because their texts are not sent again and only this map has their audit classes.
-func (s *Statements) forgetTexts() error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !s.dropped {
+func (dt *digestTable) forgetTexts() error {
+	dt.mu.Lock()
+	defer dt.mu.Unlock()
+	if !dt.dropped {
 		return nil
 	}
 	prepared := map[uint64]bool{}
-	err := kernel.Each(s.coll.Maps["prepared"], func(_ queryCorePreparedKey, v *queryCorePreparedValue) { prepared[v.Text] = true })
+	err := kernel.Each(dt.coll.Maps["prepared"], func(_ queryCorePreparedKey, v *queryCorePreparedValue) { prepared[v.Text] = true })
 	if err != nil {
 		return err
 	}
-	err = kernel.DeleteFunc(s.coll.Maps["texts"], func(k queryCoreTextKey, v *queryCoreTextValue) bool {
-		server := s.servers[s.ids[k.Slot]]
+	err = kernel.DeleteFunc(dt.coll.Maps["texts"], func(k queryCoreTextKey, v *queryCoreTextValue) bool {
+		server := dt.servers[dt.ids[k.Slot]]
 		return server == nil || !server.digests[v.Digest] && (!prepared[k.Hash] || v.AuditMask&server.Audit.operations() == 0)
 	})
-	s.dropped = err != nil
+	dt.dropped = err != nil
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"regexp"
+	"sync/atomic"
 	"time"
 	"unsafe"
 
@@ -179,6 +180,15 @@ const (
 	sessionProxy
 )
 
+// eventReader delivers the kernel's events.
+type eventReader struct {
+	*registry
+	// events counts those that ReadEvents has received, by kind.
+	events [eventBatch + 1]atomic.Uint64
+	// logouts come from the sweeper, which detects closed connections in system call mode.
+	logouts chan Session
+}
+
 // source is a reader of the kernel's events.
 type source interface {
 	// read returns the next event, which is valid until the next call.
@@ -193,14 +203,14 @@ const drainTimeout = time.Second
 
 // ReadEvents passes the kernel's events to h until ctx ends, and then drains the pending ones. It blocks, and must
 // not be called concurrently.
-func (s *Statements) ReadEvents(ctx context.Context, h EventHandler) error {
-	src, err := s.openEvents()
+func (er *eventReader) ReadEvents(ctx context.Context, h EventHandler) error {
+	src, err := er.openEvents()
 	if err != nil {
 		return fmt.Errorf("read events: %w", err)
 	}
 	stop := context.AfterFunc(ctx, func() { _ = src.flush() }) // else the reader wakes by itself
 	defer stop()
-	d := &dispatcher{s: s, h: h}
+	d := &dispatcher{reader: er, h: h}
 	for ended := (time.Time{}); ended.IsZero() || time.Since(ended) < drainTimeout; {
 		if ended.IsZero() && ctx.Err() != nil {
 			ended = time.Now()
@@ -221,8 +231,8 @@ func (s *Statements) ReadEvents(ctx context.Context, h EventHandler) error {
 }
 
 // openEvents opens the ring buffer, or the per-CPU buffers of system call mode.
-func (s *Statements) openEvents() (source, error) {
-	m := s.coll.Maps["events"]
+func (er *eventReader) openEvents() (source, error) {
+	m := er.coll.Maps["events"]
 	if m.Type() == ebpf.PerfEventArray {
 		r, err := perf.NewReader(m, perfBuffer)
 		if err != nil {
@@ -270,7 +280,7 @@ func (s *perfSource) close() error { return s.r.Close() }
 
 // dispatcher turns raw events into those of the handler.
 type dispatcher struct {
-	s      *Statements
+	reader *eventReader
 	h      EventHandler
 	hellos hellos
 	record queryCoreRecordEvent
@@ -284,12 +294,12 @@ func (d *dispatcher) dispatch(raw []byte) {
 		return
 	}
 	fill(&head, raw)
-	if int(head.Kind) < len(d.s.events) {
-		d.s.events[head.Kind].Add(1)
+	if int(head.Kind) < len(d.reader.events) {
+		d.reader.events[head.Kind].Add(1)
 	}
-	d.s.mu.RLock()
-	id, ok := d.s.ids[head.Slot]
-	d.s.mu.RUnlock()
+	d.reader.mu.RLock()
+	id, ok := d.reader.ids[head.Slot]
+	d.reader.mu.RUnlock()
 	if !ok {
 		return
 	}
@@ -322,7 +332,7 @@ func (d *dispatcher) dispatchText(id string, head *queryCoreEventHead, raw []byt
 	var e textFront
 	fill(&e, raw)
 	front := int(unsafe.Sizeof(e))
-	if int(e.size) > d.s.maxText() || front+int(e.size) > len(raw) {
+	if int(e.size) > d.reader.maxText() || front+int(e.size) > len(raw) {
 		return
 	}
 	t := Text{
@@ -330,7 +340,7 @@ func (d *dispatcher) dispatchText(id string, head *queryCoreEventHead, raw []byt
 		Length: e.length, Text: raw[front : front+int(e.size)],
 	}
 	defer clear(t.Text)
-	if !d.s.syscalls {
+	if !d.reader.syscalls {
 		t.Connection, t.Client = head.Connection, client(head)
 	}
 	switch t.Protocol {
@@ -339,12 +349,12 @@ func (d *dispatcher) dispatchText(id string, head *queryCoreEventHead, raw []byt
 	case ProtocolMySQL:
 		t.Truncated = e.length > e.size
 	case ProtocolMongo:
-		t.Truncated = e.length > e.size && int(e.size) == d.s.maxText() && operationName(head.Operation) != "insert"
+		t.Truncated = e.length > e.size && int(e.size) == d.reader.maxText() && operationName(head.Operation) != "insert"
 		fallthrough
 	case ProtocolRedis:
 		t.Operation = operationName(head.Operation)
 	}
-	if textHash(t.Protocol, head.Operation, t.Text, t.Length, d.s.hashes(t.Prepared)) != t.Hash {
+	if textHash(t.Protocol, head.Operation, t.Text, t.Length, d.reader.hashes(t.Prepared)) != t.Hash {
 		return // overwritten meanwhile; its statements stay uncounted or unsampled
 	}
 	d.h.Text(&t)
@@ -383,7 +393,7 @@ func (d *dispatcher) dispatchRecord(id string, raw []byte) {
 		r.Ended, r.Duration = wallTime(e.Head.At), time.Duration(e.Duration)
 		r.FirstByte, r.Blocked = time.Duration(e.First), time.Duration(e.Blocked)
 		r.RequestBytes, r.ResponseBytes, r.Rows = e.In, e.Out, e.Rows
-		r.Time = d.s.split(e.Duration, e.Blocked, e.Duration-min(e.Duration, e.Spent.offCPU()), &e.Spent)
+		r.Time = d.reader.split(e.Duration, e.Blocked, e.Duration-min(e.Duration, e.Spent.offCPU()), &e.Spent)
 		r.Traceparent, r.Rest, r.Tracked = traceparent(e.Trace[:]), e.Rest != 0, e.Tracked != 0
 	}
 	d.h.Record(&r)
@@ -455,7 +465,7 @@ func (d *dispatcher) saveHello(e *queryCoreSessionEvent) {
 		x.names[1] = word(prefix(e.Names[:], e.Code))
 	default:
 		x.names, x.source = names(p, e.Names[:], e.Code), d.hellos.take(e.Head.Connection, x.client).source
-		if !d.s.syscalls {
+		if !d.reader.syscalls {
 			x.application, x.encoding = loginOptions(p, e.Names[:], e.Code)
 		}
 	}
@@ -466,7 +476,7 @@ func (d *dispatcher) saveHello(e *queryCoreSessionEvent) {
 func (d *dispatcher) drainLogouts() {
 	for {
 		select {
-		case session := <-d.s.logouts:
+		case session := <-d.reader.logouts:
 			d.h.Session(&session)
 		default:
 			return

@@ -31,7 +31,7 @@ const slotA = 7
 
 func newDispatcher() (*dispatcher, *told) {
 	h := &told{}
-	return &dispatcher{s: &Statements{ids: map[uint32]string{slotA: "a"}, logouts: make(chan Session, 1)}, h: h}, h
+	return &dispatcher{reader: &eventReader{registry: &registry{ids: map[uint32]string{slotA: "a"}}, logouts: make(chan Session, 1)}, h: h}, h
 }
 
 // raw is the memory of an event.

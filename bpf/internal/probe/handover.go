@@ -35,11 +35,11 @@ type PreparedStatement struct {
 }
 
 // way returns how the programs identify connections: see prepared_on in maps.h.
-func (s *Statements) way() string {
+func (pr *programs) way() string {
 	switch {
-	case s.syscalls:
+	case pr.syscalls:
 		return "descriptor"
-	case s.mode == ModeFentry:
+	case pr.mode == ModeFentry:
 		return "inode and port"
 	}
 	return "socket cookie"
@@ -49,23 +49,23 @@ func (s *Statements) way() string {
 // identified by what name returns for its digest, or 0 for none. A text that this probe took over has no digest
 // until it is executed. For such a text, digest is 0 and key is the previous probe's name for it. Otherwise key is
 // 0.
-func (s *Statements) HandOver(name func(id string, digest uint32, key uint64) uint64) (Handover, error) {
-	s.mu.RLock()
-	ids := s.ids // Set replaces the map; name may wait for a goroutine that needs the lock
-	s.mu.RUnlock()
+func (ps *preparedTable) HandOver(name func(id string, digest uint32, key uint64) uint64) (Handover, error) {
+	ps.mu.RLock()
+	ids := ps.ids // Set replaces the map; name may wait for a goroutine that needs the lock
+	ps.mu.RUnlock()
 	type open struct {
 		slot  uint32
 		place int
 	}
-	h := Handover{Way: s.way()}
+	h := Handover{Way: ps.way()}
 	places := map[uint64]open{}
-	err := kernel.Each(s.coll.Maps["connections"], func(key uint64, c *queryCoreConnection) {
+	err := kernel.Each(ps.coll.Maps["connections"], func(key uint64, c *queryCoreConnection) {
 		if ids[c.Slot] == "" || c.Flags&(connIgnored|connListener) != 0 {
 			return
 		}
 		p := PreparedConnection{Name: preparedOn(c, key)}
-		if s.syscalls {
-			p.Socket = socketAt(s.proc, key)
+		if ps.syscalls {
+			p.Socket = socketAt(ps.proc, key)
 		}
 		places[p.Name] = open{c.Slot, len(h.Connections)}
 		h.Connections = append(h.Connections, p)
@@ -74,7 +74,7 @@ func (s *Statements) HandOver(name func(id string, digest uint32, key uint64) ui
 		return Handover{}, fmt.Errorf("hand prepared statements over: %w", err)
 	}
 	texts := map[queryCoreTextKey]uint64{}
-	err = kernel.Each(s.coll.Maps["prepared"], func(k queryCorePreparedKey, v *queryCorePreparedValue) {
+	err = kernel.Each(ps.coll.Maps["prepared"], func(k queryCorePreparedKey, v *queryCorePreparedValue) {
 		c, ok := places[k.Connection]
 		if !ok {
 			return
@@ -82,7 +82,7 @@ func (s *Statements) HandOver(name func(id string, digest uint32, key uint64) ui
 		text := queryCoreTextKey{Hash: v.Text, Slot: c.slot}
 		if _, known := texts[text]; !known && v.Text != 0 {
 			var counts queryCoreTextValue
-			if s.coll.Maps["texts"].Lookup(&text, &counts) == nil {
+			if ps.coll.Maps["texts"].Lookup(&text, &counts) == nil {
 				texts[text] = name(ids[c.slot], counts.Digest, 0)
 			} else { // taken over, or evicted, in which case name does not know the hash
 				texts[text] = name(ids[c.slot], 0, v.Text)
@@ -99,18 +99,18 @@ func (s *Statements) HandOver(name func(id string, digest uint32, key uint64) ui
 }
 
 // TakeOver imports the state of an earlier probe from the same boot. Call it before any server is watched.
-func (s *Statements) TakeOver(h Handover) error {
-	if h.Way != s.way() {
-		return fmt.Errorf("import prepared statements: connections were identified by %s and are now identified by %s", h.Way, s.way())
+func (ps *preparedTable) TakeOver(h Handover) error {
+	if h.Way != ps.way() {
+		return fmt.Errorf("import prepared statements: connections were identified by %s and are now identified by %s", h.Way, ps.way())
 	}
 	for _, c := range h.Connections {
-		if s.syscalls && (c.Socket == 0 || socketAt(s.proc, c.Name) != c.Socket) {
+		if ps.syscalls && (c.Socket == 0 || socketAt(ps.proc, c.Name) != c.Socket) {
 			continue // closed since
 		}
 		for _, p := range c.Statements {
 			key := queryCorePreparedKey{Connection: c.Name, Statement: p.Statement}
 			value := queryCorePreparedValue{Text: p.Text, Operation: p.Operation}
-			if err := s.coll.Maps["prepared"].Update(&key, &value, ebpf.UpdateAny); err != nil {
+			if err := ps.coll.Maps["prepared"].Update(&key, &value, ebpf.UpdateAny); err != nil {
 				return fmt.Errorf("take prepared statements over: %w", err)
 			}
 		}

@@ -23,11 +23,11 @@ const (
 )
 
 // hashes returns how this probe hashes prepared or other texts.
-func (s *Statements) hashes(prepared bool) hashed {
+func (pr *programs) hashes(prepared bool) hashed {
 	switch {
-	case s.loopFree:
+	case pr.loopFree:
 		return unkeyed
-	case s.syscalls && prepared: // see report_text in text.h
+	case pr.syscalls && prepared: // see report_text in text.h
 		return unshaped
 	}
 	return shaped
@@ -86,8 +86,8 @@ const (
 	bsonDocuments = 8
 )
 
-func (s *Statements) maxText() int {
-	if s.syscalls {
+func (pr *programs) maxText() int {
+	if pr.syscalls {
 		return maxSyscallText
 	}
 	return maxText

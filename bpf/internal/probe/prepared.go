@@ -7,6 +7,11 @@ import (
 	"github.com/mooring-dev/mooring/bpf/internal/kernel"
 )
 
+// preparedTable reads and maintains the maps of prepared statements.
+type preparedTable struct {
+	*registry
+}
+
 // Execution identifies a prepared statement on one connection, which the client can execute without its text.
 type Execution struct {
 	Client netip.AddrPort
@@ -18,15 +23,15 @@ type Execution struct {
 // Prepared returns a server's prepared statements that count under one of the digests. It misses those prepared
 // before the connection was seen, and all in system call mode, which has no client addresses. It iterates over
 // maps of up to 65,536 entries.
-func (s *Statements) Prepared(id string, digests map[uint32]bool) ([]Execution, error) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	server, ok := s.servers[id]
+func (ps *preparedTable) Prepared(id string, digests map[uint32]bool) ([]Execution, error) {
+	ps.mu.RLock()
+	defer ps.mu.RUnlock()
+	server, ok := ps.servers[id]
 	if !ok {
 		return nil, fmt.Errorf("list prepared statements: server %q is not watched", id)
 	}
 	texts := map[uint64]bool{}
-	err := kernel.Each(s.coll.Maps["texts"], func(k queryCoreTextKey, v *queryCoreTextValue) {
+	err := kernel.Each(ps.coll.Maps["texts"], func(k queryCoreTextKey, v *queryCoreTextValue) {
 		if k.Slot == server.slot && digests[v.Digest] {
 			texts[k.Hash] = true
 		}
@@ -35,7 +40,7 @@ func (s *Statements) Prepared(id string, digests map[uint32]bool) ([]Execution, 
 		return nil, err
 	}
 	clients := map[uint64]netip.AddrPort{}
-	err = kernel.Each(s.coll.Maps["connections"], func(key uint64, c *queryCoreConnection) {
+	err = kernel.Each(ps.coll.Maps["connections"], func(key uint64, c *queryCoreConnection) {
 		if c.Slot == server.slot && c.Flags&connIgnored == 0 {
 			clients[preparedOn(c, key)] = addrPort(c.Family, c.Address, c.Port)
 		}
@@ -44,7 +49,7 @@ func (s *Statements) Prepared(id string, digests map[uint32]bool) ([]Execution, 
 		return nil, err
 	}
 	var all []Execution
-	err = kernel.Each(s.coll.Maps["prepared"], func(k queryCorePreparedKey, v *queryCorePreparedValue) {
+	err = kernel.Each(ps.coll.Maps["prepared"], func(k queryCorePreparedKey, v *queryCorePreparedValue) {
 		if c := clients[k.Connection]; texts[v.Text] && c.IsValid() {
 			all = append(all, Execution{c, k.Statement})
 		}

@@ -12,6 +12,11 @@ import (
 	"github.com/mooring-dev/mooring/bpf/internal/kernel"
 )
 
+// counters reads what the kernel has counted for each server.
+type counters struct {
+	*registry
+}
+
 // Operation is the latency distribution of one kind of statement since Set
 // first named its server.
 type Operation struct {
@@ -88,10 +93,10 @@ func lossNames() []string {
 
 // Read returns what has been counted for a server since Set first named it,
 // without operations that did not occur. The slices are the caller's.
-func (s *Statements) Read(id string) ([]Operation, error) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	server, ok := s.servers[id]
+func (co *counters) Read(id string) ([]Operation, error) {
+	co.mu.RLock()
+	defer co.mu.RUnlock()
+	server, ok := co.servers[id]
 	if !ok {
 		return nil, fmt.Errorf("read statements: server %q is not watched", id)
 	}
@@ -100,7 +105,7 @@ func (s *Statements) Read(id string) ([]Operation, error) {
 		for _, failed := range []uint8{0, 1} {
 			key := queryCoreOperationKey{Slot: server.slot, Operation: uint8(number), Error: failed}
 			var v queryCoreOperationValue
-			err := s.coll.Maps["operations"].Lookup(&key, &v)
+			err := co.coll.Maps["operations"].Lookup(&key, &v)
 			if errors.Is(err, ebpf.ErrKeyNotExist) {
 				continue
 			}
@@ -203,17 +208,17 @@ func distribution(d *queryCoreDistribution) Distribution {
 //	replies           the replies to a Redis pipeline may have more errors than were counted
 //
 // All reasons are in the map, also those with zero.
-func (s *Statements) Lost() (map[string]uint64, error) {
+func (co *counters) Lost() (map[string]uint64, error) {
 	lost := map[string]uint64{}
 	for number, name := range lossNames() {
 		var perCPU []uint64
-		if err := s.coll.Maps["losses"].Lookup(uint32(number), &perCPU); err != nil {
+		if err := co.coll.Maps["losses"].Lookup(uint32(number), &perCPU); err != nil {
 			return nil, fmt.Errorf("read losses %s: %w", name, err)
 		}
 		lost[name] = kernel.Sum(perCPU)
 	}
-	lost["aborted"] += s.aborted.Load()
-	lost["sessions"] += s.lostLogouts.Load()
-	lost["audit"] += s.unaudited.Load()
+	lost["aborted"] += co.aborted.Load()
+	lost["sessions"] += co.lostLogouts.Load()
+	lost["audit"] += co.unaudited.Load()
 	return lost, nil
 }

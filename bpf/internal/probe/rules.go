@@ -69,8 +69,8 @@ func flagsOf(flags map[uint32]bool) (set uint32) {
 }
 
 // abilities returns the flags for what this kernel can measure about the time of a statement.
-func (s *Statements) abilities() uint32 {
-	return flagsOf(map[uint32]bool{ruleRunDelay: s.runDelay, ruleDiskWaits: s.waits.attached(), ruleSendWaits: s.waitsUnseen == nil})
+func (pr *programs) abilities() uint32 {
+	return flagsOf(map[uint32]bool{ruleRunDelay: pr.runDelay, ruleDiskWaits: pr.waits.attached(), ruleSendWaits: pr.waitsUnseen == nil})
 }
 
 // rules returns the server's configuration for the kernel.

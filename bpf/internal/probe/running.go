@@ -39,16 +39,16 @@ type threadSampler struct {
 	sampled           int
 }
 
-func (s *Statements) newThreadSampler(now time.Duration) *threadSampler {
+func (sa *sampler) newThreadSampler(now time.Duration) *threadSampler {
 	t := &threadSampler{
-		proc: s.proc, now: now, abilities: s.abilities(),
-		slowDisk: map[uint32]bool{}, previous: s.samples, current: map[uint32]threadCounters{},
+		proc: sa.proc, now: now, abilities: sa.abilities(),
+		slowDisk: map[uint32]bool{}, previous: sa.samples, current: map[uint32]threadCounters{},
 	}
-	s.samples = t.current
-	if !s.waits.attached() {
+	sa.samples = t.current
+	if !sa.waits.attached() {
 		return t
 	}
-	if all, err := kernel.Contents[uint32, queryCoreThreadWaits](s.coll.Maps["waits"]); err == nil {
+	if all, err := kernel.Contents[uint32, queryCoreThreadWaits](sa.coll.Maps["waits"]); err == nil {
 		t.waits = all
 	}
 	for thread, w := range t.waits {

@@ -3,8 +3,6 @@ package probe
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/cilium/ebpf"
 
@@ -126,52 +124,6 @@ func (t *claims) check(server *Watched) error {
 	return nil
 }
 
-// plan keeps or assigns each server's slot. fresh has the servers whose sockets must be scanned.
-func (s *Statements) plan(w []Watched) (next map[string]*watchedServer, fresh map[string]bool) {
-	next, fresh = make(map[string]*watchedServer, len(w)), map[string]bool{}
-	for _, server := range w {
-		server.PIDs, server.Ports = slices.Clone(server.PIDs), slices.Clone(server.Ports)
-		old, ok := s.servers[server.ID]
-		if ok && old.Protocol == server.Protocol {
-			next[server.ID] = &watchedServer{Watched: server, slot: old.slot, digests: old.digests, connections: old.connections}
-			fresh[server.ID] = old.CgroupID != server.CgroupID || !sameSet(old.Ports, server.Ports)
-			continue
-		}
-		next[server.ID] = &watchedServer{Watched: server, slot: s.nextSlot(next), digests: map[uint32]bool{}}
-		fresh[server.ID] = true
-	}
-	for _, server := range next {
-		server.abilities, server.ringShare = s.abilities(), ringShare(len(next))
-	}
-	return next, fresh
-}
-
-// nextSlot returns a new slot whose index in the kernel's arrays is not used by a current server or one in next.
-func (s *Statements) nextSlot(next map[string]*watchedServer) uint32 {
-	claims := map[uint32]bool{}
-	for _, servers := range []map[string]*watchedServer{s.servers, next} {
-		for _, server := range servers {
-			claims[server.slot%maxServers] = true
-		}
-	}
-	for s.slots++; claims[s.slots%maxServers]; s.slots++ {
-	}
-	return s.slots
-}
-
-// sameSet reports whether two lists have the same ports.
-func sameSet(a, b []uint16) bool {
-	return maps.Equal(portSet(a), portSet(b))
-}
-
-func portSet(ports []uint16) map[uint16]bool {
-	set := make(map[uint16]bool, len(ports))
-	for _, p := range ports {
-		set[p] = true
-	}
-	return set
-}
-
 // apply updates the kernel's maps from the previous servers to the current ones. Cgroups and processes are written
 // last, so that the programs never see a partly configured server.
 func (s *Statements) apply(previous map[string]*watchedServer, fresh map[string]bool) error {
@@ -209,8 +161,8 @@ func (s *Statements) apply(previous map[string]*watchedServer, fresh map[string]
 // writeRules writes each server's rules, and resets the traffic counters of new servers. It clears the rules of
 // removed servers, so that the kernel can reassign their connections.
 func (s *Statements) writeRules(previous map[string]*watchedServer) error {
-	s.tls.rules.Lock()
-	defer s.tls.rules.Unlock()
+	s.rulesMu.Lock()
+	defer s.rulesMu.Unlock()
 	for id, old := range previous {
 		if server, ok := s.servers[id]; ok && server.slot == old.slot {
 			continue
@@ -265,8 +217,8 @@ func syncMap[K, V comparable](m *ebpf.Map, wanted map[K]V) error {
 }
 
 // tracked returns the processes that the kernel tracks.
-func (s *Statements) tracked() (map[uint32]queryCoreServer, error) {
-	return kernel.Contents[uint32, queryCoreServer](s.coll.Maps["pids"])
+func (re *registry) tracked() (map[uint32]queryCoreServer, error) {
+	return kernel.Contents[uint32, queryCoreServer](re.coll.Maps["pids"])
 }
 
 // trackProcesses makes the kernel track the processes of servers without their own cgroup. known has those

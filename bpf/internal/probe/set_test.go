@@ -53,7 +53,7 @@ func TestEarlierServersHavePriority(t *testing.T) {
 }
 
 func TestPlan(t *testing.T) {
-	s := &Statements{servers: map[string]*watchedServer{}}
+	s := &registry{servers: map[string]*watchedServer{}}
 	set := func(w ...Watched) map[string]bool {
 		next, fresh := s.plan(w)
 		s.servers = next

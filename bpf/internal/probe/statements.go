@@ -3,13 +3,8 @@ package probe
 import (
 	"errors"
 	"fmt"
-	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/cilium/ebpf"
-	"github.com/cilium/ebpf/btf"
-	"github.com/cilium/ebpf/link"
 	"github.com/cilium/ebpf/rlimit"
 
 	"github.com/mooring-dev/mooring/bpf/internal/kernel"
@@ -100,57 +95,14 @@ type Watched struct {
 //
 // Nothing is pinned, so the programs and counters end with the process.
 type Statements struct {
-	mode  Mode
-	coll  *ebpf.Collection
-	links []link.Link
-	proc  kernel.ProcFS
-	// syscalls is true in system call mode.
-	syscalls bool
-	// loopFree is true if the kernel does not support loops. Each literal then makes a new text.
-	loopFree    bool
-	waitsUnseen error
-	runDelay    bool
-	waits       waitProbes
-	tls         tlsText
-	// samples has the threads that the last call of Running has read. sampling guards it.
-	sampling sync.Mutex
-	samples  map[uint32]threadCounters
-	// silent has the sockets without traffic, by slot and socketName. sampling also guards it.
-	silent map[uint32]map[uint64]silentSocket
-
-	mu      sync.RWMutex // guards the following against readers
-	servers map[string]*watchedServer
-	ids     map[uint32]string // by slot
-	slots   uint32            // the last one assigned
-	// dropped is true if texts may still refer to a dropped digest.
-	dropped bool
-	// kept is the number of entries after the last sweep, by map name.
-	kept map[string]int
-	// events counts the events that ReadEvents has received, by kind.
-	events [eventBatch + 1]atomic.Uint64
-	// In system call mode, only the sweep detects closed connections. logouts passes them to ReadEvents, and
-	// aborted counts those with a request in progress.
-	logouts chan Session
-	aborted atomic.Uint64
-	// lostLogouts counts overflows of logouts. unaudited counts the audit gaps from those and from aborted.
-	lostLogouts, unaudited atomic.Uint64
-}
-
-// watchedServer is a server that has a slot in the kernel's maps.
-type watchedServer struct {
-	Watched
-	slot uint32
-	// digests has the digests for which MapText created a counter. Statements.mu guards it.
-	digests map[uint32]bool
-	tls     serverTLS
-	// abilities are the flags of its rules that describe the node.
-	abilities uint32
-	// ringShare and connections are its shares of the events and the connections: see tenants.go.
-	ringShare, connections uint32
-}
-
-func (s *watchedServer) value() queryCoreServer {
-	return queryCoreServer{Slot: s.slot, Protocol: uint8(s.Protocol), Reads: uint8(boolean(s.reads()))}
+	registry
+	counters
+	digestTable
+	preparedTable
+	sampler
+	sweeper
+	eventReader
+	tlsReader
 }
 
 // OpenStatements loads and attaches the programs, which are idle until Set names a server. If the kernel rejects a
@@ -180,106 +132,17 @@ func OpenStatements(m Mode) (*Statements, error) {
 
 func newStatements(m Mode) *Statements {
 	proc := kernel.ProcFS{Root: "/proc"}
-	return &Statements{
-		mode: m, proc: proc, runDelay: countsRunDelay(proc), servers: map[string]*watchedServer{}, ids: map[uint32]string{},
-		logouts: make(chan Session, maxLogouts), tls: tlsText{attached: map[tlsTarget]*tlsProbes{}},
-	}
+	s := &Statements{registry: registry{
+		programs: programs{mode: m, proc: proc, runDelay: countsRunDelay(proc)},
+		servers:  map[string]*watchedServer{}, ids: map[uint32]string{},
+	}}
+	r, logouts := &s.registry, make(chan Session, maxLogouts)
+	s.counters, s.digestTable, s.preparedTable = counters{registry: r}, digestTable{registry: r}, preparedTable{registry: r}
+	s.sampler, s.sweeper = sampler{registry: r}, sweeper{registry: r, closed: logouts}
+	s.eventReader = eventReader{registry: r, logouts: logouts}
+	s.tlsReader = tlsReader{registry: r, tls: tlsText{attached: map[tlsTarget]*tlsProbes{}}}
+	return s
 }
-
-// Mode returns how the timer is attached.
-func (s *Statements) Mode() Mode { return s.mode }
 
 // Close detaches the programs and discards all counters.
-func (s *Statements) Close() error {
-	errs := []error{s.waits.close()}
-	for _, probes := range s.tls.attached {
-		errs = append(errs, probes.close())
-	}
-	clear(s.tls.attached)
-	if s.tls.coll != nil {
-		s.tls.coll.Close()
-		s.tls.coll = nil
-	}
-	for _, l := range s.links {
-		errs = append(errs, l.Close())
-	}
-	s.links = nil
-	if s.coll != nil {
-		s.coll.Close()
-		s.coll = nil
-	}
-	return errors.Join(errs...)
-}
-
-func (s *Statements) openFentry() error {
-	spec, err := loadQueryCore()
-	if err != nil {
-		return fmt.Errorf("read core program: %w", err)
-	}
-	args, err := recvArgs()
-	if err != nil {
-		return err
-	}
-	if err := spec.Variables["recv_args"].Set(args); err != nil {
-		return fmt.Errorf("set recv_args: %w", err)
-	}
-	if s.coll, err = newTimerCollection(spec); err != nil {
-		return fmt.Errorf("load core program: %w", err)
-	}
-	return s.attach()
-}
-
-// attach attaches the loaded programs. After an error, call Close.
-func (s *Statements) attach() error {
-	attach := s.attachTracing
-	if s.syscalls {
-		attach = s.attachTracepoints
-	}
-	if err := attach(); err != nil {
-		return err
-	}
-	if s.mode == ModeTracepoint {
-		s.attachWait()
-	}
-	return nil
-}
-
-// goneProgram has no hook: it is run for connections that were closed unseen.
-const goneProgram = "on_gone"
-
-// attachTracing attaches each program to the hook in its section name, except for the kprobe of attachWait.
-func (s *Statements) attachTracing() error {
-	for name, prog := range s.coll.Programs {
-		if name == goneProgram || prog.Type() == ebpf.Kprobe {
-			continue
-		}
-		l, err := link.AttachTracing(link.TracingOptions{Program: prog})
-		if err != nil {
-			return fmt.Errorf("attach %s: %w", name, kernel.ExplainAttach(err))
-		}
-		s.links = append(s.links, l)
-	}
-	return nil
-}
-
-// recvArgs returns the number of arguments of the running kernel's tcp_recvmsg (include/net/tcp.h): sk, msg, len,
-// flags, then addr_len up to about 6.17, and nonblock before flags up to 5.18.
-func recvArgs() (uint8, error) {
-	types, err := kernel.Types().Kernel()
-	if err != nil {
-		return 0, fmt.Errorf("read the kernel's BTF: %w", err)
-	}
-	var fn *btf.Func
-	if err := types.TypeByName("tcp_recvmsg", &fn); err != nil {
-		return 0, fmt.Errorf("find tcp_recvmsg in the kernel's BTF: %w", err)
-	}
-	proto, ok := fn.Type.(*btf.FuncProto)
-	if !ok {
-		return 0, errors.New("tcp_recvmsg has no prototype in the kernel's BTF")
-	}
-	n := len(proto.Params)
-	if n < 4 || n > 6 {
-		return 0, fmt.Errorf("tcp_recvmsg has %d arguments, 4 to 6 are known", n)
-	}
-	return uint8(n), nil
-}
+func (s *Statements) Close() error { return errors.Join(s.tls.close(), s.unload()) }

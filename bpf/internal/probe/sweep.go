@@ -10,6 +10,12 @@ import (
 	"github.com/mooring-dev/mooring/bpf/internal/kernel"
 )
 
+// sweeper ends the connections whose close the programs cannot see.
+type sweeper struct {
+	*registry
+	closed chan<- Session
+}
+
 // sweep deletes the map entries of servers and processes that no longer exist.
 func (s *Statements) sweep() error {
 	live := map[uint32]bool{}
@@ -56,42 +62,42 @@ func (s *Statements) sweep() error {
 }
 
 // hasNoMissingText reports whether a connection is gone, or has waited too long for the rest of a text.
-func (s *Statements) hasNoMissingText(key uint64) bool {
+func (sw *sweeper) hasNoMissingText(key uint64) bool {
 	const timeout = time.Minute
 	var c queryCoreConnection
-	return s.coll.Maps["connections"].Lookup(&key, &c) != nil || monotonic()-time.Duration(c.Started) > timeout
+	return sw.coll.Maps["connections"].Lookup(&key, &c) != nil || monotonic()-time.Duration(c.Started) > timeout
 }
 
 // sweepConnections ends the connections whose socket is closed or whose process or
 // server is gone. It counts the others in entries, by slot.
-func (s *Statements) sweepConnections(live map[uint32]bool, ended func(uint32) bool, entries map[uint32]uint32) error {
+func (sw *sweeper) sweepConnections(live map[uint32]bool, ended func(uint32) bool, entries map[uint32]uint32) error {
 	var errs []error
-	err := kernel.DeleteFunc(s.coll.Maps["connections"], func(key uint64, v *queryCoreConnection) bool {
+	err := kernel.DeleteFunc(sw.coll.Maps["connections"], func(key uint64, v *queryCoreConnection) bool {
 		if !live[v.Slot] {
 			return true
 		}
-		if !ended(uint32(key>>32)) && isSocket(s.proc, int(key>>32), int(uint32(key)), v.Socket) {
+		if !ended(uint32(key>>32)) && isSocket(sw.proc, int(key>>32), int(uint32(key)), v.Socket) {
 			entries[v.Slot]++
 			return false
 		}
-		if !s.syscalls {
-			errs = append(errs, s.gone(key, v.Socket))
+		if !sw.syscalls {
+			errs = append(errs, sw.gone(key, v.Socket))
 			return false
 		}
 		// The descriptor may have been reused.
 		var now queryCoreConnection
-		if err := s.coll.Maps["connections"].Lookup(&key, &now); err != nil || now.Started != v.Started {
+		if err := sw.coll.Maps["connections"].Lookup(&key, &now); err != nil || now.Started != v.Started {
 			return false
 		}
-		s.logout(key, v)
+		sw.logout(key, v)
 		return true
 	})
 	return errors.Join(append(errs, err)...)
 }
 
 // gone makes the kernel count the last reply of a closed connection and delete it.
-func (s *Statements) gone(key, socket uint64) error {
-	if _, err := s.coll.Programs[goneProgram].Run(&ebpf.RunOptions{Context: []uint64{key, socket}}); err != nil {
+func (sw *sweeper) gone(key, socket uint64) error {
+	if _, err := sw.coll.Programs[goneProgram].Run(&ebpf.RunOptions{Context: []uint64{key, socket}}); err != nil {
 		return fmt.Errorf("end connection of process %d: %w", key>>32, err)
 	}
 	return nil
@@ -99,34 +105,34 @@ func (s *Statements) gone(key, socket uint64) error {
 
 // logout reports a closed connection to ReadEvents in system call mode. Unread logouts beyond maxLogouts are lost,
 // and so is a reply that was not known to be complete.
-func (s *Statements) logout(key uint64, c *queryCoreConnection) {
-	id, ok := s.ids[c.Slot]
+func (sw *sweeper) logout(key uint64, c *queryCoreConnection) {
+	id, ok := sw.ids[c.Slot]
 	if !ok || c.Flags&(connIgnored|connStream) == connIgnored || c.Flags&connListener != 0 {
 		return
 	}
 	if c.Phase != phaseIdle && operationName(c.Operation) != "tls" {
-		s.aborted.Add(1)
-		if s.servers[id].Audit.operations()>>c.Operation&1 != 0 {
-			s.unaudited.Add(1)
+		sw.aborted.Add(1)
+		if sw.servers[id].Audit.operations()>>c.Operation&1 != 0 {
+			sw.unaudited.Add(1)
 		}
 	}
 	select {
-	case s.logouts <- Session{ID: id, Connection: key, Event: SessionLogout, At: time.Now()}:
+	case sw.closed <- Session{ID: id, Connection: key, Event: SessionLogout, At: time.Now()}:
 	default:
-		s.lostLogouts.Add(1)
-		if s.servers[id].Audit&AuditSession != 0 {
-			s.unaudited.Add(1)
+		sw.lostLogouts.Add(1)
+		if sw.servers[id].Audit&AuditSession != 0 {
+			sw.unaudited.Add(1)
 		}
 	}
 }
 
 // endedProcesses returns a function that checks each process only once.
-func (s *Statements) endedProcesses() func(uint32) bool {
+func (sw *sweeper) endedProcesses() func(uint32) bool {
 	asked := map[uint32]bool{}
 	return func(pid uint32) bool {
 		ended, ok := asked[pid]
 		if !ok {
-			ended = !s.proc.Alive(int(pid))
+			ended = !sw.proc.Alive(int(pid))
 			asked[pid] = ended
 		}
 		return ended

@@ -30,8 +30,8 @@ func (s *Statements) shareConnections(entries map[uint32]uint32) error {
 		counted[server.slot] = t.Connections
 		all += used[server.slot]
 	}
-	s.tls.rules.Lock()
-	defer s.tls.rules.Unlock()
+	s.rulesMu.Lock()
+	defer s.rulesMu.Unlock()
 	capacity := s.coll.Maps["connections"].MaxEntries()
 	for id, server := range s.servers {
 		own := used[server.slot]

@@ -32,22 +32,22 @@ func kernelTick() time.Duration {
 }
 
 // TimeSplitLimits describes the time that this kernel leaves unattributed. It is "" if there is none.
-func (s *Statements) TimeSplitLimits() string {
+func (pr *programs) TimeSplitLimits() string {
 	switch {
-	case s.syscalls:
+	case pr.syscalls:
 		return "statement time is not split, and excludes queued time, without fentry or socket tracepoints (Linux 6.3)"
-	case !s.runDelay:
+	case !pr.runDelay:
 		return "time off the CPU is unattributed, because the kernel does not count run-queue delay (CONFIG_SCHED_INFO)"
-	case s.waits.err != nil:
-		return "sleep is unattributed: " + s.waits.err.Error()
+	case pr.waits.err != nil:
+		return "sleep is unattributed: " + pr.waits.err.Error()
 	}
 	return ""
 }
 
 // split completes the kernel's split of a duration. The system-call programs know only the time
 // for which a client was blocked.
-func (s *Statements) split(duration, blocked, cpu uint64, spent *queryCoreTimeSplit) TimeSplit {
-	if s.syscalls {
+func (pr *programs) split(duration, blocked, cpu uint64, spent *queryCoreTimeSplit) TimeSplit {
+	if pr.syscalls {
 		blocked = min(blocked, duration)
 		return TimeSplit{Client: time.Duration(blocked), Unattributed: time.Duration(duration - blocked)}
 	}

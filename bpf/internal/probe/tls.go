@@ -9,7 +9,6 @@ import (
 	"reflect"
 	"runtime"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/cilium/ebpf"
@@ -43,7 +42,13 @@ type serverTLS struct {
 // reading reports whether the kernel can rely on the server's probes now.
 func (t *serverTLS) reading() bool { return t.On && t.probes.reading.Load() }
 
-// tlsText manages the probes that read TLS plaintext.
+// tlsReader attaches the probes that read TLS plaintext to the servers that request them.
+type tlsReader struct {
+	*registry
+	tls tlsText
+}
+
+// tlsText has the programs and probes of a tlsReader.
 type tlsText struct {
 	// coll is loaded on first use. failed is the error of that attempt, which is not repeated on the same kernel.
 	coll   *ebpf.Collection
@@ -57,11 +62,22 @@ type tlsText struct {
 	retired tlsUsage
 	// budget replaces the default of each new target if it is set.
 	budget tlsBudget
-	// rules orders the writes of Set and of the targets' goroutines to the map of rules.
-	rules sync.Mutex
-	files peek.Files
+	files  peek.Files
 	// began is when the current call of Set started to read files.
 	began time.Time
+}
+
+func (t *tlsText) close() error {
+	var errs []error
+	for _, probes := range t.attached {
+		errs = append(errs, probes.close())
+	}
+	clear(t.attached)
+	if t.coll != nil {
+		t.coll.Close()
+		t.coll = nil
+	}
+	return errors.Join(errs...)
 }
 
 // tlsTarget is where probes are attached: to a file, in one process or in all that
@@ -72,10 +88,10 @@ type tlsTarget struct {
 }
 
 // TLSText returns whether a server's TLS plaintext is read. The second result is false if that was not requested.
-func (s *Statements) TLSText(id string) (TLSText, bool) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	server, ok := s.servers[id]
+func (tr *tlsReader) TLSText(id string) (TLSText, bool) {
+	tr.mu.RLock()
+	defer tr.mu.RUnlock()
+	server, ok := tr.servers[id]
 	if !ok || !server.Watched.TLSText {
 		return TLSText{}, false
 	}
@@ -92,10 +108,10 @@ func (s *Statements) TLSText(id string) (TLSText, bool) {
 }
 
 // TLSPauses returns the latest pauses of a server's probes, oldest first. They cover at least ten minutes.
-func (s *Statements) TLSPauses(id string) []TLSPause {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	server, ok := s.servers[id]
+func (tr *tlsReader) TLSPauses(id string) []TLSPause {
+	tr.mu.RLock()
+	defer tr.mu.RUnlock()
+	server, ok := tr.servers[id]
 	if !ok || server.tls.probes == nil {
 		return nil
 	}
@@ -107,13 +123,13 @@ func (s *Statements) TLSPauses(id string) []TLSPause {
 
 // TLSCost returns the CPU time that the TLS probes have cost all processes: their hits times the measured cost of
 // one. The kernel's statistics omit the trap, which is most of it.
-func (s *Statements) TLSCost() (time.Duration, error) {
-	if s.tls.coll == nil {
+func (tr *tlsReader) TLSCost() (time.Duration, error) {
+	if tr.tls.coll == nil {
 		return 0, nil
 	}
-	returns, err := countTraps(s.tls.coll.Maps["tls_traps"])
-	entries, entriesErr := s.tls.entryUsage()
-	return time.Duration(returns+entries.traps) * s.tls.trap, errors.Join(err, entriesErr)
+	returns, err := countTraps(tr.tls.coll.Maps["tls_traps"])
+	entries, entriesErr := tr.tls.entryUsage()
+	return time.Duration(returns+entries.traps) * tr.tls.trap, errors.Join(err, entriesErr)
 }
 
 // entryUsage returns the cost of the entry programs of all current and previous targets.
@@ -143,14 +159,14 @@ func countTraps(traps *ebpf.Map) (uint64, error) {
 
 // attachTLS attaches the missing probes of the servers and records the results. It returns the probes that are no
 // longer needed. Close them after the rules are written.
-func (s *Statements) attachTLS(servers map[string]*watchedServer) (unwanted []*tlsProbes) {
+func (tr *tlsReader) attachTLS(servers map[string]*watchedServer) (unwanted []*tlsProbes) {
 	wanted := map[tlsTarget]bool{}
-	s.tls.began = time.Now()
+	tr.tls.began = time.Now()
 	for _, server := range servers {
 		if !server.Watched.TLSText {
 			continue
 		}
-		target, err := s.attachServer(server)
+		target, err := tr.attachServer(server)
 		if target != (tlsTarget{}) {
 			wanted[target] = true
 		}
@@ -158,25 +174,25 @@ func (s *Statements) attachTLS(servers map[string]*watchedServer) (unwanted []*t
 			server.tls.Detail = err.Error()
 		}
 	}
-	for target, probes := range s.tls.attached {
+	for target, probes := range tr.tls.attached {
 		if !wanted[target] {
-			_ = s.tls.retired.add(probes.entries) // only statistics are lost
+			_ = tr.tls.retired.add(probes.entries) // only statistics are lost
 			unwanted = append(unwanted, probes)
-			delete(s.tls.attached, target)
+			delete(tr.tls.attached, target)
 		}
 	}
 	return unwanted
 }
 
 // attachServer attaches to the libssl of one server.
-func (s *Statements) attachServer(server *watchedServer) (tlsTarget, error) {
-	if s.syscalls {
+func (tr *tlsReader) attachServer(server *watchedServer) (tlsTarget, error) {
+	if tr.syscalls {
 		return tlsTarget{}, errors.New("reading TLS text requires fentry or socket tracepoints (Linux 6.3), and this kernel has neither")
 	}
 	if server.Protocol == ProtocolMongo {
 		return tlsTarget{}, errors.New("TLS text is supported for the PostgreSQL, MySQL and Redis protocols, but not for MongoDB")
 	}
-	lib, err := findLibssl(s.proc, server.PIDs)
+	lib, err := findLibssl(tr.proc, server.PIDs)
 	if err != nil {
 		return tlsTarget{}, err
 	}
@@ -186,17 +202,17 @@ func (s *Statements) attachServer(server *watchedServer) (tlsTarget, error) {
 	if server.Protocol != ProtocolPostgres {
 		target.pid = lib.pid
 	}
-	probes, ok := s.tls.attached[target]
+	probes, ok := tr.tls.attached[target]
 	if !ok {
-		if err := s.proc.CheckUretprobeSafe(target.pid); err != nil {
+		if err := tr.proc.CheckUretprobeSafe(target.pid); err != nil {
 			return tlsTarget{}, err
 		}
-		code, err := s.tls.open(lib)
+		code, err := tr.tls.open(lib)
 		if err != nil {
 			return tlsTarget{}, err
 		}
-		probes = s.startTLS(code, target.pid)
-		s.tls.attached[target] = probes
+		probes = tr.startTLS(code, target.pid)
+		tr.tls.attached[target] = probes
 	}
 	if probes.err == nil {
 		server.tls = serverTLS{TLSText{On: true, Detail: lib.path}, probes}
@@ -222,8 +238,8 @@ func tlsHooks() []tlsHook {
 }
 
 // loadTLS loads the programs once, and checks that they fire.
-func (s *Statements) loadTLS() error {
-	t := &s.tls
+func (tr *tlsReader) loadTLS() error {
+	t := &tr.tls
 	if t.coll != nil || t.failed != nil {
 		return t.failed
 	}
@@ -232,7 +248,7 @@ func (s *Statements) loadTLS() error {
 		if err != nil {
 			return fmt.Errorf("read program for TLS: %w", err)
 		}
-		coll, err := s.loadWithSharedMaps(spec)
+		coll, err := tr.loadWithSharedMaps(spec)
 		if err != nil {
 			return fmt.Errorf("load program for TLS: %w", err)
 		}

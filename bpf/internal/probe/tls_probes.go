@@ -93,20 +93,20 @@ type tlsProbes struct {
 }
 
 // startTLS attaches to an open library, which it takes over, and keeps the probes within their budget.
-func (s *Statements) startTLS(code *libraryCode, pid int) *tlsProbes {
+func (tr *tlsReader) startTLS(code *libraryCode, pid int) *tlsProbes {
 	p := &tlsProbes{code: code, pid: pid, stop: make(chan struct{})}
-	if p.err = s.loadTLS(); p.err != nil {
+	if p.err = tr.loadTLS(); p.err != nil {
 		return p
 	}
-	if p.entries, p.err = s.tls.loadEntries(); p.err != nil {
+	if p.entries, p.err = tr.tls.loadEntries(); p.err != nil {
 		return p
 	}
-	if p.err = p.attach(s.tls.coll); p.err != nil {
+	if p.err = p.attach(tr.tls.coll); p.err != nil {
 		return p
 	}
 	p.reading.Store(true)
-	budget := s.tls.budget.orDefault()
-	p.running.Go(func() { s.sliceTLS(p, budget) })
+	budget := tr.tls.budget.orDefault()
+	p.running.Go(func() { tr.sliceTLS(p, budget) })
 	return p
 }
 

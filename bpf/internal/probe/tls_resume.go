@@ -10,14 +10,14 @@ import (
 type tlsSession struct{ Address, Process uint64 }
 
 // forgetSwitched calls forgetUnseen for the servers that gain or lose their probes in a call of Set.
-func (s *Statements) forgetSwitched(previous map[string]*watchedServer) error {
+func (tr *tlsReader) forgetSwitched(previous map[string]*watchedServer) error {
 	switched := map[uint32]*watchedServer{}
-	for id, server := range s.servers {
+	for id, server := range tr.servers {
 		if old, ok := previous[id]; ok && old.slot == server.slot && old.tls.probes != server.tls.probes {
 			switched[server.slot] = server
 		}
 	}
-	return s.forgetUnseen(switched)
+	return tr.forgetUnseen(switched)
 }
 
 // forgetUnseen deletes from the kernel's maps what clients of the given servers can change while TLS text is not read.
@@ -25,11 +25,11 @@ func (s *Statements) forgetSwitched(previous map[string]*watchedServer) error {
 //
 // A PostgreSQL client can give a statement's name to another statement, so its names are forgotten and their
 // executions count as unresolved. A MySQL server does not reuse the number of a statement on a connection.
-func (s *Statements) forgetUnseen(servers map[uint32]*watchedServer) error {
+func (tr *tlsReader) forgetUnseen(servers map[uint32]*watchedServer) error {
 	if len(servers) == 0 {
 		return nil
 	}
-	connections := s.coll.Maps["connections"]
+	connections := tr.coll.Maps["connections"]
 	named := map[uint64]bool{}
 	err := kernel.Each(connections, func(key uint64, c *queryCoreConnection) {
 		if servers[c.Slot] == nil || c.Flags&(connTLS|connTLSText) == 0 && operationName(c.Operation) != "tls" {
@@ -41,15 +41,15 @@ func (s *Statements) forgetUnseen(servers map[uint32]*watchedServer) error {
 	})
 	if len(named) > 0 {
 		for _, name := range []string{"prepared", "cursors"} {
-			err = errors.Join(err, sweepKeys(s.coll.Maps[name], func(k queryCorePreparedKey) bool { return named[k.Connection] }))
+			err = errors.Join(err, sweepKeys(tr.coll.Maps[name], func(k queryCorePreparedKey) bool { return named[k.Connection] }))
 		}
 	}
 	return errors.Join(err,
-		kernel.DeleteFunc(s.coll.Maps["tls_calls"], func(_ uint64, call *queryCoreTlsCall) bool {
+		kernel.DeleteFunc(tr.coll.Maps["tls_calls"], func(_ uint64, call *queryCoreTlsCall) bool {
 			return servers[call.Slot] != nil
 		}),
 		// A session that was freed unseen may have left its address to another one.
-		kernel.DeleteFunc(s.tls.coll.Maps["tls_sessions"], func(_ tlsSession, key *uint64) bool {
+		kernel.DeleteFunc(tr.tls.coll.Maps["tls_sessions"], func(_ tlsSession, key *uint64) bool {
 			var c queryCoreConnection
 			return connections.Lookup(key, &c) != nil || c.Flags&connTLSText == 0
 		}))

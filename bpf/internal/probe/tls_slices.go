@@ -11,14 +11,14 @@ const keptPauses = 64
 
 // sliceTLS detaches and attaches the probes of a target as its budget requires, until they are closed. It has its own
 // goroutine, because a slice can be much shorter than the interval of Set, and attaching waits for the kernel.
-func (s *Statements) sliceTLS(p *tlsProbes, budget tlsBudget) {
+func (tr *tlsReader) sliceTLS(p *tlsProbes, budget tlsBudget) {
 	account := tlsAccount{tlsBudget: budget}
 	cost := func() time.Duration {
 		entries, err := countTraps(p.entries.Traps)
 		if err != nil {
 			return account.cost // the next read includes it
 		}
-		return 2 * time.Duration(entries) * s.tls.trap // each call traps again when it returns
+		return 2 * time.Duration(entries) * tr.tls.trap // each call traps again when it returns
 	}
 	for {
 		account.begin(cost(), time.Now())
@@ -30,7 +30,7 @@ func (s *Statements) sliceTLS(p *tlsProbes, budget tlsBudget) {
 			p.update(func() { p.share = account.share })
 		}
 		stopped := time.Now()
-		err := s.pauseTLS(p)
+		err := tr.pauseTLS(p)
 		pause := account.end(cost(), stopped, time.Now())
 		p.update(func() {
 			p.share, p.failed = account.share, err
@@ -41,7 +41,7 @@ func (s *Statements) sliceTLS(p *tlsProbes, budget tlsBudget) {
 				return
 			}
 			account.rest(time.Now())
-			if err = s.resumeTLS(p); err == nil {
+			if err = tr.resumeTLS(p); err == nil {
 				break
 			}
 			p.update(func() { p.failed = err })
@@ -67,37 +67,37 @@ func (p *tlsProbes) update(change func()) {
 }
 
 // pauseTLS has the kernel time the target's statements as encrypted ones, and then detaches the probes.
-func (s *Statements) pauseTLS(p *tlsProbes) error {
-	return errors.Join(s.setReading(p, false), p.detach(), s.forgetUnseen(s.serversOf(p)))
+func (tr *tlsReader) pauseTLS(p *tlsProbes) error {
+	return errors.Join(tr.setReading(p, false), p.detach(), tr.forgetUnseen(tr.serversOf(p)))
 }
 
 // resumeTLS undoes pauseTLS. After an error the probes are still paused.
-func (s *Statements) resumeTLS(p *tlsProbes) error {
-	if err := s.proc.CheckUretprobeSafe(p.pid); err != nil {
+func (tr *tlsReader) resumeTLS(p *tlsProbes) error {
+	if err := tr.proc.CheckUretprobeSafe(p.pid); err != nil {
 		return err
 	}
-	if err := p.attach(s.tls.coll); err != nil {
+	if err := p.attach(tr.tls.coll); err != nil {
 		return err
 	}
-	err := s.forgetUnseen(s.serversOf(p))
+	err := tr.forgetUnseen(tr.serversOf(p))
 	if err == nil {
-		err = s.setReading(p, true)
+		err = tr.setReading(p, true)
 	}
 	if err != nil {
-		return errors.Join(err, s.pauseTLS(p))
+		return errors.Join(err, tr.pauseTLS(p))
 	}
 	return nil
 }
 
 // setReading records in the rules whether the kernel can rely on the probes of a target.
-func (s *Statements) setReading(p *tlsProbes, reading bool) error {
-	s.tls.rules.Lock()
-	defer s.tls.rules.Unlock()
+func (tr *tlsReader) setReading(p *tlsProbes, reading bool) error {
+	tr.rulesMu.Lock()
+	defer tr.rulesMu.Unlock()
 	p.reading.Store(reading)
 	var errs []error
-	for _, server := range s.serversOf(p) {
+	for _, server := range tr.serversOf(p) {
 		place, rules := server.slot%maxServers, server.rules()
-		if err := s.coll.Maps["rules"].Put(&place, &rules); err != nil {
+		if err := tr.coll.Maps["rules"].Put(&place, &rules); err != nil {
 			errs = append(errs, fmt.Errorf("write rules of server %q: %w", server.ID, err))
 		}
 	}
@@ -105,11 +105,11 @@ func (s *Statements) setReading(p *tlsProbes, reading bool) error {
 }
 
 // serversOf returns the servers that use the probes of a target, by slot.
-func (s *Statements) serversOf(p *tlsProbes) map[uint32]*watchedServer {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
+func (tr *tlsReader) serversOf(p *tlsProbes) map[uint32]*watchedServer {
+	tr.mu.RLock()
+	defer tr.mu.RUnlock()
 	servers := map[uint32]*watchedServer{}
-	for _, server := range s.servers {
+	for _, server := range tr.servers {
 		if server.tls.probes == p {
 			servers[server.slot] = server
 		}

@@ -54,15 +54,15 @@ func stepPrograms() map[uint32]string {
 }
 
 // openTracepoint uses the socket tracepoints, and falls back to system call mode.
-func (s *Statements) openTracepoint() error {
-	sockets := s.openSockets()
+func (pr *programs) openTracepoint() error {
+	sockets := pr.openSockets()
 	if sockets == nil {
 		return nil
 	}
-	if err := s.Close(); err != nil {
+	if err := pr.unload(); err != nil {
 		return fmt.Errorf("detach from sockets: %w", err)
 	}
-	if err := s.openSyscalls(); err != nil {
+	if err := pr.openSyscalls(); err != nil {
 		return errors.Join(err, sockets)
 	}
 	return nil
@@ -70,66 +70,66 @@ func (s *Statements) openTracepoint() error {
 
 // openSockets fails without BTF, or without sock_recv_length and sock_send_length (include/trace/events/sock.h,
 // since 6.3).
-func (s *Statements) openSockets() error {
+func (pr *programs) openSockets() error {
 	spec, err := loadQuerySocket()
 	if err != nil {
 		return fmt.Errorf("read socket program: %w", err)
 	}
-	if s.coll, err = newTimerCollection(spec); err != nil {
+	if pr.coll, err = newTimerCollection(spec); err != nil {
 		return fmt.Errorf("load socket program: %w", err)
 	}
-	return s.attach()
+	return pr.attach()
 }
 
 // attachWait attaches a kprobe that runs only for sends that wait. Nothing else shows such a send before it
 // returns. The kernel may lack kprobes.
-func (s *Statements) attachWait() {
+func (pr *programs) attachWait() {
 	const function = "sk_stream_wait_memory"
 	// Without kprobes, package link searches for tracefs and caches the result. After a miss, no tracepoint could
 	// be attached.
 	mounted := kernel.MountTracefs()
-	l, err := link.Kprobe(function, s.coll.Programs[waitHook], nil)
+	l, err := link.Kprobe(function, pr.coll.Programs[waitHook], nil)
 	if err != nil {
-		s.waitsUnseen = fmt.Errorf("attach %s to %s: %w", waitHook, function, errors.Join(err, mounted))
+		pr.waitsUnseen = fmt.Errorf("attach %s to %s: %w", waitHook, function, errors.Join(err, mounted))
 		return
 	}
-	s.waitsUnseen = nil
-	s.links = append(s.links, l)
+	pr.waitsUnseen = nil
+	pr.links = append(pr.links, l)
 }
 
 // WaitsUnseen returns why the blocked time of servers with blocking sockets is not measured, or nil if it is.
-func (s *Statements) WaitsUnseen() error { return s.waitsUnseen }
+func (pr *programs) WaitsUnseen() error { return pr.waitsUnseen }
 
-func (s *Statements) openSyscalls() error {
-	s.syscalls = true
+func (pr *programs) openSyscalls() error {
+	pr.syscalls = true
 	if err := kernel.MountTracefs(); err != nil {
 		return err
 	}
-	if err := s.loadSyscalls(); err != nil {
+	if err := pr.loadSyscalls(); err != nil {
 		return err
 	}
 	for step, name := range stepPrograms() {
-		if s.loopFree && step == stepShape {
+		if pr.loopFree && step == stepShape {
 			continue
 		}
-		if err := s.coll.Maps["steps"].Put(step, s.coll.Programs[name]); err != nil {
+		if err := pr.coll.Maps["steps"].Put(step, pr.coll.Programs[name]); err != nil {
 			return fmt.Errorf("chain %s: %w", name, err)
 		}
 	}
-	return s.attach()
+	return pr.attach()
 }
 
 // loadSyscalls loads the programs with loops or, if the kernel rejects them, the loop-free build.
-func (s *Statements) loadSyscalls() error {
+func (pr *programs) loadSyscalls() error {
 	var loops error
-	if !s.loopFree {
-		if s.coll, loops = loadCollection(loadQuerySyscall); loops == nil {
+	if !pr.loopFree {
+		if pr.coll, loops = loadCollection(loadQuerySyscall); loops == nil {
 			return nil
 		}
-		s.loopFree = true
+		pr.loopFree = true
 	}
 	var err error
-	if s.coll, err = loadCollection(loadQueryLegacy); err != nil {
+	if pr.coll, err = loadCollection(loadQueryLegacy); err != nil {
 		return errors.Join(err, loops)
 	}
 	return nil
@@ -148,34 +148,34 @@ func loadCollection(read func() (*ebpf.CollectionSpec, error)) (*ebpf.Collection
 }
 
 // attachTracepoints writes the offset of the child in a fork event, and attaches the programs of system call mode.
-func (s *Statements) attachTracepoints() error {
-	if err := s.writeSettings(queryCoreQuerySettings{}); err != nil {
+func (pr *programs) attachTracepoints() error {
+	if err := pr.writeSettings(queryCoreQuerySettings{}); err != nil {
 		return err
 	}
 	for event, program := range schedHooks() {
-		l, err := link.Tracepoint("sched", event, s.coll.Programs[program], nil)
+		l, err := link.Tracepoint("sched", event, pr.coll.Programs[program], nil)
 		if err != nil {
 			return fmt.Errorf("attach %s to sched/%s: %w", program, event, err)
 		}
-		s.links = append(s.links, l)
+		pr.links = append(pr.links, l)
 	}
-	l, err := link.AttachRawTracepoint(link.RawTracepointOptions{Name: "sys_exit", Program: s.coll.Programs[syscallHook]})
+	l, err := link.AttachRawTracepoint(link.RawTracepointOptions{Name: "sys_exit", Program: pr.coll.Programs[syscallHook]})
 	if err != nil {
 		return fmt.Errorf("attach %s to raw tracepoint sys_exit: %w", syscallHook, err)
 	}
-	s.links = append(s.links, l)
+	pr.links = append(pr.links, l)
 	return nil
 }
 
 // writeSettings writes the settings that apply to all servers.
-func (s *Statements) writeSettings(value queryCoreQuerySettings) error {
-	if s.syscalls {
+func (pr *programs) writeSettings(value queryCoreQuerySettings) error {
+	if pr.syscalls {
 		var err error
 		if value.ChildPid, err = kernel.ChildPIDOffset("/sys/kernel"); err != nil {
 			return err
 		}
 	}
-	if err := s.coll.Maps["settings"].Put(uint32(0), &value); err != nil {
+	if err := pr.coll.Maps["settings"].Put(uint32(0), &value); err != nil {
 		return fmt.Errorf("write settings: %w", err)
 	}
 	return nil

@@ -1,7 +1,6 @@
 package probe
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -47,40 +46,20 @@ type ErrorCount struct {
 	Count uint64
 }
 
-// Open is the current activity on a server's connections.
-type Open struct {
-	Connections int
-	// Encrypted connections use TLS, whether or not its text is read. RemotePlain ones had a readable
-	// request from an address other than loopback. System call mode knows no addresses and counts none.
-	Encrypted, RemotePlain int
-	// InFlight are requests without a complete reply.
-	InFlight       int
-	OldestInFlight time.Duration
-	// Blocked counts the requests in flight whose client is not reading the reply, and OldestBlocked is the
-	// longest such stall. OldestAtWork is the age of the oldest other request.
-	Blocked                     int
-	OldestBlocked, OldestAtWork time.Duration
-	// Transactions are those open after the last reply.
-	Transactions      int
-	OldestTransaction time.Duration
-	// IdleTransactions are the Transactions without a request in flight.
-	IdleTransactions int
-}
-
 // outcomeNames lists the outcomes of a transaction by their numbers, OUTCOME_....
 func outcomeNames() []string { return []string{"unknown", "commit", "rollback"} }
 
 // Traffic returns what a server's connections carried since Set first named it.
-func (s *Statements) Traffic(id string) (Traffic, error) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	server, ok := s.servers[id]
+func (co *counters) Traffic(id string) (Traffic, error) {
+	co.mu.RLock()
+	defer co.mu.RUnlock()
+	server, ok := co.servers[id]
 	if !ok {
 		return Traffic{}, fmt.Errorf("read traffic: server %q is not watched", id)
 	}
 	var v queryCoreServerTraffic
 	place := server.slot % maxServers
-	if err := s.coll.Maps["traffic"].Lookup(&place, &v); err != nil {
+	if err := co.coll.Maps["traffic"].Lookup(&place, &v); err != nil {
 		return Traffic{}, fmt.Errorf("read traffic of server %q: %w", id, err)
 	}
 	return Traffic{
@@ -90,10 +69,10 @@ func (s *Statements) Traffic(id string) (Traffic, error) {
 }
 
 // Transactions returns a server's transactions for each outcome that has occurred.
-func (s *Statements) Transactions(id string) ([]Transaction, error) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	server, ok := s.servers[id]
+func (co *counters) Transactions(id string) ([]Transaction, error) {
+	co.mu.RLock()
+	defer co.mu.RUnlock()
+	server, ok := co.servers[id]
 	if !ok {
 		return nil, fmt.Errorf("read transactions: server %q is not watched", id)
 	}
@@ -101,7 +80,7 @@ func (s *Statements) Transactions(id string) ([]Transaction, error) {
 	for number, name := range outcomeNames() {
 		key := queryCoreDigestKey{Slot: server.slot, Digest: uint32(number)}
 		var v queryCoreDistribution
-		err := s.coll.Maps["transactions"].Lookup(&key, &v)
+		err := co.coll.Maps["transactions"].Lookup(&key, &v)
 		if errors.Is(err, ebpf.ErrKeyNotExist) {
 			continue
 		}
@@ -114,17 +93,17 @@ func (s *Statements) Transactions(id string) ([]Transaction, error) {
 }
 
 // Errors returns how often each server answered with which error, by Watched.ID.
-func (s *Statements) Errors() (map[string][]ErrorCount, error) {
-	all, err := kernel.Contents[queryCoreErrorKey, uint64](s.coll.Maps["errors"])
+func (co *counters) Errors() (map[string][]ErrorCount, error) {
+	all, err := kernel.Contents[queryCoreErrorKey, uint64](co.coll.Maps["errors"])
 	if err != nil {
 		return nil, err
 	}
-	s.mu.RLock()
-	defer s.mu.RUnlock()
+	co.mu.RLock()
+	defer co.mu.RUnlock()
 	counts := map[string][]ErrorCount{}
 	for key, n := range all {
-		if id, ok := s.ids[key.Slot]; ok && n > 0 {
-			counts[id] = append(counts[id], ErrorCount{Code: errorCode(s.servers[id].Protocol, key.Code), Count: n})
+		if id, ok := co.ids[key.Slot]; ok && n > 0 {
+			counts[id] = append(counts[id], ErrorCount{Code: errorCode(co.servers[id].Protocol, key.Code), Count: n})
 		}
 	}
 	return counts, nil
@@ -160,91 +139,6 @@ func errorCode(p Protocol, code uint64) string {
 		}
 	}
 	return ""
-}
-
-// Open returns the current activity of each server that has connections, by Watched.ID.
-func (s *Statements) Open() (map[string]Open, error) {
-	now := monotonic()
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	open := map[string]Open{}
-	err := kernel.Each(s.coll.Maps["connections"], func(_ uint64, c *queryCoreConnection) {
-		id, ok := s.ids[c.Slot]
-		if !ok || c.Flags&(connIgnored|connListener) != 0 {
-			return
-		}
-		o := open[id]
-		o.add(c, now, s.servers[id].Polls)
-		open[id] = o
-	})
-	return open, err
-}
-
-func (o *Open) add(c *queryCoreConnection, now time.Duration, polls bool) {
-	o.Connections++
-	o.addTransport(c)
-	if inFlight(c, polls) {
-		o.InFlight++
-		o.OldestInFlight = max(o.OldestInFlight, now-time.Duration(c.Started))
-		if c.Stalled == 0 {
-			o.OldestAtWork = max(o.OldestAtWork, now-time.Duration(c.Started))
-		} else {
-			o.Blocked++
-			o.OldestBlocked = max(o.OldestBlocked, now-time.Duration(c.Stalled))
-		}
-	}
-	// Another connection may already have ended a prepared transaction.
-	if c.Transaction != 0 && c.DetachedAt == 0 {
-		o.Transactions++
-		o.IdleTransactions += int(boolean(!inFlight(c, polls)))
-		o.OldestTransaction = max(o.OldestTransaction, now-time.Duration(c.Transaction))
-	}
-}
-
-// Running returns the statements that have been in flight for at least minAge, by Watched.ID.
-func (s *Statements) Running(minAge time.Duration) (map[string][]RunningStatement, error) {
-	now := monotonic()
-	s.sampling.Lock()
-	defer s.sampling.Unlock()
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	threads := s.newThreadSampler(now)
-	running := map[string][]RunningStatement{}
-	err := kernel.Each(s.coll.Maps["connections"], func(key uint64, c *queryCoreConnection) {
-		id, ok := s.ids[c.Slot]
-		age := now - time.Duration(c.Started)
-		if !ok || c.Flags&(connIgnored|connListener) != 0 || age < minAge || !inFlight(c, s.servers[id].Polls) {
-			return
-		}
-		if c.WaitingSince != 0 && Protocol(c.Protocol) == ProtocolPostgres {
-			return // the client has paused in the middle of a pipeline
-		}
-		r := RunningStatement{Hash: cmp.Or(c.Counted, c.Text), Operation: operationName(c.Operation), Age: age, Blocked: c.Stalled != 0}
-		r.Connection, r.Queued, r.Waits = key, time.Duration(c.Spent.Queued), threads.sample(c, &s.servers[id].Watched)
-		var text queryCoreTextValue
-		if s.coll.Maps["texts"].Lookup(&queryCoreTextKey{Hash: r.Hash, Slot: c.Slot}, &text) == nil {
-			r.Digest = text.Digest
-		} else if r.Operation == "tls" {
-			r.Digest = DigestTLS
-		}
-		running[id] = append(running[id], r)
-	})
-	return running, err
-}
-
-func (o *Open) addTransport(c *queryCoreConnection) {
-	operation := operationName(c.Operation)
-	if c.Flags&(connTLS|connTLSText) != 0 || operation == "tls" {
-		o.Encrypted++
-		return
-	}
-	// A login may still switch to TLS, and a request is classified only once it has been received.
-	if c.Sent == 0 || c.Phase == phaseRequest || operation == "auth" || c.Flags&connCompressed != 0 {
-		return
-	}
-	if client := addrPort(c.Family, c.Address, c.Port).Addr(); client.IsValid() && !client.IsLoopback() {
-		o.RemotePlain++
-	}
 }
 
 // monotonic is the clock that the programs read, CLOCK_MONOTONIC.

@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"os"
-	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -50,15 +48,6 @@ func (s *Statements) Verify(ctx context.Context) (err error) {
 		return fmt.Errorf("converse over loopback: %w", err)
 	}
 	return s.checkVerified(took)
-}
-
-// watched returns the list Set was last given, in any order.
-func (s *Statements) watched() []Watched {
-	var list []Watched
-	for _, id := range slices.Sorted(maps.Keys(s.servers)) {
-		list = append(list, s.servers[id].Watched)
-	}
-	return list
 }
 
 // checkVerified compares what was counted with one select that took at most took.

@@ -61,25 +61,25 @@ func waitProgram(side, hook string) string {
 // They take effect with the next Set. Until then, or if it fails, all sleep is unattributed. In
 // ModeTracepoint every system call of the node then takes slightly longer, so call it only when
 // there is a server to watch.
-func (s *Statements) TimeDiskWaits() error {
-	w := &s.waits
-	if !w.tried && !s.syscalls {
+func (pr *programs) TimeDiskWaits() error {
+	w := &pr.waits
+	if !w.tried && !pr.syscalls {
 		w.tried = true
-		if err := s.attachWaits(); err != nil {
+		if err := pr.attachWaits(); err != nil {
 			w.err = errors.Join(fmt.Errorf("time disk waits: %w", err), w.close())
 		}
 	}
 	return w.err
 }
 
-func (s *Statements) attachWaits() error {
+func (pr *programs) attachWaits() error {
 	spec, err := loadQueryWaits()
 	if err != nil {
 		return fmt.Errorf("read embedded object: %w", err)
 	}
 	programs := map[string]*ebpf.ProgramSpec{"on_signal": spec.Programs["on_signal"]}
 	for _, side := range []string{"leave", "enter"} {
-		if s.mode != ModeFentry {
+		if pr.mode != ModeFentry {
 			for _, call := range diskCalls() {
 				name := waitProgram(side, call)
 				programs[name] = spec.Programs["on_call_"+name]
@@ -92,23 +92,23 @@ func (s *Statements) attachWaits() error {
 		}
 	}
 	spec.Programs = programs
-	w := &s.waits
-	w.coll, err = s.loadWithSharedMaps(spec)
+	w := &pr.waits
+	w.coll, err = pr.loadWithSharedMaps(spec)
 	if err != nil {
 		return fmt.Errorf("load: %w", err)
 	}
 	// The exits come first: a wait must not be entered that is never left.
 	for _, side := range [][2]string{{"leave", "sys_exit_"}, {"enter", "sys_enter_"}} {
-		if err := s.attachWaitSide(side[0], side[1]); err != nil {
+		if err := pr.attachWaitSide(side[0], side[1]); err != nil {
 			return err
 		}
 	}
 	return w.keep(link.AttachTracing(link.TracingOptions{Program: w.coll.Programs["on_signal"]}))
 }
 
-func (s *Statements) attachWaitSide(side, event string) error {
-	w := &s.waits
-	if s.mode == ModeFentry {
+func (pr *programs) attachWaitSide(side, event string) error {
+	w := &pr.waits
+	if pr.mode == ModeFentry {
 		for _, function := range diskFunctions() {
 			if err := w.keep(link.AttachTracing(link.TracingOptions{Program: w.coll.Programs[side+function]})); err != nil {
 				return fmt.Errorf("attach to %s: %w", function, err)

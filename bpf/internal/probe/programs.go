@@ -1,0 +1,143 @@
+package probe
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/cilium/ebpf"
+	"github.com/cilium/ebpf/btf"
+	"github.com/cilium/ebpf/link"
+	"golang.org/x/sys/unix"
+
+	"github.com/mooring-dev/mooring/bpf/internal/kernel"
+)
+
+// programs loads and attaches the BPF programs, and knows what they can measure on this kernel.
+type programs struct {
+	mode  Mode
+	coll  *ebpf.Collection
+	links []link.Link
+	proc  kernel.ProcFS
+	// syscalls is true in system call mode.
+	syscalls bool
+	// loopFree is true if the kernel does not support loops. Each literal then makes a new text.
+	loopFree    bool
+	waitsUnseen error
+	runDelay    bool
+	waits       waitProbes
+}
+
+// Mode returns how the timer is attached.
+func (pr *programs) Mode() Mode { return pr.mode }
+
+func (pr *programs) unload() error {
+	errs := []error{pr.waits.close()}
+	for _, l := range pr.links {
+		errs = append(errs, l.Close())
+	}
+	if pr.coll != nil {
+		pr.coll.Close()
+	}
+	pr.coll, pr.links = nil, nil
+	return errors.Join(errs...)
+}
+
+func (pr *programs) openFentry() error {
+	spec, err := loadQueryCore()
+	if err != nil {
+		return fmt.Errorf("read core program: %w", err)
+	}
+	args, err := recvArgs()
+	if err != nil {
+		return err
+	}
+	if err := spec.Variables["recv_args"].Set(args); err != nil {
+		return fmt.Errorf("set recv_args: %w", err)
+	}
+	if pr.coll, err = newTimerCollection(spec); err != nil {
+		return fmt.Errorf("load core program: %w", err)
+	}
+	return pr.attach()
+}
+
+// attach attaches the loaded programs. After an error, call Close.
+func (pr *programs) attach() error {
+	attach := pr.attachTracing
+	if pr.syscalls {
+		attach = pr.attachTracepoints
+	}
+	if err := attach(); err != nil {
+		return err
+	}
+	if pr.mode == ModeTracepoint {
+		pr.attachWait()
+	}
+	return nil
+}
+
+// goneProgram has no hook: it is run for connections that were closed unseen.
+const goneProgram = "on_gone"
+
+// attachTracing attaches each program to the hook in its section name, except for the kprobe of attachWait.
+func (pr *programs) attachTracing() error {
+	for name, prog := range pr.coll.Programs {
+		if name == goneProgram || prog.Type() == ebpf.Kprobe {
+			continue
+		}
+		l, err := link.AttachTracing(link.TracingOptions{Program: prog})
+		if err != nil {
+			return fmt.Errorf("attach %s: %w", name, kernel.ExplainAttach(err))
+		}
+		pr.links = append(pr.links, l)
+	}
+	return nil
+}
+
+// recvArgs returns the number of arguments of the running kernel's tcp_recvmsg (include/net/tcp.h): sk, msg, len,
+// flags, then addr_len up to about 6.17, and nonblock before flags up to 5.18.
+func recvArgs() (uint8, error) {
+	types, err := kernel.Types().Kernel()
+	if err != nil {
+		return 0, fmt.Errorf("read the kernel's BTF: %w", err)
+	}
+	var fn *btf.Func
+	if err := types.TypeByName("tcp_recvmsg", &fn); err != nil {
+		return 0, fmt.Errorf("find tcp_recvmsg in the kernel's BTF: %w", err)
+	}
+	proto, ok := fn.Type.(*btf.FuncProto)
+	if !ok {
+		return 0, errors.New("tcp_recvmsg has no prototype in the kernel's BTF")
+	}
+	n := len(proto.Params)
+	if n < 4 || n > 6 {
+		return 0, fmt.Errorf("tcp_recvmsg has %d arguments, 4 to 6 are known", n)
+	}
+	return uint8(n), nil
+}
+
+// newTimerCollection loads statement programs with their automaton, if they run one.
+func newTimerCollection(spec *ebpf.CollectionSpec) (*ebpf.Collection, error) {
+	if kernel.AllocatesOnDemand() {
+		spec.Maps["digests"].Flags |= unix.BPF_F_NO_PREALLOC // see "Maps" in the package documentation
+	}
+	coll, err := kernel.NewCollection(spec)
+	if err != nil || coll.Maps["shapes"] == nil {
+		return coll, err
+	}
+	if err := errors.Join(coll.Maps["shapes"].Put(uint32(0), shapeTable()), coll.Maps["shapes"].Freeze()); err != nil {
+		coll.Close()
+		return nil, fmt.Errorf("load the SQL automaton: %w", err)
+	}
+	return coll, nil
+}
+
+// loadWithSharedMaps loads further programs, which use the maps of the statement programs.
+func (pr *programs) loadWithSharedMaps(spec *ebpf.CollectionSpec) (*ebpf.Collection, error) {
+	shared := map[string]*ebpf.Map{}
+	for name, wanted := range spec.Maps {
+		if m, ok := pr.coll.Maps[name]; ok {
+			shared[name], wanted.Flags = m, m.Flags()
+		}
+	}
+	return ebpf.NewCollectionWithOptions(spec, ebpf.CollectionOptions{Cache: kernel.Types(), MapReplacements: shared})
+}
