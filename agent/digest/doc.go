@@ -18,9 +18,7 @@
 // A digest stays in the list for at least the Sticky period, because frequent changes produce fragmented
 // time series. Only a digest that dominates a tick replaces the lightest one sooner.
 //
-// A node shows at most maxShown digests, and fewer if it has many instances, to limit the size of a
-// Prometheus scrape (see MostShown). At that limit, instances get equal shares, and a digest can leave
-// the list early.
+// A Prometheus scrape has fewer digests if the node has many instances (see MostShown).
 //
 // # Sums
 //
@@ -42,8 +40,9 @@
 //
 // # Limits
 //
-// An instance has at most maxNumbers digests. A node has at most maxNodeNumbers, shared evenly. In a
-// full table, digests that were idle for idleAfter are evicted. A key that is seen a second time can
+// An instance has at most maxNumbers digests. The capacity of the node follows demand. In a full table, an
+// instance with less than an equal share takes digests from the largest. Otherwise
+// digests that were idle for idleAfter are evicted. A key that is seen a second time can
 // also replace a digest that was idle for replaceAfter.
 //
 // All remaining statements count as "other". For texts that were seen twice, the kernel does this

@@ -7,12 +7,15 @@ import (
 	"time"
 )
 
-// instanceLimit returns the maximum number of digests per instance.
-func (t *Table) instanceLimit() int { return min(maxNumbers, maxNodeNumbers/max(1, len(t.instances))) }
+// belowShare reports whether an instance has less than an equal share of the node's digests. Others can use that
+// share until it needs it.
+func (t *Table) belowShare(in *instance) bool {
+	return len(in.byKey) < min(maxNumbers, t.capacity/len(t.instances))
+}
 
 // full reports whether a new digest for the instance requires an eviction.
 func (t *Table) full(in *instance) bool {
-	return len(in.byKey) >= t.instanceLimit() || t.numbers >= maxNodeNumbers
+	return len(in.byKey) >= maxNumbers || t.numbers >= t.capacity
 }
 
 // pollCapacity reports whether the table could admit a recurring key. It checks at most once per replaceAfter,
@@ -23,7 +26,7 @@ func (t *Table) pollCapacity(in *instance) bool {
 		return false
 	}
 	in.capacityPolled = now
-	return !t.full(in) || len(t.evictionSource(in).idle(now, replaceAfter, 1)) > 0
+	return !t.full(in) || t.belowShare(in) || len(t.evictionSource(in).idle(now, replaceAfter, 1)) > 0
 }
 
 // admit creates a digest, or returns false if the table stays full. A recurring key (again) can replace
@@ -53,16 +56,19 @@ func (t *Table) revive(in *instance, k Kept) (*entry, bool) {
 // evictionSource returns the instance that must evict a digest so that the given instance can add one. This is
 // the instance itself if it has used its share, and otherwise the instance with the most digests.
 func (t *Table) evictionSource(in *instance) *instance {
-	if len(in.byKey) < t.instanceLimit() {
+	if t.belowShare(in) {
 		return t.largest()
 	}
 	return in
 }
 
 // freeCapacity evicts digests that were idle for idleAfter, or for replaceAfter if the new key is recurring.
-// It reports whether it evicted any.
+// An instance below its share also gets active ones. It reports whether it evicted any.
 func (t *Table) freeCapacity(in *instance, again bool) bool {
 	from := t.evictionSource(in)
+	if from != in {
+		return t.evict(from, min(maxReplaced, len(from.byKey)-t.capacity/len(t.instances))) == nil
+	}
 	if !from.noIdle {
 		from.noIdle = t.evictIdle(from, idleAfter, maxNumbers/8) == 0
 		if !from.noIdle {
@@ -124,16 +130,12 @@ func compareBool(a, b bool) int {
 	return 1
 }
 
-// trim evicts the digests that exceed an instance's share, which shrinks when instances are added.
+// trim evicts the digests of an instance that has turned them off.
 func (t *Table) trim(in *instance) error {
-	over := len(in.byKey) - t.instanceLimit()
-	if in.Off {
-		over = len(in.byKey)
-	}
-	if over <= 0 {
+	if !in.Off {
 		return nil
 	}
-	return t.evict(in, over)
+	return t.evict(in, len(in.byKey))
 }
 
 // evict removes n digests: hidden ones first, then those that were idle the longest.

@@ -14,6 +14,9 @@ func operationOf(normalized []byte) string {
 		return "call"
 	}
 	text := strings.TrimLeft(string(normalized[:min(len(normalized), 32)]), " (")
+	if strings.HasPrefix(text, "prepare transaction ") {
+		return "txn"
+	}
 	end := strings.IndexFunc(text, func(r rune) bool { return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') })
 	if end >= 0 {
 		text = text[:end]

@@ -35,66 +35,28 @@ const (
 	samplesOfDigest   = 5
 )
 
-// MostShown returns the maximum number of digests shown on a node with the given number of instances.
+// MostShown returns the maximum number of digests in a scrape of a node with the given number of instances.
 func MostShown(instances int) int {
 	left := maxSamples - samplesOfNode - instances*samplesOfInstance
 	return min(maxShown, max(left/samplesOfDigest, instances*minShown))
 }
 
-// budget divides the node's limit of shown digests among its instances. Each instance gets what it
-// needs, or an equal share if the limit is too low for all.
-func (t *Table) budget() map[*instance]int {
-	want := make(map[*instance]int, len(t.instances))
-	order := make([]*instance, 0, len(t.instances))
-	for _, in := range t.instances {
-		want[in] = in.demand()
-		order = append(order, in)
-	}
-	slices.SortFunc(order, func(a, b *instance) int {
-		return cmp.Or(cmp.Compare(want[a], want[b]), cmp.Compare(a.serial, b.serial))
-	})
-	left := MostShown(len(t.instances))
-	for i, in := range order {
-		want[in] = min(want[in], left/(len(order)-i))
-		left -= want[in]
-	}
-	return want
-}
-
-// demand returns how many digests an instance would show without the node's limit.
-func (in *instance) demand() int {
-	if in.Off {
-		return 0
-	}
-	return min(len(in.byKey), in.Top+2*min(in.Top, extraSlots))
-}
-
-// slots divides a budget of shown digests among the reasons. If the budget covers the instance's demand,
-// each reason gets its full number of slots.
-func (in *instance) slots(budget int) [reasons]int {
-	extra := min(extraSlots, in.Top)
-	if budget >= in.demand() {
-		return [reasons]int{forTime: in.Top, forErrors: extra, forPeak: extra}
-	}
-	extra = min(extra, budget/5)
-	return [reasons]int{forTime: budget - 2*extra, forErrors: extra, forPeak: extra}
-}
-
 // choose selects the digests to show. A digest keeps its slot for the Sticky period, unless a dominant
 // digest needs it. The other slots go to the digests with the most time, the most errors and the longest
 // statements.
-func (in *instance) choose(budget int, now time.Time) {
-	if budget == in.budget && !in.grown && now.Sub(in.chosen) < chooseEvery {
+func (in *instance) choose(now time.Time) {
+	if in.Top == in.chosenTop && !in.grown && now.Sub(in.chosen) < chooseEvery {
 		return
 	}
-	in.budget, in.grown, in.chosen = budget, false, now
+	in.chosenTop, in.grown, in.chosen = in.Top, false, now
 	all := make([]*entry, 0, len(in.byKey))
 	for _, e := range in.byKey {
 		e.decay(now)
 		all = append(all, e)
 	}
-	slots := in.slots(budget)
-	keep := make(map[*entry]int, budget)
+	extra := min(extraSlots, in.Top)
+	slots := [reasons]int{forTime: in.Top, forErrors: extra, forPeak: extra}
+	keep := make(map[*entry]int, in.shown)
 	rank(all, forTime)
 	for _, e := range all {
 		reason := forTime
@@ -199,7 +161,7 @@ func (in *instance) show(e *entry, shown bool, now time.Time) {
 		e.since = now
 	default:
 		in.shown--
-		e.counted = counts{}
+		e.counted, e.published = counts{}, nil
 	}
 	e.shown = shown
 }

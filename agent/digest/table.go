@@ -34,12 +34,11 @@ const (
 	// extraSlots is the number of extra slots for the digests with the most errors. The digests with the
 	// longest statements get the same number.
 	extraSlots = 20
-	// maxShown limits the digests that a node shows. MostShown lowers this limit on a node with many
+	// maxShown limits the digests in a scrape. MostShown lowers this limit on a node with many
 	// instances, but allows minShown per instance even if the scrape then exceeds maxSamples.
 	maxShown = 3000
 	minShown = 10
-	// maxNumbers limits the digests per instance, and maxNodeNumbers per node. The kernel map has 16,384
-	// entries, which must also hold the reserved numbers.
+	// maxNumbers limits the digests per instance, and maxNodeNumbers is the default per node.
 	maxNumbers     = 1000
 	maxNodeNumbers = 12000
 	// maxText is the maximum length of a normalized text, in bytes.
@@ -61,6 +60,11 @@ type Kernel interface {
 	Digests(id string) ([]Counts, error)
 	// DropDigest removes a digest number and returns its final counts.
 	DropDigest(id string, number uint32) (Counts, error)
+}
+
+// incrementalKernel is a Kernel that can return, by server, only the counters that have changed since its last call.
+type incrementalKernel interface {
+	ChangedDigests() (map[string][]Counts, error)
 }
 
 // Counts is what the kernel counted under one number.
@@ -139,6 +143,8 @@ type Stats struct {
 type Table struct {
 	kernel Kernel
 	now    func() time.Time
+	// capacity limits the digests of all instances.
+	capacity int
 
 	mu        sync.Mutex
 	instances map[string]*instance
@@ -166,9 +172,12 @@ type Option func(*Table)
 // WithClock replaces time.Now, for tests.
 func WithClock(now func() time.Time) Option { return func(t *Table) { t.now = now } }
 
+// WithCapacity sets how many digests all instances can have together.
+func WithCapacity(n int) Option { return func(t *Table) { t.capacity = n } }
+
 // New returns an empty table.
 func New(kernel Kernel, opts ...Option) *Table {
-	t := &Table{kernel: kernel, now: time.Now, instances: map[string]*instance{}, next: FirstNumber}
+	t := &Table{kernel: kernel, now: time.Now, capacity: maxNodeNumbers, instances: map[string]*instance{}, next: FirstNumber}
 	for _, o := range opts {
 		o(t)
 	}
@@ -195,11 +204,11 @@ type instance struct {
 	noIdle, noStale bool
 	// capacityPolled is the time of the last capacity check for the texts in Table.waiting.
 	capacityPolled time.Time
-	// budget and chosen are the size limit and time of the last top-list selection. grown is true if the
+	// chosenTop and chosen are the size and time of the last top-list selection. grown is true if the
 	// set of eligible digests has changed since then.
-	budget int
-	chosen time.Time
-	grown  bool
+	chosenTop int
+	chosen    time.Time
+	grown     bool
 }
 
 // stray stores the kernel counts of a number that has no table entry.
@@ -233,7 +242,8 @@ type entry struct {
 	// kernel is the last reading of the kernel's counters, pending is the increase since the last tick,
 	// and counted is the published total.
 	kernel, pending, counted counts
-	read                     uint64 // value of Table.ticks at the last read
+	published                *state.Digest // copy of counted that snapshots share until it changes
+	read                     uint64        // value of Table.ticks at the last read
 	shown                    bool
 	reason                   int // why the digest is in the top list
 	since                    time.Time

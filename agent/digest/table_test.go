@@ -328,7 +328,6 @@ func TestNodeDigestBudgetIsShared(t *testing.T) {
 	}
 	require.Equal(t, maxNodeNumbers, b.table.Stats().Numbers)
 	all := b.tick()
-	require.LessOrEqual(t, b.table.Stats().Shown, maxShown)
 	require.Equal(t, DefaultTop, named(all["db-0"]))
 	for i := 12; i < 48; i++ {
 		servers = append(servers, server("db-"+itoa(i)))
@@ -343,12 +342,27 @@ func TestNodeDigestBudgetIsShared(t *testing.T) {
 	b.now = b.now.Add(chooseEvery)
 	all = b.tick()
 	for _, s := range servers {
-		// Three in five places are for time; those for long statements may be the same.
-		require.GreaterOrEqual(t, named(all[s.ID]), MostShown(48)/48*3/5, s.ID)
-		require.LessOrEqual(t, named(all[s.ID]), MostShown(48)/48, s.ID)
+		require.Len(t, b.table.instances[s.ID].byKey, maxNodeNumbers/len(servers), s.ID)
+		require.GreaterOrEqual(t, named(all[s.ID]), DefaultTop, s.ID)
 		b.requireSum(t, s.ID)
 	}
-	require.LessOrEqual(t, b.table.Stats().Shown, MostShown(48))
+}
+
+func TestIdleInstancesTakeNoDigests(t *testing.T) {
+	servers := []Server{server("ledger")}
+	for i := range 99 {
+		servers = append(servers, server("cache-"+itoa(i)))
+	}
+	b := newBench(t, servers...)
+	b.many("ledger", "x", 600)
+	require.Equal(t, DefaultTop, named(b.tick()["ledger"]))
+	require.Equal(t, 600, b.table.Stats().Numbers)
+	require.Zero(t, b.table.Stats().Overflowed)
+}
+
+func TestOperationOfPrepareTransaction(t *testing.T) {
+	require.Equal(t, "txn", operationOf([]byte("prepare transaction ?")))
+	require.Equal(t, "prepare", operationOf([]byte("prepare transactions as select ?")))
 }
 
 func TestANodeWithMoreInstancesShowsFewerDigests(t *testing.T) {

@@ -19,15 +19,27 @@ func (t *Table) Tick() (map[string][]state.Digest, error) {
 	now := t.now()
 	t.ticks++
 	var errs []error
+	read := func(in *instance) error { return t.read(in, now) }
+	if k, ok := t.kernel.(incrementalKernel); ok {
+		changed, err := k.ChangedDigests()
+		errs = append(errs, err)
+		read = func(in *instance) error {
+			t.merge(in, changed[in.ID], now)
+			return t.sweep(in)
+		}
+	}
+	// Read all counters before any eviction, which takes the final counts of a digest.
 	for _, in := range t.instances {
 		in.noIdle, in.noStale = false, false
-		errs = append(errs, t.trim(in), t.read(in, now), t.promote(in, now))
+		errs = append(errs, read(in))
+	}
+	for _, in := range t.instances {
+		errs = append(errs, t.trim(in), t.promote(in, now))
 		t.expandScripts(in)
 	}
-	budget := t.budget()
 	for _, in := range t.instances {
 		in.updateScores(now)
-		in.choose(budget[in], now)
+		in.choose(now)
 	}
 	out := make(map[string][]state.Digest, len(t.instances))
 	for id, in := range t.instances {
@@ -84,6 +96,13 @@ func (t *Table) read(in *instance, now time.Time) error {
 	if err != nil {
 		return fmt.Errorf("read digests of %q: %w", in.ID, err)
 	}
+	t.merge(in, all, now)
+	in.forget(t.ticks)
+	return t.sweep(in)
+}
+
+// merge adds the increase of the given counters since their last reading.
+func (t *Table) merge(in *instance, all []Counts, now time.Time) {
 	for i := range all {
 		k, c := &all[i], all[i].counts()
 		if e, ok := in.byNumber[k.Number]; ok {
@@ -102,8 +121,6 @@ func (t *Table) read(in *instance, now time.Time) error {
 		in.fixedCounts(k.Number).add(c.since(&before.counts))
 		in.seen[k.Number] = &stray{counts: *c, read: t.ticks}
 	}
-	in.forget(t.ticks)
-	return t.sweep(in)
 }
 
 // forget resets the last reading of each counter that no longer exists in the kernel.
@@ -166,7 +183,11 @@ func (t *Table) dropStray(in *instance, number uint32) error {
 // flushPending adds each digest's pending counts to its published total, or to "other" if it is not shown.
 func (in *instance) flushPending() {
 	for _, e := range in.byKey {
+		if e.pending.isZero() {
+			continue
+		}
 		if e.shown {
+			e.published = nil
 			e.counted.add(&e.pending)
 			in.listed.add(&e.pending)
 		} else {
@@ -190,7 +211,10 @@ func (in *instance) digests() []state.Digest {
 	})
 	out := make([]state.Digest, 0, len(entries)+5)
 	for _, e := range entries {
-		d := e.counted.digest(digestID(e.key))
+		if e.published == nil {
+			e.published = new(e.counted.digest(digestID(e.key)))
+		}
+		d := *e.published
 		d.Operation, d.Text, d.Since = e.operation, e.text, e.since
 		out = append(out, d)
 	}
