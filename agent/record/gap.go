@@ -10,12 +10,14 @@ const (
 	GapUnsupported = "unsupported"
 	// GapDisabled means that clients used TLS and the policy does not set tlsText.
 	GapDisabled = "disabled"
+	// GapLost means that the probe lost statements or logins, for example for lack of capacity.
+	GapLost = "lost"
 )
 
 // gapReminder is the interval between the records of a gap that has not ended.
 const gapReminder = time.Minute
 
-// Gap is a period in which the audit of an instance could not see the statements inside TLS.
+// Gap is a period in which the audit of an instance missed statements.
 type Gap struct {
 	ID, Reason   string
 	Since, Until time.Time
@@ -39,29 +41,33 @@ func (r *Recorder) Gap(g Gap) {
 	if !ok {
 		return
 	}
-	if !w.gap.Since.Equal(g.Since) {
-		r.endGap(w)
-		w.gap.recorded = g.Since
+	open := &w.gap
+	if g.Reason == GapLost {
+		open = &w.loss
 	}
-	w.gap.Gap = g
-	if !g.Ongoing || g.Until.Sub(w.gap.recorded) >= gapReminder {
-		r.emitGap(w)
+	if !open.Since.Equal(g.Since) {
+		r.endGap(open)
+		open.recorded = g.Since
+	}
+	open.Gap = g
+	if !g.Ongoing || g.Until.Sub(open.recorded) >= gapReminder {
+		r.emitGap(open)
 	}
 }
 
-// EndGap ends the ongoing gap of an instance, if it has one, at the time that was last reported.
+// EndGap ends the ongoing TLS gap of an instance, if it has one, at the time that was last reported.
 func (r *Recorder) EndGap(id string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if w, ok := r.watched[id]; ok {
-		r.endGap(w)
+		r.endGap(&w.gap)
 	}
 }
 
-func (r *Recorder) endGap(w *watched) {
-	if w.gap.Ongoing {
-		w.gap.Ongoing = false
-		r.emitGap(w)
+func (r *Recorder) endGap(g *openGap) {
+	if g.Ongoing {
+		g.Ongoing = false
+		r.emitGap(g)
 	}
 }
 
@@ -70,14 +76,15 @@ func (r *Recorder) flushGaps() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, w := range r.watched {
-		if w.gap.Ongoing && w.gap.Until.After(w.gap.recorded) {
-			r.emitGap(w)
+		for _, g := range []*openGap{&w.gap, &w.loss} {
+			if g.Ongoing && g.Until.After(g.recorded) {
+				r.emitGap(g)
+			}
 		}
 	}
 }
 
-func (r *Recorder) emitGap(w *watched) {
-	g := &w.gap
+func (r *Recorder) emitGap(g *openGap) {
 	g.recorded = g.Until
 	r.emit(g.ID, Record{
 		Time: g.Until, Kind: KindGap, Since: g.Since, Reason: g.Reason, Ongoing: g.Ongoing,

@@ -21,7 +21,7 @@ const (
 	KindLogin     = "login"
 	KindRefused   = "refused"
 	KindLogout    = "logout"
-	// KindGap is a period in which an audit could not see the statements inside TLS.
+	// KindGap is a period in which an audit missed statements.
 	KindGap = "gap"
 	// KindTransaction is a transaction that has been open for too long.
 	KindTransaction = "transaction"

@@ -25,7 +25,7 @@ const (
 	maxQueued             = 4096
 	maxQueuedReadWrite    = maxQueued / 8 * 6
 	maxQueuedUnclassified = maxQueued / 8 * 7
-	// maxSessions limits the number of connections whose user is tracked.
+	// maxSessions limits the number of connections whose user is tracked, unless WithConnections raises it.
 	maxSessions = 65536
 	// maxName is the maximum length of a user or database name, in bytes.
 	maxName = 128
@@ -52,7 +52,8 @@ type watched struct {
 	limited uint64 // records dropped by the rate limits
 	// sessions counts the instance's entries in Recorder.sessions.
 	sessions int
-	gap      openGap
+	// gap is the ongoing gap inside TLS, and loss the one with the reason GapLost.
+	gap, loss openGap
 }
 
 // Stats counts records since the start.
@@ -78,10 +79,11 @@ type Stats struct {
 // Recorder creates and distributes records. Its methods are safe for concurrent use, and only Run
 // blocks.
 type Recorder struct {
-	node  string
-	sink  io.Writer // nil if there is no sink
-	queue chan *Record
-	now   func() time.Time
+	node        string
+	sink        io.Writer // nil if there is no sink
+	queue       chan *Record
+	now         func() time.Time
+	connections int
 	// torn is true if the last line in the sink is incomplete. Only Run accesses it.
 	torn bool
 
@@ -101,6 +103,9 @@ type Option func(*Recorder)
 
 // WithClock replaces time.Now, for tests.
 func WithClock(now func() time.Time) Option { return func(r *Recorder) { r.now = now } }
+
+// WithConnections makes room for the users of at least n connections.
+func WithConnections(n int) Option { return func(r *Recorder) { r.connections = n } }
 
 // New returns a recorder for a node. If sink is nil, records go only to subscribers.
 func New(node string, sink io.Writer, opts ...Option) *Recorder {
@@ -125,7 +130,8 @@ func (r *Recorder) Watch(origins map[string]Origin) {
 	defer r.mu.Unlock()
 	for id, w := range r.watched {
 		if !has(origins, id) {
-			r.endGap(w)
+			r.endGap(&w.gap)
+			r.endGap(&w.loss)
 		}
 	}
 	maps.DeleteFunc(r.watched, func(id string, _ *watched) bool { return !has(origins, id) })
@@ -153,10 +159,16 @@ func has(origins map[string]Origin, id string) bool {
 // SessionsLost must be called when login or logout events were lost. It forgets the users of connections
 // without a client address and of inherited connections, because these may now belong to a different
 // user.
-func (r *Recorder) SessionsLost() {
+func (r *Recorder) SessionsLost() { r.SessionsLostOf(func(string) bool { return true }) }
+
+// SessionsLostOf is like SessionsLost for the instances that lost selects.
+func (r *Recorder) SessionsLostOf(lost func(id string) bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for c, s := range r.sessions {
+		if !lost(c.id) {
+			continue
+		}
 		if !s.client.IsValid() {
 			r.forgetSession(c)
 		} else {
@@ -164,7 +176,7 @@ func (r *Recorder) SessionsLost() {
 			r.sessions[c] = s
 		}
 	}
-	clear(r.inherited)
+	maps.DeleteFunc(r.inherited, func(p peer, _ session) bool { return lost(p.id) })
 }
 
 // Statement records a statement that is slow, failed or audited.
@@ -250,7 +262,7 @@ func (r *Recorder) Moved(id string, number uint64, client netip.AddrPort) {
 
 func (r *Recorder) putSession(c connection, who session) {
 	if _, known := r.sessions[c]; !known {
-		if len(r.sessions) >= maxSessions {
+		if len(r.sessions) >= max(maxSessions, r.connections) {
 			r.evictSession()
 		}
 		r.watched[c.id].sessions++

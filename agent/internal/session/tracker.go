@@ -32,7 +32,9 @@ type Tracker struct {
 	digests  *digest.Table
 	records  *record.Recorder
 	sessions map[key]*session
-	size     int
+	// size is the total of sizes, which has those of the instances.
+	size  int
+	sizes map[string]int
 }
 
 type key struct {
@@ -42,6 +44,7 @@ type key struct {
 
 type session struct {
 	serverState
+	id     string // of its instance
 	client netip.AddrPort
 	// texts are waiting to be executed, by hash.
 	texts map[uint64]text
@@ -69,7 +72,7 @@ type Request struct {
 
 // NewTracker returns a Tracker that adds prepared statements to digests, and stores settings in records.
 func NewTracker(digests *digest.Table, records *record.Recorder) *Tracker {
-	return &Tracker{digests: digests, records: records, sessions: map[key]*session{}}
+	return &Tracker{digests: digests, records: records, sessions: map[key]*session{}, sizes: map[string]int{}}
 }
 
 // Text reads a text before the digest table does. It returns the text in UTF-8 if it had to decode it, and whether
@@ -148,7 +151,7 @@ func (t *Tracker) Last(id string, connection uint64) Request {
 // End forgets a session, at its logout or at the next login on its connection.
 func (t *Tracker) End(id string, connection uint64) {
 	if s := t.sessions[key{id, connection}]; s != nil {
-		t.size -= s.size
+		t.setSize(s, 0)
 		delete(t.sessions, key{id, connection})
 	}
 }
@@ -158,7 +161,7 @@ func (t *Tracker) session(k key, client netip.AddrPort) *session {
 	s := t.sessions[k]
 	if s == nil || s.client != client {
 		t.End(k.id, k.connection)
-		s = &session{client: client, texts: map[uint64]text{}}
+		s = &session{id: k.id, client: client, texts: map[uint64]text{}}
 		s.prepared, s.login = map[string]uint64{}, valuesOf(t.records.Settings(k.id, k.connection, client))
 		s.reset(s.login)
 		if s.login[sqltext.SetRole] != "" { // its earlier changes are lost
@@ -170,19 +173,27 @@ func (t *Tracker) session(k key, client netip.AddrPort) *session {
 	return s
 }
 
-// account updates the size of a session, and evicts others if the node exceeds maxSize.
-func (t *Tracker) account(s *session) {
-	t.size -= s.size
-	s.size = sessionSize + len(s.prepared)
-	for _, x := range s.texts {
-		s.size += len(x.steps)
+func (t *Tracker) setSize(s *session, size int) {
+	t.size += size - s.size
+	if t.sizes[s.id] += size - s.size; t.sizes[s.id] == 0 {
+		delete(t.sizes, s.id)
 	}
-	t.size += s.size
+	s.size = size
+}
+
+// account updates the size of a session. If the node exceeds maxSize, it evicts others, but only from instances
+// with more than an equal share.
+func (t *Tracker) account(s *session) {
+	size := sessionSize + len(s.prepared)
+	for _, x := range s.texts {
+		size += len(x.steps)
+	}
+	t.setSize(s, size)
 	for k, other := range t.sessions {
 		if t.size <= maxSize {
 			return
 		}
-		if other == s {
+		if other == s || t.sizes[k.id] <= maxSize/len(t.sizes) {
 			continue
 		}
 		if v := other.current.common(other.onCommit).common(other.onRollback); v != other.current {

@@ -48,10 +48,14 @@ func TestAnUncertainRoleIsUnknown(t *testing.T) {
 
 func TestSessionsWithoutALogoutAreBounded(t *testing.T) {
 	tracker := newTracker()
-	for connection := range uint64(maxSize/sessionSize + 10) {
+	for connection := range uint64(100) {
+		tracker.account(tracker.session(key{"ledger", connection}, netip.AddrPort{}))
+	}
+	for connection := range uint64(maxSize / sessionSize * 5 / 4) {
 		tracker.send(connection, "set role a")
 	}
 	require.Less(t, len(tracker.sessions), maxSize/sessionSize)
+	require.Equal(t, 100*sessionSize, tracker.sizes["ledger"], "a smaller instance keeps its sessions")
 }
 
 func TestGBKThatIsAlsoValidUTF8(t *testing.T) {
