@@ -14,7 +14,7 @@ const MariaDBUser = "sbtest"
 
 // MariaDB starts a MariaDB server with its data in dir. It has a database
 // sbtest, MariaDBUser may do everything, and it offers TLS.
-func MariaDB(t testing.TB, dir string, port uint16, cgroup string) *Database {
+func MariaDB(t testing.TB, dir string, port uint16, cgroup string, flags ...string) *Database {
 	t.Helper()
 	owner := credential(t, "mysql")
 	data := filepath.Join(dir, "mariadb")
@@ -23,11 +23,12 @@ func MariaDB(t testing.TB, dir string, port uint16, cgroup string) *Database {
 	Run(t, "tar", "-xf", "/var/lib/mysql.tar", "-C", data)
 	certificate(t, data, owner)
 	d := &Database{Port: port, Socket: filepath.Join(data, "s"), Cgroup: cgroup}
-	start(t, d, owner, "mariadbd", "--no-defaults", "--datadir="+data, "--socket="+d.Socket,
+	defaults := []string{"--no-defaults", "--datadir=" + data, "--socket=" + d.Socket,
 		"--bind-address=127.0.0.1", fmt.Sprintf("--port=%d", port), "--innodb-flush-log-at-trx-commit=0",
 		"--innodb-flush-method=nosync", "--innodb-buffer-pool-size=64M",
-		"--ssl-cert="+filepath.Join(data, "server.crt"), "--ssl-key="+filepath.Join(data, "server.key"),
-		"--performance-schema=off", "--skip-name-resolve", "--pid-file="+filepath.Join(data, "pid"))
+		"--ssl-cert=" + filepath.Join(data, "server.crt"), "--ssl-key=" + filepath.Join(data, "server.key"),
+		"--performance-schema=off", "--skip-name-resolve", "--pid-file=" + filepath.Join(data, "pid")}
+	start(t, d, owner, "mariadbd", append(defaults, flags...)...)
 	d.MariaDB(t, "CREATE DATABASE sbtest; CREATE USER sbtest@'127.0.0.1' IDENTIFIED BY 'sbtest'; "+
 		"GRANT ALL ON *.* TO sbtest@'127.0.0.1'", "--user=root", "--socket="+d.Socket)
 	return d

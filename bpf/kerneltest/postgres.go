@@ -28,8 +28,8 @@ const postgresBin = "/usr/lib/postgresql/15/bin"
 
 // Postgres starts a PostgreSQL server with its data in dir. It has the
 // superuser postgres, who needs no password, and offers TLS. PasswordUser has to
-// send a password, readable, and can do so over TLS only.
-func Postgres(t testing.TB, dir string, port uint16, cgroup string) *Database {
+// send a password, readable, and can do so over TLS only. Settings in overrides have the form name=value.
+func Postgres(t testing.TB, dir string, port uint16, cgroup string, overrides ...string) *Database {
 	t.Helper()
 	owner := credential(t, "postgres")
 	data := filepath.Join(dir, "postgres")
@@ -50,7 +50,7 @@ func Postgres(t testing.TB, dir string, port uint16, cgroup string) *Database {
 		"shared_preload_libraries=pg_stat_statements", "pg_stat_statements.track=top", "pg_stat_statements.track_planning=on",
 	}
 	args := []string{"-D", data}
-	for _, s := range settings {
+	for _, s := range append(settings, overrides...) {
 		args = append(args, "-c", s)
 	}
 	start(t, d, owner, filepath.Join(postgresBin, "postgres"), args...)

@@ -8,16 +8,17 @@ import (
 
 // Redis starts a Redis server with its data in dir. It takes TLS on a port of its
 // own.
-func Redis(t testing.TB, dir string, port uint16, cgroup string) *Database {
+func Redis(t testing.TB, dir string, port uint16, cgroup string, flags ...string) *Database {
 	t.Helper()
 	owner := credential(t, "redis")
 	data := filepath.Join(dir, "redis")
 	ownedDir(t, data, owner)
 	certificate(t, data, owner)
 	d := &Database{Port: port, TLSPort: Port(t), Socket: filepath.Join(data, "s"), Cgroup: cgroup}
-	start(t, d, owner, "redis-server", "--bind", "127.0.0.1", "--port", fmt.Sprint(port), "--unixsocket", d.Socket,
+	defaults := []string{"--bind", "127.0.0.1", "--port", fmt.Sprint(port), "--unixsocket", d.Socket,
 		"--tls-port", fmt.Sprint(d.TLSPort), "--tls-auth-clients", "no", "--tls-cert-file", filepath.Join(data, "server.crt"),
 		"--tls-key-file", filepath.Join(data, "server.key"), "--tls-ca-cert-file", filepath.Join(data, "server.crt"),
-		"--dir", data, "--save", "", "--appendonly", "no")
+		"--dir", data, "--save", "", "--appendonly", "no"}
+	start(t, d, owner, "redis-server", append(defaults, flags...)...)
 	return d
 }

@@ -45,7 +45,7 @@ func TestAuditOfRealSessions(t *testing.T) {
 	defer func() { require.NoError(t, p.Close()) }()
 	for _, tt := range []struct {
 		engine state.Engine
-		start  func(testing.TB, string, uint16, string) *kerneltest.Database
+		start  func(testing.TB, string, uint16, string, ...string) *kerneltest.Database
 		run    func(*auditLab)
 	}{
 		{state.PostgreSQL, kerneltest.Postgres, (*auditLab).postgres},

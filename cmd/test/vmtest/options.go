@@ -38,6 +38,7 @@ type options struct {
 	cache     string        // the folder setup.sh fills
 	coverDir  string        // GOCOVERDIR of the caller
 	verbose   bool
+	icount    bool
 	slowDisk  bool
 	inputs    bool     // print the parts of the machine instead of starting it
 	arguments []string // the program and its arguments
@@ -62,6 +63,7 @@ func parseOptions(arguments []string, getenv func(string) string, w io.Writer) (
 	f.Var(&o.memory, "memory", "memory of the guest, in M or G")
 	f.Var(&o.disk, "disk", "size of the ext4 disk at /scratch, in M or G; 0 for none")
 	f.BoolVar(&o.slowDisk, "slow-disk", false, "limit the disk at /scratch to 300 requests and 15 MiB per second")
+	f.BoolVar(&o.icount, "icount", false, "advance the guest's clock by one nanosecond per instruction; always emulates")
 	f.StringVar(&o.image, "image", "", "disk image with an ext4 on it, for /state; the guest's writes do not reach it")
 	f.StringVar(&o.tap, "tap", "", "existing tap interface to join the guest's network interface to, which the program configures")
 	f.IntVar(&o.boots, "boots", 1, "start the machine again, up to so many times in all, when it restarts or is switched off before the program has ended")

@@ -52,7 +52,9 @@ func qemuArguments(o options, d devices) []string {
 	if o.systemd != "" {
 		accelerator = "tcg,thread=multi,tb-size=1024"
 	}
-	if o.accel == "kvm" {
+	if o.icount {
+		accelerator = "tcg,thread=single,tb-size=384"
+	} else if o.accel == "kvm" {
 		processor, accelerator = "host", "kvm"
 	}
 	a := []string{
@@ -70,6 +72,9 @@ func qemuArguments(o options, d devices) []string {
 		"-mon", "chardev=monitor,mode=readline",
 	}
 	a = append(a, topologyArguments(o)...)
+	if o.icount {
+		a = append(a, "-icount", "shift=0")
+	}
 	for _, s := range d.shares {
 		fsdev := "local,id=" + s.Tag + ",path=" + escape(s.host) + ",security_model=none,multidevs=remap"
 		if !s.Writable {
