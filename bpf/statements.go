@@ -12,6 +12,7 @@ type (
 	Activity           = probe.Activity
 	AuditClass         = probe.AuditClass
 	BatchMember        = probe.BatchMember
+	Capacity           = probe.Capacity
 	DigestCounts       = probe.DigestCounts
 	Distribution       = probe.Distribution
 	ErrorCount         = probe.ErrorCount
@@ -28,6 +29,7 @@ type (
 	Protocol           = probe.Protocol
 	Record             = probe.Record
 	RunningStatement   = probe.RunningStatement
+	Sample             = probe.Sample
 	Session            = probe.Session
 	SessionEvent       = probe.SessionEvent
 	SessionHandler     = probe.SessionHandler
@@ -66,6 +68,7 @@ const (
 	AuditOther       = probe.AuditOther
 	AuditAll         = probe.AuditAll
 	AuditSession     = probe.AuditSession
+	MaxInstances     = probe.MaxInstances
 	TLSBudget        = probe.TLSBudget
 )
 
@@ -74,6 +77,12 @@ var ErrDigestsFull = probe.ErrDigestsFull
 
 // OpenStatements loads and attaches the statement probe. See [probe.OpenStatements].
 func OpenStatements(m Mode) (*Statements, error) { return probe.OpenStatements(m) }
+
+// OpenStatementsFor is like OpenStatements, but with the given capacity.
+func OpenStatementsFor(m Mode, c Capacity) (*Statements, error) { return probe.OpenStatementsFor(m, c) }
+
+// CapacityFor returns the capacity for this machine, within a memory limit in bytes. A limit of 0 means none.
+func CapacityFor(limit int64) Capacity { return probe.CapacityFor(limit) }
 
 // Together returns the servers that Statements.Set accepts in one list, and an error for each of the others.
 func Together(w []Watched) (together []Watched, refused []error) { return probe.Together(w) }

@@ -71,7 +71,7 @@ func DeleteFunc[K comparable, V any](m *ebpf.Map, gone func(K, *V) bool) error {
 		if !gone(k, v) {
 			return
 		}
-		if err := m.Delete(&k); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
+		if err := m.Delete(new(k)); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
 			errs = append(errs, fmt.Errorf("delete from %s: %w", m, err))
 		}
 	})

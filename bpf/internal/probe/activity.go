@@ -5,9 +5,8 @@ import (
 	"errors"
 	"maps"
 	"net/netip"
+	"slices"
 	"time"
-
-	"github.com/mooring-dev/mooring/bpf/internal/kernel"
 )
 
 // Activity is the state of a connection that is not known to be idle.
@@ -39,42 +38,13 @@ type silentSocket struct {
 	checked time.Duration
 }
 
-// silentCheck is the interval between checks that a silent socket is still open.
+// silentCheck is the interval between checks that a silent socket is still open. It grows with their number.
 const silentCheck = 5 * time.Second
 
 // SeesClients reports whether the probe knows client addresses. If so, a connection without one is a Unix socket.
 func (pr *programs) SeesClients() bool { return !pr.syscalls }
 
-// Activity returns the connections that are not known to be idle, by Watched.ID.
-func (sa *sampler) Activity() (map[string][]Activity, error) {
-	sa.sampling.Lock()
-	defer sa.sampling.Unlock()
-	sa.mu.RLock()
-	defer sa.mu.RUnlock()
-	scanErr := sa.findSilentSockets()
-	all, now := map[string][]Activity{}, monotonic()
-	err := kernel.Each(sa.coll.Maps["connections"], func(key uint64, c *queryCoreConnection) {
-		id, ok := sa.ids[c.Slot]
-		if !ok || c.Started == 0 && c.Flags&connStream == 0 {
-			return
-		}
-		if silent := sa.silent[c.Slot]; len(silent) > 0 {
-			delete(silent, sa.socketName(key, c))
-		}
-		if c.Flags&(connIgnored|connListener) != 0 {
-			return
-		}
-		if a := sa.activityOf(key, c, now, sa.servers[id].Polls); a.Running || a.Unreadable || a.Transaction != 0 {
-			all[id] = append(all[id], a)
-		}
-	})
-	for slot, id := range sa.ids {
-		all[id] = sa.appendSilent(all[id], sa.silent[slot], now)
-	}
-	return all, errors.Join(scanErr, err)
-}
-
-func (sa *sampler) activityOf(key uint64, c *queryCoreConnection, now time.Duration, polls bool) Activity {
+func (sa *sampler) activityOf(key uint64, c *queryCoreConnection, now time.Duration, running bool) Activity {
 	a := Activity{
 		Connection: key, Client: addrPort(c.Family, c.Address, c.Port), PID: int(c.Mark.Thread),
 		Hash: cmp.Or(c.Counted, c.Text), Operation: operationName(c.Operation),
@@ -83,15 +53,10 @@ func (sa *sampler) activityOf(key uint64, c *queryCoreConnection, now time.Durat
 	if sa.syscalls {
 		a.PID = int(key >> 32)
 	}
-	if a.Operation == "auth" {
-		return a
-	}
-	paused := c.WaitingSince != 0 && Protocol(c.Protocol) == ProtocolPostgres
-	if a.Running = inFlight(c, polls) && !paused; a.Running {
+	if a.Running = running; running {
 		a.Age = max(0, now-time.Duration(c.Started))
 	}
-	a.Unreadable = a.Operation == "tls" || c.Flags&connCompressed != 0
-	if c.Transaction != 0 && c.DetachedAt == 0 && !a.Unreadable {
+	if a.Unreadable = isUnreadable(c); inTransaction(c) && !a.Unreadable {
 		a.Transaction, a.TransactionAge = c.Transaction, max(1, now-time.Duration(c.Transaction))
 	}
 	return a
@@ -147,9 +112,10 @@ func (sa *sampler) addSilentSockets(server *watchedServer, pid int, tables *sock
 }
 
 // appendSilent appends the sockets that are still open, and forgets the others.
-func (sa *sampler) appendSilent(all []Activity, sockets map[uint64]silentSocket, now time.Duration) []Activity {
+func (sa *sampler) appendSilent(all []Activity, sockets map[uint64]silentSocket, now, interval time.Duration) []Activity {
+	all = slices.Grow(all, len(sockets))
 	for name, x := range sockets {
-		if now-x.checked >= silentCheck {
+		if now-x.checked >= interval {
 			if !isSocket(sa.proc, x.pid, x.fd, x.inode) {
 				delete(sockets, name)
 				continue

@@ -25,7 +25,13 @@ const (
 	phaseRequest = 1
 )
 
-// preparedOn is prepared_on of maps.h.
+// Values of connection.operation.
+const (
+	operationAuth = 16
+	operationTLS  = 17
+)
+
+// preparedOn is prepared_on of statements.h.
 func preparedOn(c *queryCoreConnection, key uint64) uint64 {
 	if c.Cookie != 0 {
 		return c.Cookie
@@ -39,3 +45,15 @@ func inFlight(c *queryCoreConnection, polls bool) bool {
 	// A started reply may be complete, unless the client has stalled it.
 	return c.Phase == phaseRequest && !done || c.Phase > phaseRequest && (c.Flags&reqOpen != 0 || c.Stalled != 0)
 }
+
+// isRunning is inFlight, unless the client has paused in the middle of a pipeline.
+func isRunning(c *queryCoreConnection, polls bool) bool {
+	return inFlight(c, polls) && (c.WaitingSince == 0 || Protocol(c.Protocol) != ProtocolPostgres)
+}
+
+func isUnreadable(c *queryCoreConnection) bool {
+	return c.Operation == operationTLS || c.Flags&connCompressed != 0
+}
+
+// inTransaction is false for a prepared transaction, which another connection may already have ended.
+func inTransaction(c *queryCoreConnection) bool { return c.Transaction != 0 && c.DetachedAt == 0 }

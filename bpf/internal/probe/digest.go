@@ -3,6 +3,7 @@ package probe
 import (
 	"errors"
 	"fmt"
+	"unsafe"
 
 	"github.com/cilium/ebpf"
 	"golang.org/x/sys/unix"
@@ -128,6 +129,23 @@ func (dt *digestTable) Digests(id string) ([]DigestCounts, error) {
 	return all, nil
 }
 
+// ChangedDigests returns the counters that have changed since its last call, by Watched.ID. For many servers, that
+// is much cheaper than Digests.
+func (dt *digestTable) ChangedDigests() (map[string][]DigestCounts, error) {
+	dt.mu.Lock()
+	defer dt.mu.Unlock()
+	changed := map[string][]DigestCounts{}
+	return changed, kernel.Each(dt.coll.Maps["digests"], func(k queryCoreDigestKey, v *queryCoreDigestValue) {
+		server := dt.servers[dt.ids[k.Slot]]
+		// The counters only grow, so any change shows in their sum.
+		sum := kernel.Sum(unsafe.Slice((*uint64)(unsafe.Pointer(v)), unsafe.Sizeof(*v)/8))
+		if server != nil && server.checksums[k.Digest] != sum {
+			server.checksums[k.Digest] = sum
+			changed[server.ID] = append(changed[server.ID], dt.digestCounts(k.Digest, v))
+		}
+	})
+}
+
 // digest reads one digest; one that has no counter has counted nothing.
 func (dt *digestTable) digest(server *watchedServer, digest uint32) (DigestCounts, error) {
 	key := queryCoreDigestKey{Slot: server.slot, Digest: digest}
@@ -169,6 +187,7 @@ func (dt *digestTable) DropDigest(id string, digest uint32) (DigestCounts, error
 		return DigestCounts{}, fmt.Errorf("drop digest %d of server %q: %w", digest, id, err)
 	}
 	delete(server.digests, digest)
+	delete(server.checksums, digest)
 	dt.dropped = true
 	return dt.digestCounts(digest, &v), nil
 }
@@ -182,7 +201,7 @@ func (dt *digestTable) forgetTexts() error {
 		return nil
 	}
 	prepared := map[uint64]bool{}
-	err := kernel.Each(dt.coll.Maps["prepared"], func(_ queryCorePreparedKey, v *queryCorePreparedValue) { prepared[v.Text] = true })
+	err := eachPrepared(dt.coll, func(_ queryCorePreparedKey, v *queryCorePreparedValue) { prepared[v.Text] = true })
 	if err != nil {
 		return err
 	}

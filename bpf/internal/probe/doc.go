@@ -21,8 +21,8 @@
 //
 // The kernel identifies a text by a hash of its first 16 KiB that skips literals, comments and MongoDB values. For
 // SQL it runs the automaton of shape.go. Kernels before 5.3 cannot loop and hash all bytes. The agent hashes
-// each reported text again and drops one that changed while it was read. Up to 128 texts can be incomplete at a time;
-// beyond that, a statement is identified by its first receive.
+// each reported text again and drops one that changed while it was read. If too many texts are incomplete at a time,
+// a statement is identified by its first receive.
 //
 // The time split compares the counters of the server's thread at each receive and send (headers/time_split.h).
 // query_waits.bpf.c measures the sleep inside io_schedule and fsync, or in ModeTracepoint inside the system calls
@@ -174,9 +174,14 @@
 //
 // # Maps
 //
-// All maps have fixed sizes. Malformed, oversized or flooding input affects only its own connection until a map
-// is full, and no byte of a password leaves the kernel. See TestHostileClients, TestCopyDataIsNotAStatement and
-// TestFullMaps.
+// Capacity determines the sizes of the maps. Each server has its own histograms, and a reserve in the maps of
+// connections, processes, prepared statements and incomplete texts (shares.go). The LRU maps are shared without
+// reserves. Malformed, oversized or flooding input affects only its own connection until its server's share is used,
+// and no byte of a password leaves the kernel. See TestHostileClients, TestDataIsNoStatement, TestFullMaps and
+// TestNeighborsCannotBlindAServer.
+//
+// A prepared statement is deleted by Close, COM_STMT_CLOSE or a plain DEALLOCATE, and otherwise by a sweep after its
+// connection closes. In system call mode, a connection without room counts as one loss if its server uses read.
 //
 // With BPF_F_NO_PREALLOC, an update fails with ENOMEM when page cache fills the memory limit of the agent or of a
 // parent cgroup. The agent can then reclaim memory and retry, but a program would lose statements. Only digests,
@@ -188,8 +193,8 @@
 //
 //   - protocol.h: the table of protocols, their traits and their entry points. No other shared file names a protocol's
 //     number or uses its state.
-//   - connection.h, maps.h, servers.h: the state. A connection has common members, and a union with one struct for
-//     each protocol.
+//   - connection.h, maps.h, servers.h, statements.h: the state. A connection has common members, and a union with
+//     one struct for each protocol.
 //   - text.h, digest.h, batch.h, event.h, parser.h: what parsers call to capture texts and report logins.
 //   - postgres, mysql, redis, mongo: the parsers. Each has its state in state.h, its entry points in entry.h, and
 //     its programs for system call mode in steps.h.

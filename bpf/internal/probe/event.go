@@ -139,12 +139,8 @@ type EventHandler interface {
 	Session(*Session)
 }
 
-const (
-	// perfBuffer is the buffer for each CPU where the kernel has no ring.
-	perfBuffer = 256 << 10
-	// maxLogouts is how many ended connections may wait for ReadEvents.
-	maxLogouts = 4096
-)
+// maxLogouts is how many ended connections may wait for ReadEvents.
+const maxLogouts = 4096
 
 // Kinds of events and of sessions, and why a record was made: see event.h.
 const (
@@ -234,7 +230,7 @@ func (er *eventReader) ReadEvents(ctx context.Context, h EventHandler) error {
 func (er *eventReader) openEvents() (source, error) {
 	m := er.coll.Maps["events"]
 	if m.Type() == ebpf.PerfEventArray {
-		r, err := perf.NewReader(m, perfBuffer)
+		r, err := perf.NewReader(m, er.capacity.perfBuffer())
 		if err != nil {
 			return nil, err
 		}

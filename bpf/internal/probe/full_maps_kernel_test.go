@@ -78,15 +78,9 @@ func (l *hostileLab) fullConnections(t *testing.T) {
 	l.ask(t, old, "SELECT 1")
 	requireCounts(t, l.timer, id, counts{"select": 2})
 	require.Positive(t, l.lost(t, before)["connections_full"])
-	began := time.Now()
 	open, err := l.timer.Open()
 	require.NoError(t, err)
-	health, err := l.timer.Health()
-	require.NoError(t, err)
-	took := time.Since(began)
-	t.Logf("%d connections read twice in %v", health.Maps["connections"].Entries, took)
 	require.Equal(t, 1, open[id].Connections)
-	require.Equal(t, health.Maps["connections"].Capacity, health.Maps["connections"].Entries)
 	empty()
 	l.ask(t, fresh, "DELETE FROM t")
 	requireCounts(t, l.timer, id, counts{"select": 2, "delete": 1})
@@ -98,15 +92,16 @@ func (l *hostileLab) fullOperations(t *testing.T) {
 	id := l.watch(t, ProtocolPostgres)
 	c := l.open(t)
 	l.ask(t, c, "SELECT 1")
-	empty := crowd(t, l.timer.coll.Maps["operations"], func(i uint32) queryCoreOperationKey { return queryCoreOperationKey{Slot: unusedSlot + i} }, queryCoreOperationValue{})
+	// As if there had been no memory for its histograms.
+	server := l.timer.servers[id]
+	require.NoError(t, l.timer.updateHistograms([]*watchedServer{server}))
+	server.histograms = nil
 	before := l.lost(t, nil)
 	l.ask(t, c, "DELETE FROM t")
-	l.ask(t, c, "SELECT 1")
-	requireCounts(t, l.timer, id, counts{"select": 2})
 	require.EqualValues(t, 1, l.lost(t, before)["operations_full"])
-	empty()
+	l.sweep(t, ProtocolPostgres)
 	l.ask(t, c, "DELETE FROM t")
-	requireCounts(t, l.timer, id, counts{"select": 2, "delete": 1})
+	requireCounts(t, l.timer, id, counts{"delete": 1})
 	require.NoError(t, c.Close())
 }
 
@@ -128,8 +123,8 @@ func (l *hostileLab) fullTransactions(t *testing.T) {
 	l.sweep(t, ProtocolPostgres)
 	health, err := l.timer.Health()
 	require.NoError(t, err)
-	require.Equal(t, Fill{1, 4096}, health.Maps["transactions"])
-	require.Equal(t, Fill{1, 2048}, health.Maps["operations"])
+	require.Equal(t, Fill{1, 2048}, health.Maps["transactions"])
+	require.Equal(t, Fill{40, 40 * MaxInstances}, health.Maps["operations"])
 	require.Positive(t, health.Maps["pids"].Entries)
 	require.NoError(t, c.Close())
 }

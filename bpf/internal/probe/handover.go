@@ -3,6 +3,7 @@ package probe
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/cilium/ebpf"
 
@@ -34,7 +35,7 @@ type PreparedStatement struct {
 	Operation uint8  `json:"operation"`
 }
 
-// way returns how the programs identify connections: see prepared_on in maps.h.
+// way returns how the programs identify connections: see prepared_on in statements.h.
 func (pr *programs) way() string {
 	switch {
 	case pr.syscalls:
@@ -74,7 +75,7 @@ func (ps *preparedTable) HandOver(name func(id string, digest uint32, key uint64
 		return Handover{}, fmt.Errorf("hand prepared statements over: %w", err)
 	}
 	texts := map[queryCoreTextKey]uint64{}
-	err = kernel.Each(ps.coll.Maps["prepared"], func(k queryCorePreparedKey, v *queryCorePreparedValue) {
+	err = eachPrepared(ps.coll, func(k queryCorePreparedKey, v *queryCorePreparedValue) {
 		c, ok := places[k.Connection]
 		if !ok {
 			return
@@ -103,6 +104,7 @@ func (ps *preparedTable) TakeOver(h Handover) error {
 	if h.Way != ps.way() {
 		return fmt.Errorf("import prepared statements: connections were identified by %s and are now identified by %s", h.Way, ps.way())
 	}
+	ps.tookOver = time.Now()
 	for _, c := range h.Connections {
 		if ps.syscalls && (c.Socket == 0 || socketAt(ps.proc, c.Name) != c.Socket) {
 			continue // closed since
@@ -110,7 +112,12 @@ func (ps *preparedTable) TakeOver(h Handover) error {
 		for _, p := range c.Statements {
 			key := queryCorePreparedKey{Connection: c.Name, Statement: p.Statement}
 			value := queryCorePreparedValue{Text: p.Text, Operation: p.Operation}
-			if err := ps.coll.Maps["prepared"].Update(&key, &value, ebpf.UpdateAny); err != nil {
+			name := "spilled"
+			if _, common := ps.limits(tablePrepared); ps.tables[tablePrepared].total < common {
+				name = "prepared"
+				ps.tables[tablePrepared].add(0, 1)
+			}
+			if err := ps.coll.Maps[name].Update(&key, &value, ebpf.UpdateAny); err != nil {
 				return fmt.Errorf("take prepared statements over: %w", err)
 			}
 		}

@@ -16,8 +16,8 @@ import (
 type Health struct {
 	// Events counts the events that ReadEvents has received, by kind.
 	Events map[string]uint64
-	// Maps has the usage of the maps that can fill up. For operations, transactions and processes, it is as of the
-	// last Set.
+	// Maps has the usage of the maps that can fill up. The capacity of one with reserves is the number of entries
+	// at which a server first gets no more.
 	Maps map[string]Fill
 	// RunTime is the time spent in each program since it was loaded, while the
 	// kernel measures it (sysctl kernel.bpf_stats_enabled, or MeasureRunTime); else it
@@ -38,8 +38,7 @@ func MeasureRunTime() (io.Closer, error) {
 	return c, nil
 }
 
-// Health reads the probe's health. It iterates over the maps that can fill up, at a fraction of a microsecond per
-// entry.
+// Health reads the probe's health.
 func (s *Statements) Health() (Health, error) {
 	h := Health{Events: map[string]uint64{}, Maps: map[string]Fill{}, RunTime: map[string]time.Duration{}}
 	for number, name := range eventKinds() {
@@ -47,25 +46,28 @@ func (s *Statements) Health() (Health, error) {
 			h.Events[name] = s.events[number].Load()
 		}
 	}
-	s.mu.RLock()
 	digests := 0
+	s.mu.RLock()
 	for _, server := range s.servers {
-		digests += len(server.digests) + int(DigestUnsampled) + 1
+		digests += len(server.digests) + len(kernelDigests())
 	}
-	for name, n := range s.kept {
-		h.Maps[name] = Fill{n, int(s.coll.Maps[name].MaxEntries())}
-	}
+	histograms := len(queryCoreServerTraffic{}.Used)
+	h.Maps["operations"] = Fill{len(s.servers) * histograms, MaxInstances * histograms}
 	s.mu.RUnlock()
-	h.Maps["digests"] = Fill{digests, int(s.coll.Maps["digests"].MaxEntries())}
-	connections, errorCodes := 0, 0
+	transactions, errorCodes := 0, 0
 	if err := errors.Join(
-		kernel.Each(s.coll.Maps["connections"], func(uint64, *queryCoreConnection) { connections++ }),
+		s.refreshUse(),
+		kernel.Each(s.coll.Maps["transactions"], func(queryCoreDigestKey, *queryCoreDistribution) { transactions++ }),
 		kernel.Each(s.coll.Maps["errors"], func(queryCoreErrorKey, *uint64) { errorCodes++ }),
 	); err != nil {
 		return Health{}, err
 	}
-	h.Maps["connections"] = Fill{connections, int(s.coll.Maps["connections"].MaxEntries())}
-	h.Maps["errors"] = Fill{errorCodes, int(s.coll.Maps["errors"].MaxEntries())}
+	for name, n := range map[string]int{"digests": digests, "transactions": transactions, "errors": errorCodes} {
+		h.Maps[name] = Fill{n, int(s.coll.Maps[name].MaxEntries())}
+	}
+	for _, t := range []sharedTable{tableConnections, tablePrepared, tablePIDs} {
+		h.Maps[t.String()] = s.fill(t)
+	}
 	if err := errors.Join(kernel.RunTimes(h.RunTime, "", s.coll), kernel.RunTimes(h.RunTime, "waits/", s.waits.coll), s.tls.runTimes(h.RunTime)); err != nil {
 		return Health{}, err
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/bpf/internal/kernel"
 	"github.com/mooring-dev/mooring/bpf/kerneltest/wire"
 )
 
@@ -19,9 +18,9 @@ func newMongoReaders(t testing.TB) mongoReaders {
 	r := mongoReaders{newReaders(t)}
 	r.reset()
 	t.Cleanup(func() {
-		var unreadable []uint64 // by CPU
-		require.NoError(t, r.coll.Maps["losses"].Lookup(uint32(slices.Index(lossNames(), "unreadable")), &unreadable))
-		require.Zero(t, kernel.Sum(unreadable))
+		var traffic queryCoreServerTraffic
+		require.NoError(t, r.coll.Maps["traffic"].Lookup(uint32(1), &traffic))
+		require.Zero(t, traffic.Lost[slices.Index(lossNames(), "unreadable")])
 	})
 	return r
 }

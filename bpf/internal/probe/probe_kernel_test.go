@@ -24,7 +24,7 @@ func loadProbe(t testing.TB) *ebpf.Collection {
 	require.NoError(t, rlimit.RemoveMemlock())
 	spec, err := loadQueryProbe()
 	require.NoError(t, err)
-	coll, err := newTimerCollection(spec)
+	coll, err := newTimerCollection(spec, Capacity{Instances: 1, CPUs: runtime.NumCPU()})
 	require.NoError(t, err)
 	t.Cleanup(coll.Close)
 	return coll
@@ -134,6 +134,7 @@ func TestStatementText(t *testing.T) {
 	for text, want := range map[string][2]string{
 		"/*!40101 SET NAMES utf8 */": {"other", "set"}, "/*!50003 CREATE*/ /*!50017 DEFINER=a*/ TRIGGER": {"other", "ddl"},
 		"/*!100100 drop table t */": {"other", "ddl"}, "/*M!100100 drop table t */": {"other", "ddl"}, "/*!99999 */ drop table t": {"ddl", "ddl"},
+		"PREPARE TRANSACTION 'a'": {"txn", "prepare"}, "prepare\n  transaction'a'": {"txn", "prepare"}, "prepare transaction_1 as select": {"prepare", "prepare"},
 		"/*! select 1 */ drop table t": {"ddl", "select"}, "# select\ndrop table t": {"other", "ddl"},
 	} {
 		check(text, want[0], 0)

@@ -14,10 +14,11 @@ import (
 
 // programs loads and attaches the BPF programs, and knows what they can measure on this kernel.
 type programs struct {
-	mode  Mode
-	coll  *ebpf.Collection
-	links []link.Link
-	proc  kernel.ProcFS
+	mode     Mode
+	capacity Capacity
+	coll     *ebpf.Collection
+	links    []link.Link
+	proc     kernel.ProcFS
 	// syscalls is true in system call mode.
 	syscalls bool
 	// loopFree is true if the kernel does not support loops. Each literal then makes a new text.
@@ -54,7 +55,7 @@ func (pr *programs) openFentry() error {
 	if err := spec.Variables["recv_args"].Set(args); err != nil {
 		return fmt.Errorf("set recv_args: %w", err)
 	}
-	if pr.coll, err = newTimerCollection(spec); err != nil {
+	if pr.coll, err = newTimerCollection(spec, pr.capacity); err != nil {
 		return fmt.Errorf("load core program: %w", err)
 	}
 	return pr.attach()
@@ -116,7 +117,8 @@ func recvArgs() (uint8, error) {
 }
 
 // newTimerCollection loads statement programs with their automaton, if they run one.
-func newTimerCollection(spec *ebpf.CollectionSpec) (*ebpf.Collection, error) {
+func newTimerCollection(spec *ebpf.CollectionSpec, c Capacity) (*ebpf.Collection, error) {
+	c.resize(spec)
 	if kernel.AllocatesOnDemand() {
 		spec.Maps["digests"].Flags |= unix.BPF_F_NO_PREALLOC // see "Maps" in the package documentation
 	}
@@ -133,6 +135,7 @@ func newTimerCollection(spec *ebpf.CollectionSpec) (*ebpf.Collection, error) {
 
 // loadWithSharedMaps loads further programs, which use the maps of the statement programs.
 func (pr *programs) loadWithSharedMaps(spec *ebpf.CollectionSpec) (*ebpf.Collection, error) {
+	pr.capacity.resize(spec)
 	shared := map[string]*ebpf.Map{}
 	for name, wanted := range spec.Maps {
 		if m, ok := pr.coll.Maps[name]; ok {

@@ -120,9 +120,7 @@ static __always_inline struct connection *connection_of(struct sock *sk, const s
 		return c;
 	if (!server_side(sk, server->slot))
 		return NULL;
-	if (c)
-		release_connection(c->slot);
-	c = new_connection(key, sk, server);
+	c = new_connection(sk, server);
 	if (c)
 		c->cookie = cookie_of(sk, c);
 	return c;
@@ -152,13 +150,30 @@ static __always_inline int is_tcp(struct sock *sk)
 	return sk->__sk_common.skc_family != AF_UNIX;
 }
 
+/* server_on returns the watched server that has accepted a socket, or NULL. */
+static __always_inline struct server *server_on(struct sock *sk)
+{
+	struct query_settings *set = settings_for(sk);
+	struct server *server = set ? server_by(set) : NULL;
+
+	return server && server_side(sk, server->slot) ? server : NULL;
+}
+
 static __always_inline int exit_receive(struct sock *sk, int n)
 {
 	struct connection *c = connection_on(sk);
 	struct tcp_sock *tcp = (void *)sk;
+	struct server *server;
 	__u64 at, size;
 
-	if (!c || n <= 0 || !c->hook.fentry.buffer)
+	if (!c) {
+		server = n > 0 ? server_on(sk) : NULL;
+		/* If there is room, the call has started before the server was watched. */
+		if (server && !connection_of(sk, server))
+			count_missed_receive(server->slot, n);
+		return 0;
+	}
+	if (n <= 0 || !c->hook.fentry.buffer)
 		return 0;
 	at = c->hook.fentry.buffer;
 	size = (__u32)n < c->hook.fentry.extent ? (__u32)n : c->hook.fentry.extent;
@@ -194,9 +209,14 @@ static __always_inline int exit_send(struct sock *sk, int n)
 {
 	struct connection *c = connection_on(sk);
 	struct tcp_sock *tcp = (void *)sk;
+	struct server *server;
 
-	if (!c)
+	if (!c) {
+		server = n > 0 ? server_on(sk) : NULL;
+		if (server)
+			count_missed_send(server->slot, n);
 		return 0;
+	}
 	if (n > 0) {
 		count_sent(c, is_tcp(sk) ? BPF_CORE_READ(tcp, write_seq) : 0, (__u32)n);
 		if (is_tcp(sk) && client_closed(sk))
@@ -325,8 +345,6 @@ int BPF_PROG(on_fork, struct task_struct *parent, struct task_struct *child)
 SEC("tp_btf/sched_process_exit")
 int BPF_PROG(on_exit, struct task_struct *task)
 {
-	__u32 pid = task->pid;
-
-	bpf_map_delete_elem(&pids, &pid);
+	forget_process(task->pid);
 	return 0;
 }

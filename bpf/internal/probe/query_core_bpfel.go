@@ -103,19 +103,18 @@ type queryCoreConnection struct {
 	}
 	Hook struct {
 		_      structs.HostLayout
-		Fentry struct {
-			_           structs.HostLayout
-			Buffer      uint64
-			Reply       uint64
-			Extent      uint32
-			ReplyExtent uint32
+		Socket struct {
+			_          structs.HostLayout
+			Descriptor uint64
+			ClosedAt   uint64
 		}
+		_ [8]byte
 	}
 	Spent      queryCoreTimeSplit
 	DetachedAt uint64
 	Socket     uint64
 	Address    [16]uint8
-	Pad        uint64
+	Closing    uint64
 }
 
 type queryCoreCutName struct {
@@ -170,14 +169,6 @@ type queryCoreEventHead struct {
 	Pad        uint32
 }
 
-type queryCoreOperationKey struct {
-	_         structs.HostLayout
-	Slot      uint32
-	Operation uint8
-	Error     uint8
-	Pad       uint16
-}
-
 type queryCoreOperationValue struct {
 	_        structs.HostLayout
 	Whole    [234]uint64
@@ -210,7 +201,8 @@ type queryCorePreparedValue struct {
 	_         structs.HostLayout
 	Text      uint64
 	Operation uint8
-	Pad       [7]uint8
+	Pad       [3]uint8
+	Slot      uint32
 }
 
 type queryCoreQuerySettings struct {
@@ -290,25 +282,30 @@ type queryCoreServerRules struct {
 	Budget      uint32
 	Flags       uint32
 	RingShare   uint32
-	Connections uint32
+	Pad         uint32
+	Shares      [4]queryCoreShare
 }
 
 type queryCoreServerTraffic struct {
-	_           structs.HostLayout
-	StreamIn    uint64
-	StreamOut   uint64
-	Seen        uint64
-	Carried     uint64
-	Slow        uint64
-	Accepted    uint64
-	Unclear     uint64
-	Window      uint64
-	Spent       uint32
-	Slot        uint32
-	Codes       uint64
-	RingMark    uint64
-	RingUsed    uint32
-	Connections uint32
+	_         structs.HostLayout
+	StreamIn  uint64
+	StreamOut uint64
+	Seen      uint64
+	Carried   uint64
+	Slow      uint64
+	Accepted  uint64
+	Unclear   uint64
+	Window    uint64
+	Spent     uint32
+	Slot      uint32
+	Codes     uint64
+	RingMark  uint64
+	RingUsed  uint32
+	Pad       uint32
+	Missed    uint64
+	Entries   [4]uint32
+	Lost      [16]uint64
+	Used      [40]uint8
 }
 
 type queryCoreSessionEvent struct {
@@ -323,6 +320,13 @@ type queryCoreShapeTable struct {
 	Classes [256]uint8
 	Kinds   [2][256]uint8
 	Steps   [65792]uint32
+}
+
+type queryCoreShare struct {
+	_       structs.HostLayout
+	Offset  uint32
+	Reserve uint32
+	Ceiling uint32
 }
 
 type queryCoreTextEvent struct {
@@ -419,7 +423,6 @@ const (
 	queryCoreMapEvents           = "events"
 	queryCoreMapFlushes          = "flushes"
 	queryCoreMapLongTexts        = "long_texts"
-	queryCoreMapLosses           = "losses"
 	queryCoreMapOperations       = "operations"
 	queryCoreMapPids             = "pids"
 	queryCoreMapPorts            = "ports"
@@ -429,8 +432,10 @@ const (
 	queryCoreMapScratch          = "scratch"
 	queryCoreMapSettings         = "settings"
 	queryCoreMapShapes           = "shapes"
+	queryCoreMapSpilled          = "spilled"
 	queryCoreMapTexts            = "texts"
 	queryCoreMapTlsCalls         = "tls_calls"
+	queryCoreMapTotals           = "totals"
 	queryCoreMapTraces           = "traces"
 	queryCoreMapTraffic          = "traffic"
 	queryCoreMapTransactions     = "transactions"
@@ -525,7 +530,6 @@ type queryCoreMapSpecs struct {
 	Events       *ebpf.MapSpec `ebpf:"events"`
 	Flushes      *ebpf.MapSpec `ebpf:"flushes"`
 	LongTexts    *ebpf.MapSpec `ebpf:"long_texts"`
-	Losses       *ebpf.MapSpec `ebpf:"losses"`
 	Operations   *ebpf.MapSpec `ebpf:"operations"`
 	Pids         *ebpf.MapSpec `ebpf:"pids"`
 	Ports        *ebpf.MapSpec `ebpf:"ports"`
@@ -535,8 +539,10 @@ type queryCoreMapSpecs struct {
 	Scratch      *ebpf.MapSpec `ebpf:"scratch"`
 	Settings     *ebpf.MapSpec `ebpf:"settings"`
 	Shapes       *ebpf.MapSpec `ebpf:"shapes"`
+	Spilled      *ebpf.MapSpec `ebpf:"spilled"`
 	Texts        *ebpf.MapSpec `ebpf:"texts"`
 	TlsCalls     *ebpf.MapSpec `ebpf:"tls_calls"`
+	Totals       *ebpf.MapSpec `ebpf:"totals"`
 	Traces       *ebpf.MapSpec `ebpf:"traces"`
 	Traffic      *ebpf.MapSpec `ebpf:"traffic"`
 	Transactions *ebpf.MapSpec `ebpf:"transactions"`
@@ -583,7 +589,6 @@ type queryCoreMaps struct {
 	Events       *ebpf.Map `ebpf:"events"`
 	Flushes      *ebpf.Map `ebpf:"flushes"`
 	LongTexts    *ebpf.Map `ebpf:"long_texts"`
-	Losses       *ebpf.Map `ebpf:"losses"`
 	Operations   *ebpf.Map `ebpf:"operations"`
 	Pids         *ebpf.Map `ebpf:"pids"`
 	Ports        *ebpf.Map `ebpf:"ports"`
@@ -593,8 +598,10 @@ type queryCoreMaps struct {
 	Scratch      *ebpf.Map `ebpf:"scratch"`
 	Settings     *ebpf.Map `ebpf:"settings"`
 	Shapes       *ebpf.Map `ebpf:"shapes"`
+	Spilled      *ebpf.Map `ebpf:"spilled"`
 	Texts        *ebpf.Map `ebpf:"texts"`
 	TlsCalls     *ebpf.Map `ebpf:"tls_calls"`
+	Totals       *ebpf.Map `ebpf:"totals"`
 	Traces       *ebpf.Map `ebpf:"traces"`
 	Traffic      *ebpf.Map `ebpf:"traffic"`
 	Transactions *ebpf.Map `ebpf:"transactions"`
@@ -614,7 +621,6 @@ func (m *queryCoreMaps) Close() error {
 		m.Events,
 		m.Flushes,
 		m.LongTexts,
-		m.Losses,
 		m.Operations,
 		m.Pids,
 		m.Ports,
@@ -624,8 +630,10 @@ func (m *queryCoreMaps) Close() error {
 		m.Scratch,
 		m.Settings,
 		m.Shapes,
+		m.Spilled,
 		m.Texts,
 		m.TlsCalls,
+		m.Totals,
 		m.Traces,
 		m.Traffic,
 		m.Transactions,

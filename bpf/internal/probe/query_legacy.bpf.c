@@ -109,10 +109,11 @@ static __always_inline void set_connection(__u32 fd, const struct server *server
 	/* The previous connection with this descriptor was closed unnoticed. */
 	if (before && before->phase != PHASE_IDLE && before->operation != QUERY_TLS &&
 	    !(before->flags & CONN_IGNORED))
-		count_lost_event(LOSS_ABORTED, r && audit_includes(r->audit, before->operation));
-	c = before || admit_connection(server->slot) ? add_connection(key) : NULL;
+		count_lost_event(server->slot, LOSS_ABORTED, r && audit_includes(r->audit, before->operation));
+	c = add_connection(key, server->slot);
 	if (!c) {
-		count_loss(LOSS_CONNECTIONS_FULL);
+		if (!(flags & (CONN_IGNORED | CONN_LISTENER)))
+			count_untracked(server->slot, LOSS_CONNECTIONS_FULL);
 		return;
 	}
 	c->slot = server->slot;
@@ -150,6 +151,8 @@ static __always_inline void exit_receive(void *ctx, const struct server *server,
 	if (file && !(c && (c->flags & CONN_SERVER)))
 		return;
 	if (n <= 0) {
+		if (c && n != -EAGAIN)
+			c->closing = 1;
 		if (c && ends_previous(c, 0, 0))
 			bpf_tail_call(ctx, &steps, STEP_FINISH);
 		return;
@@ -157,8 +160,10 @@ static __always_inline void exit_receive(void *ctx, const struct server *server,
 	if (!c) {
 		set_connection(args->first, server, 0);
 		c = bpf_map_lookup_elem(&connections, &key);
-		if (!c)
+		if (!c) {
+			count_missed(server->slot, n);
 			return;
+		}
 	}
 	/* on_finish continues with these bytes. */
 	if (ends_previous(c, args->second, n))
@@ -198,6 +203,7 @@ static __always_inline void exit_close(void *ctx, const struct server *server, c
 	if (!c || c->slot != server->slot)
 		return;
 	c->flags &= ~CONN_SERVER;
+	c->closing = 1;
 	if (c->operation != QUERY_TLS && ends_previous(c, 0, 0))
 		bpf_tail_call(ctx, &steps, STEP_FINISH);
 }
@@ -407,8 +413,6 @@ int on_fork(void *ctx)
 SEC("tracepoint/sched/sched_process_exit")
 int on_exit(void *ctx __maybe_unused)
 {
-	__u32 pid = bpf_get_current_pid_tgid();
-
-	bpf_map_delete_elem(&pids, &pid);
+	forget_process(bpf_get_current_pid_tgid());
 	return 0;
 }

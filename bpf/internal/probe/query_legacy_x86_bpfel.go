@@ -23,7 +23,6 @@ const (
 	queryLegacyMapErrors        = "errors"
 	queryLegacyMapEvents        = "events"
 	queryLegacyMapHello         = "hello"
-	queryLegacyMapLosses        = "losses"
 	queryLegacyMapOperations    = "operations"
 	queryLegacyMapPids          = "pids"
 	queryLegacyMapPorts         = "ports"
@@ -32,8 +31,10 @@ const (
 	queryLegacyMapRules         = "rules"
 	queryLegacyMapScratch       = "scratch"
 	queryLegacyMapSettings      = "settings"
+	queryLegacyMapSpilled       = "spilled"
 	queryLegacyMapSteps         = "steps"
 	queryLegacyMapTexts         = "texts"
+	queryLegacyMapTotals        = "totals"
 	queryLegacyMapTraffic       = "traffic"
 	queryLegacyMapTransactions  = "transactions"
 	queryLegacyProgOnExit       = "on_exit"
@@ -123,7 +124,6 @@ type queryLegacyMapSpecs struct {
 	Errors       *ebpf.MapSpec `ebpf:"errors"`
 	Events       *ebpf.MapSpec `ebpf:"events"`
 	Hello        *ebpf.MapSpec `ebpf:"hello"`
-	Losses       *ebpf.MapSpec `ebpf:"losses"`
 	Operations   *ebpf.MapSpec `ebpf:"operations"`
 	Pids         *ebpf.MapSpec `ebpf:"pids"`
 	Ports        *ebpf.MapSpec `ebpf:"ports"`
@@ -132,8 +132,10 @@ type queryLegacyMapSpecs struct {
 	Rules        *ebpf.MapSpec `ebpf:"rules"`
 	Scratch      *ebpf.MapSpec `ebpf:"scratch"`
 	Settings     *ebpf.MapSpec `ebpf:"settings"`
+	Spilled      *ebpf.MapSpec `ebpf:"spilled"`
 	Steps        *ebpf.MapSpec `ebpf:"steps"`
 	Texts        *ebpf.MapSpec `ebpf:"texts"`
+	Totals       *ebpf.MapSpec `ebpf:"totals"`
 	Traffic      *ebpf.MapSpec `ebpf:"traffic"`
 	Transactions *ebpf.MapSpec `ebpf:"transactions"`
 }
@@ -171,7 +173,6 @@ type queryLegacyMaps struct {
 	Errors       *ebpf.Map `ebpf:"errors"`
 	Events       *ebpf.Map `ebpf:"events"`
 	Hello        *ebpf.Map `ebpf:"hello"`
-	Losses       *ebpf.Map `ebpf:"losses"`
 	Operations   *ebpf.Map `ebpf:"operations"`
 	Pids         *ebpf.Map `ebpf:"pids"`
 	Ports        *ebpf.Map `ebpf:"ports"`
@@ -180,8 +181,10 @@ type queryLegacyMaps struct {
 	Rules        *ebpf.Map `ebpf:"rules"`
 	Scratch      *ebpf.Map `ebpf:"scratch"`
 	Settings     *ebpf.Map `ebpf:"settings"`
+	Spilled      *ebpf.Map `ebpf:"spilled"`
 	Steps        *ebpf.Map `ebpf:"steps"`
 	Texts        *ebpf.Map `ebpf:"texts"`
+	Totals       *ebpf.Map `ebpf:"totals"`
 	Traffic      *ebpf.Map `ebpf:"traffic"`
 	Transactions *ebpf.Map `ebpf:"transactions"`
 }
@@ -195,7 +198,6 @@ func (m *queryLegacyMaps) Close() error {
 		m.Errors,
 		m.Events,
 		m.Hello,
-		m.Losses,
 		m.Operations,
 		m.Pids,
 		m.Ports,
@@ -204,8 +206,10 @@ func (m *queryLegacyMaps) Close() error {
 		m.Rules,
 		m.Scratch,
 		m.Settings,
+		m.Spilled,
 		m.Steps,
 		m.Texts,
+		m.Totals,
 		m.Traffic,
 		m.Transactions,
 	)

@@ -27,7 +27,6 @@ const (
 	queryProbeMapEvents       = "events"
 	queryProbeMapFlushes      = "flushes"
 	queryProbeMapLongTexts    = "long_texts"
-	queryProbeMapLosses       = "losses"
 	queryProbeMapOperations   = "operations"
 	queryProbeMapPids         = "pids"
 	queryProbeMapPorts        = "ports"
@@ -37,8 +36,10 @@ const (
 	queryProbeMapScratch      = "scratch"
 	queryProbeMapSettings     = "settings"
 	queryProbeMapShapes       = "shapes"
+	queryProbeMapSpilled      = "spilled"
 	queryProbeMapTexts        = "texts"
 	queryProbeMapTlsCalls     = "tls_calls"
+	queryProbeMapTotals       = "totals"
 	queryProbeMapTraces       = "traces"
 	queryProbeMapTraffic      = "traffic"
 	queryProbeMapTransactions = "transactions"
@@ -114,7 +115,6 @@ type queryProbeMapSpecs struct {
 	Events       *ebpf.MapSpec `ebpf:"events"`
 	Flushes      *ebpf.MapSpec `ebpf:"flushes"`
 	LongTexts    *ebpf.MapSpec `ebpf:"long_texts"`
-	Losses       *ebpf.MapSpec `ebpf:"losses"`
 	Operations   *ebpf.MapSpec `ebpf:"operations"`
 	Pids         *ebpf.MapSpec `ebpf:"pids"`
 	Ports        *ebpf.MapSpec `ebpf:"ports"`
@@ -124,8 +124,10 @@ type queryProbeMapSpecs struct {
 	Scratch      *ebpf.MapSpec `ebpf:"scratch"`
 	Settings     *ebpf.MapSpec `ebpf:"settings"`
 	Shapes       *ebpf.MapSpec `ebpf:"shapes"`
+	Spilled      *ebpf.MapSpec `ebpf:"spilled"`
 	Texts        *ebpf.MapSpec `ebpf:"texts"`
 	TlsCalls     *ebpf.MapSpec `ebpf:"tls_calls"`
+	Totals       *ebpf.MapSpec `ebpf:"totals"`
 	Traces       *ebpf.MapSpec `ebpf:"traces"`
 	Traffic      *ebpf.MapSpec `ebpf:"traffic"`
 	Transactions *ebpf.MapSpec `ebpf:"transactions"`
@@ -169,7 +171,6 @@ type queryProbeMaps struct {
 	Events       *ebpf.Map `ebpf:"events"`
 	Flushes      *ebpf.Map `ebpf:"flushes"`
 	LongTexts    *ebpf.Map `ebpf:"long_texts"`
-	Losses       *ebpf.Map `ebpf:"losses"`
 	Operations   *ebpf.Map `ebpf:"operations"`
 	Pids         *ebpf.Map `ebpf:"pids"`
 	Ports        *ebpf.Map `ebpf:"ports"`
@@ -179,8 +180,10 @@ type queryProbeMaps struct {
 	Scratch      *ebpf.Map `ebpf:"scratch"`
 	Settings     *ebpf.Map `ebpf:"settings"`
 	Shapes       *ebpf.Map `ebpf:"shapes"`
+	Spilled      *ebpf.Map `ebpf:"spilled"`
 	Texts        *ebpf.Map `ebpf:"texts"`
 	TlsCalls     *ebpf.Map `ebpf:"tls_calls"`
+	Totals       *ebpf.Map `ebpf:"totals"`
 	Traces       *ebpf.Map `ebpf:"traces"`
 	Traffic      *ebpf.Map `ebpf:"traffic"`
 	Transactions *ebpf.Map `ebpf:"transactions"`
@@ -200,7 +203,6 @@ func (m *queryProbeMaps) Close() error {
 		m.Events,
 		m.Flushes,
 		m.LongTexts,
-		m.Losses,
 		m.Operations,
 		m.Pids,
 		m.Ports,
@@ -210,8 +212,10 @@ func (m *queryProbeMaps) Close() error {
 		m.Scratch,
 		m.Settings,
 		m.Shapes,
+		m.Spilled,
 		m.Texts,
 		m.TlsCalls,
+		m.Totals,
 		m.Traces,
 		m.Traffic,
 		m.Transactions,

@@ -6,8 +6,8 @@
  * returns.
  *
  * It needs Linux 6.3 with BTF, is used if fentry is unavailable, and runs only for socket calls. A
- * connection is identified by process and descriptor, and the socket cookie detects a reused
- * descriptor. The socket shows which side the process is on. The user address comes from the registers
+ * connection is identified by its struct sock, and the socket cookie detects a reused
+ * address. The socket shows which side the process is on. The user address comes from the registers
  * that the kernel saved at the system call.
  */
 
@@ -39,9 +39,8 @@ static __always_inline long query_read_string(void *dst, __u32 size, __u64 at)
 
 char query_license[] SEC("license") = "Dual BSD/GPL";
 
-/* io_call is the connection and the buffer of the system call in progress. */
+/* io_call is the buffer of the system call in progress. */
 struct io_call {
-	__u64 key; /* process and descriptor */
 	__u64 at;
 	__u64 size; /* bytes in one piece */
 };
@@ -75,8 +74,16 @@ static __always_inline int find_io_call(struct io_call *call)
 		return 0;
 	call->at = at;
 	call->size = size;
-	call->key = (__u64)task->tgid << 32 | (__u32)regs_first(regs);
 	return 1;
+}
+
+/* save_descriptor tells the agent where to check whether the socket is still open. */
+static __always_inline void save_descriptor(struct connection *c)
+{
+	struct task_struct *task = (void *)bpf_get_current_task_btf();
+	struct pt_regs *regs = (void *)bpf_task_pt_regs((void *)task);
+
+	c->hook.socket.descriptor = (__u64)task->tgid << 32 | (__u32)regs_first(regs);
 }
 
 static __always_inline __u64 cookie_of(struct sock *sk)
@@ -84,26 +91,27 @@ static __always_inline __u64 cookie_of(struct sock *sk)
 	return sk->__sk_common.skc_cookie.counter;
 }
 
-/* known_connection returns the connection of a descriptor, if that is still the same socket. */
-static __always_inline struct connection *known_connection(struct sock *sk, __u64 key)
+/* known_connection returns the connection at the address of a socket, if that is still the same socket. */
+static __always_inline struct connection *known_connection(struct sock *sk)
 {
+	__u64 key = (__u64)sk;
 	struct connection *c = bpf_map_lookup_elem(&connections, &key);
 
 	return c && c->cookie == cookie_of(sk) ? c : NULL;
 }
 
-/* connection_of finds or adds the connection on which a watched server receives, or rejects a client. */
-static __always_inline struct connection *connection_of(struct sock *sk, __u64 key,
-							const struct query_settings *set)
+/* connection_of finds or adds the connection on which a watched server receives n bytes, or rejects a client. */
+static __always_inline struct connection *connection_of(struct sock *sk, const struct query_settings *set, __u32 n)
 {
+	__u64 key = (__u64)sk;
 	struct connection *c = bpf_map_lookup_elem(&connections, &key);
 	struct server *server;
 
 	if (c)
 		prefetch_connection(c);
-	/* The previous connection with this descriptor was closed unnoticed. */
+	/* The previous connection at this address was closed unnoticed. */
 	if (unlikely(c && c->cookie != cookie_of(sk))) {
-		close_connection(c, c->hook.closed_at);
+		close_connection(c, c->hook.socket.closed_at);
 		bpf_map_delete_elem(&connections, &key);
 		c = NULL;
 	}
@@ -113,11 +121,14 @@ static __always_inline struct connection *connection_of(struct sock *sk, __u64 k
 	server = server_by(set);
 	if (!server || !server_side(sk, server->slot))
 		return NULL;
-	c = new_connection(key, sk, server);
-	if (c) {
-		c->cookie = bpf_get_socket_cookie(sk);
-		c->socket = sk->sk_socket->file->f_inode->i_ino;
+	c = new_connection(sk, server);
+	if (!c) {
+		count_missed_receive(server->slot, n);
+		return NULL;
 	}
+	c->cookie = bpf_get_socket_cookie(sk);
+	c->socket = sk->sk_socket->file->f_inode->i_ino;
+	c->closing = client_closed(sk);
 	return c;
 }
 
@@ -157,17 +168,20 @@ int BPF_PROG(on_received, struct sock *sk, int n, int flags)
 	if ((tcp && idle && *idle == idle_id(sk, tcp)) || !find_io_call(&call))
 		return 0;
 	if (n <= 0) {
-		c = known_connection(sk, call.key);
+		c = known_connection(sk);
 		if (!c || is_tls_shutdown(c, sk))
 			return 0;
+		if (n != -EAGAIN)
+			c->closing = 1;
 		server_polled(c);
 		/* Redis detects here that a stalled client has disconnected. */
 		if (n != -EAGAIN && c->stalled && client_closed(sk))
 			send_failed(c, -EPIPE);
 		return 0;
 	}
-	c = connection_of(sk, call.key, set);
+	c = connection_of(sk, set, n);
 	if (c) {
+		save_descriptor(c);
 		if (tcp)
 			save_arrival(c, tcp, tcp->inet_conn.icsk_ack.lrcvtime);
 		count_received(c, tcp ? tcp->copied_seq : 0, (__u32)n);
@@ -189,10 +203,12 @@ int BPF_PROG(on_sent, struct sock *sk, int n)
 
 	if (!n || !set || !find_io_call(&call))
 		return 0;
-	c = known_connection(sk, call.key);
+	c = known_connection(sk);
 	server = c ? NULL : server_by(set);
-	if (server && is_early_rejection(server->protocol, call.at, call.size))
-		c = connection_of(sk, call.key, set);
+	if (server && is_early_rejection(server->protocol, call.at, call.size) && (c = connection_of(sk, set, 0)))
+		save_descriptor(c);
+	if (!c && server && n > 0 && server_side(sk, server->slot))
+		count_missed_send(server->slot, n);
 	if (!c)
 		return 0;
 	if (n > 0) {
@@ -219,9 +235,7 @@ SEC("kprobe/sk_stream_wait_memory")
 int on_wait(struct pt_regs *regs)
 {
 	struct sock *sk = (void *)function_first(regs);
-	struct task_struct *task = (void *)bpf_get_current_task_btf();
-	struct pt_regs *call = (void *)bpf_task_pt_regs((void *)task);
-	__u64 key = (__u64)task->tgid << 32 | (__u32)regs_first(call);
+	__u64 key = (__u64)sk;
 	struct connection *c = bpf_map_lookup_elem(&connections, &key);
 
 	if (c && c->cookie == (__u64)BPF_CORE_READ(sk, __sk_common.skc_cookie.counter))
@@ -230,7 +244,7 @@ int on_wait(struct pt_regs *regs)
 }
 
 /*
- * No tracepoint reports that a socket was closed. Unless its descriptor is reused, the agent detects
+ * No tracepoint reports that a socket was closed. Unless its address is reused, the agent detects
  * the close, and runs this program with the key and the inode number.
  */
 SEC("raw_tp")
@@ -240,7 +254,7 @@ int on_gone(__u64 *ctx)
 	struct connection *c = bpf_map_lookup_elem(&connections, &key);
 
 	if (c && c->socket == socket) {
-		close_connection(c, c->hook.closed_at);
+		close_connection(c, c->hook.socket.closed_at);
 		bpf_map_delete_elem(&connections, &key);
 	}
 	return 0;
@@ -254,29 +268,20 @@ int BPF_PROG(on_fork, struct task_struct *parent, struct task_struct *child)
 	return 0;
 }
 
-/* A PostgreSQL backend has its client among its first descriptors. */
-#define BACKEND_DESCRIPTORS 32
-
 /*
- * A server closes a socket that its client has already closed. It may have canceled a statement for
- * that reason, without a reply. close_connection counts that statement up to this time.
+ * A TCP connection starts to close. If the server closes it after its client, it may have canceled a
+ * statement for that reason, without a reply. close_connection counts that statement up to this time.
  */
 SEC("tp_btf/inet_sock_set_state")
 int BPF_PROG(on_state, struct sock *sk, int before, int after)
 {
-	struct task_struct *task = (void *)bpf_get_current_task_btf();
-	struct pt_regs *call = (void *)bpf_task_pt_regs((void *)task);
-	__u64 process = (__u64)task->tgid << 32;
-	struct connection *c;
+	struct connection *c = settings_for(sk) ? known_connection(sk) : NULL;
 
-	if (before != TCP_CLOSE_WAIT || after != TCP_LAST_ACK || !settings_for(sk))
+	if (!c)
 		return 0;
-	c = known_connection(sk, process | (__u32)regs_first(call));
-	/* A process that exits names no descriptor. */
-	for (__u32 fd = 0; !c && fd < BACKEND_DESCRIPTORS; fd++)
-		c = known_connection(sk, process | fd);
-	if (c)
-		c->hook.closed_at = bpf_ktime_get_ns();
+	c->closing = 1;
+	if (before == TCP_CLOSE_WAIT && after == TCP_LAST_ACK)
+		c->hook.socket.closed_at = bpf_ktime_get_ns();
 	return 0;
 }
 
@@ -284,8 +289,6 @@ int BPF_PROG(on_state, struct sock *sk, int before, int after)
 SEC("tp_btf/sched_process_exit")
 int BPF_PROG(on_exit, struct task_struct *task)
 {
-	__u32 pid = task->pid;
-
-	bpf_map_delete_elem(&pids, &pid);
+	forget_process(task->pid);
 	return 0;
 }

@@ -28,7 +28,6 @@ const (
 	querySocketMapFlushes      = "flushes"
 	querySocketMapIdleSocket   = "idle_socket"
 	querySocketMapLongTexts    = "long_texts"
-	querySocketMapLosses       = "losses"
 	querySocketMapOperations   = "operations"
 	querySocketMapPids         = "pids"
 	querySocketMapPorts        = "ports"
@@ -38,8 +37,10 @@ const (
 	querySocketMapScratch      = "scratch"
 	querySocketMapSettings     = "settings"
 	querySocketMapShapes       = "shapes"
+	querySocketMapSpilled      = "spilled"
 	querySocketMapTexts        = "texts"
 	querySocketMapTlsCalls     = "tls_calls"
+	querySocketMapTotals       = "totals"
 	querySocketMapTraces       = "traces"
 	querySocketMapTraffic      = "traffic"
 	querySocketMapTransactions = "transactions"
@@ -120,7 +121,6 @@ type querySocketMapSpecs struct {
 	Flushes      *ebpf.MapSpec `ebpf:"flushes"`
 	IdleSocket   *ebpf.MapSpec `ebpf:"idle_socket"`
 	LongTexts    *ebpf.MapSpec `ebpf:"long_texts"`
-	Losses       *ebpf.MapSpec `ebpf:"losses"`
 	Operations   *ebpf.MapSpec `ebpf:"operations"`
 	Pids         *ebpf.MapSpec `ebpf:"pids"`
 	Ports        *ebpf.MapSpec `ebpf:"ports"`
@@ -130,8 +130,10 @@ type querySocketMapSpecs struct {
 	Scratch      *ebpf.MapSpec `ebpf:"scratch"`
 	Settings     *ebpf.MapSpec `ebpf:"settings"`
 	Shapes       *ebpf.MapSpec `ebpf:"shapes"`
+	Spilled      *ebpf.MapSpec `ebpf:"spilled"`
 	Texts        *ebpf.MapSpec `ebpf:"texts"`
 	TlsCalls     *ebpf.MapSpec `ebpf:"tls_calls"`
+	Totals       *ebpf.MapSpec `ebpf:"totals"`
 	Traces       *ebpf.MapSpec `ebpf:"traces"`
 	Traffic      *ebpf.MapSpec `ebpf:"traffic"`
 	Transactions *ebpf.MapSpec `ebpf:"transactions"`
@@ -176,7 +178,6 @@ type querySocketMaps struct {
 	Flushes      *ebpf.Map `ebpf:"flushes"`
 	IdleSocket   *ebpf.Map `ebpf:"idle_socket"`
 	LongTexts    *ebpf.Map `ebpf:"long_texts"`
-	Losses       *ebpf.Map `ebpf:"losses"`
 	Operations   *ebpf.Map `ebpf:"operations"`
 	Pids         *ebpf.Map `ebpf:"pids"`
 	Ports        *ebpf.Map `ebpf:"ports"`
@@ -186,8 +187,10 @@ type querySocketMaps struct {
 	Scratch      *ebpf.Map `ebpf:"scratch"`
 	Settings     *ebpf.Map `ebpf:"settings"`
 	Shapes       *ebpf.Map `ebpf:"shapes"`
+	Spilled      *ebpf.Map `ebpf:"spilled"`
 	Texts        *ebpf.Map `ebpf:"texts"`
 	TlsCalls     *ebpf.Map `ebpf:"tls_calls"`
+	Totals       *ebpf.Map `ebpf:"totals"`
 	Traces       *ebpf.Map `ebpf:"traces"`
 	Traffic      *ebpf.Map `ebpf:"traffic"`
 	Transactions *ebpf.Map `ebpf:"transactions"`
@@ -208,7 +211,6 @@ func (m *querySocketMaps) Close() error {
 		m.Flushes,
 		m.IdleSocket,
 		m.LongTexts,
-		m.Losses,
 		m.Operations,
 		m.Pids,
 		m.Ports,
@@ -218,8 +220,10 @@ func (m *querySocketMaps) Close() error {
 		m.Scratch,
 		m.Settings,
 		m.Shapes,
+		m.Spilled,
 		m.Texts,
 		m.TlsCalls,
+		m.Totals,
 		m.Traces,
 		m.Traffic,
 		m.Transactions,

@@ -23,7 +23,6 @@ const (
 	querySyscallMapErrors        = "errors"
 	querySyscallMapEvents        = "events"
 	querySyscallMapHello         = "hello"
-	querySyscallMapLosses        = "losses"
 	querySyscallMapOperations    = "operations"
 	querySyscallMapPids          = "pids"
 	querySyscallMapPorts         = "ports"
@@ -33,8 +32,10 @@ const (
 	querySyscallMapScratch       = "scratch"
 	querySyscallMapSettings      = "settings"
 	querySyscallMapShapes        = "shapes"
+	querySyscallMapSpilled       = "spilled"
 	querySyscallMapSteps         = "steps"
 	querySyscallMapTexts         = "texts"
+	querySyscallMapTotals        = "totals"
 	querySyscallMapTraffic       = "traffic"
 	querySyscallMapTransactions  = "transactions"
 	querySyscallProgOnExit       = "on_exit"
@@ -126,7 +127,6 @@ type querySyscallMapSpecs struct {
 	Errors       *ebpf.MapSpec `ebpf:"errors"`
 	Events       *ebpf.MapSpec `ebpf:"events"`
 	Hello        *ebpf.MapSpec `ebpf:"hello"`
-	Losses       *ebpf.MapSpec `ebpf:"losses"`
 	Operations   *ebpf.MapSpec `ebpf:"operations"`
 	Pids         *ebpf.MapSpec `ebpf:"pids"`
 	Ports        *ebpf.MapSpec `ebpf:"ports"`
@@ -136,8 +136,10 @@ type querySyscallMapSpecs struct {
 	Scratch      *ebpf.MapSpec `ebpf:"scratch"`
 	Settings     *ebpf.MapSpec `ebpf:"settings"`
 	Shapes       *ebpf.MapSpec `ebpf:"shapes"`
+	Spilled      *ebpf.MapSpec `ebpf:"spilled"`
 	Steps        *ebpf.MapSpec `ebpf:"steps"`
 	Texts        *ebpf.MapSpec `ebpf:"texts"`
+	Totals       *ebpf.MapSpec `ebpf:"totals"`
 	Traffic      *ebpf.MapSpec `ebpf:"traffic"`
 	Transactions *ebpf.MapSpec `ebpf:"transactions"`
 }
@@ -175,7 +177,6 @@ type querySyscallMaps struct {
 	Errors       *ebpf.Map `ebpf:"errors"`
 	Events       *ebpf.Map `ebpf:"events"`
 	Hello        *ebpf.Map `ebpf:"hello"`
-	Losses       *ebpf.Map `ebpf:"losses"`
 	Operations   *ebpf.Map `ebpf:"operations"`
 	Pids         *ebpf.Map `ebpf:"pids"`
 	Ports        *ebpf.Map `ebpf:"ports"`
@@ -185,8 +186,10 @@ type querySyscallMaps struct {
 	Scratch      *ebpf.Map `ebpf:"scratch"`
 	Settings     *ebpf.Map `ebpf:"settings"`
 	Shapes       *ebpf.Map `ebpf:"shapes"`
+	Spilled      *ebpf.Map `ebpf:"spilled"`
 	Steps        *ebpf.Map `ebpf:"steps"`
 	Texts        *ebpf.Map `ebpf:"texts"`
+	Totals       *ebpf.Map `ebpf:"totals"`
 	Traffic      *ebpf.Map `ebpf:"traffic"`
 	Transactions *ebpf.Map `ebpf:"transactions"`
 }
@@ -200,7 +203,6 @@ func (m *querySyscallMaps) Close() error {
 		m.Errors,
 		m.Events,
 		m.Hello,
-		m.Losses,
 		m.Operations,
 		m.Pids,
 		m.Ports,
@@ -210,8 +212,10 @@ func (m *querySyscallMaps) Close() error {
 		m.Scratch,
 		m.Settings,
 		m.Shapes,
+		m.Spilled,
 		m.Steps,
 		m.Texts,
+		m.Totals,
 		m.Traffic,
 		m.Transactions,
 	)

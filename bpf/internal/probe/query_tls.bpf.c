@@ -42,7 +42,7 @@ struct tls_session {
 /* The connection of each session, for calls that need nothing from the socket. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
-	__uint(max_entries, 16384);
+	__uint(max_entries, SIZED_AT_LOAD);
 	__type(key, struct tls_session);
 	__type(value, __u64);
 } tls_sessions SEC(".maps");
@@ -78,7 +78,7 @@ static __always_inline int enter(__u64 session, __u64 text, __u64 count)
 		return 0;
 	call.slot = server->slot;
 	if (bpf_map_update_elem(&tls_calls, &thread, &call, BPF_ANY))
-		count_loss(LOSS_CONNECTIONS_FULL);
+		count_untracked(call.slot, LOSS_CONNECTIONS_FULL);
 	return 0;
 }
 

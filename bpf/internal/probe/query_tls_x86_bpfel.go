@@ -27,7 +27,6 @@ const (
 	queryTLSMapEvents       = "events"
 	queryTLSMapFlushes      = "flushes"
 	queryTLSMapLongTexts    = "long_texts"
-	queryTLSMapLosses       = "losses"
 	queryTLSMapOperations   = "operations"
 	queryTLSMapPids         = "pids"
 	queryTLSMapPorts        = "ports"
@@ -37,10 +36,12 @@ const (
 	queryTLSMapScratch      = "scratch"
 	queryTLSMapSettings     = "settings"
 	queryTLSMapShapes       = "shapes"
+	queryTLSMapSpilled      = "spilled"
 	queryTLSMapTexts        = "texts"
 	queryTLSMapTlsCalls     = "tls_calls"
 	queryTLSMapTlsSessions  = "tls_sessions"
 	queryTLSMapTlsTraps     = "tls_traps"
+	queryTLSMapTotals       = "totals"
 	queryTLSMapTraces       = "traces"
 	queryTLSMapTraffic      = "traffic"
 	queryTLSMapTransactions = "transactions"
@@ -118,7 +119,6 @@ type queryTLSMapSpecs struct {
 	Events       *ebpf.MapSpec `ebpf:"events"`
 	Flushes      *ebpf.MapSpec `ebpf:"flushes"`
 	LongTexts    *ebpf.MapSpec `ebpf:"long_texts"`
-	Losses       *ebpf.MapSpec `ebpf:"losses"`
 	Operations   *ebpf.MapSpec `ebpf:"operations"`
 	Pids         *ebpf.MapSpec `ebpf:"pids"`
 	Ports        *ebpf.MapSpec `ebpf:"ports"`
@@ -128,10 +128,12 @@ type queryTLSMapSpecs struct {
 	Scratch      *ebpf.MapSpec `ebpf:"scratch"`
 	Settings     *ebpf.MapSpec `ebpf:"settings"`
 	Shapes       *ebpf.MapSpec `ebpf:"shapes"`
+	Spilled      *ebpf.MapSpec `ebpf:"spilled"`
 	Texts        *ebpf.MapSpec `ebpf:"texts"`
 	TlsCalls     *ebpf.MapSpec `ebpf:"tls_calls"`
 	TlsSessions  *ebpf.MapSpec `ebpf:"tls_sessions"`
 	TlsTraps     *ebpf.MapSpec `ebpf:"tls_traps"`
+	Totals       *ebpf.MapSpec `ebpf:"totals"`
 	Traces       *ebpf.MapSpec `ebpf:"traces"`
 	Traffic      *ebpf.MapSpec `ebpf:"traffic"`
 	Transactions *ebpf.MapSpec `ebpf:"transactions"`
@@ -175,7 +177,6 @@ type queryTLSMaps struct {
 	Events       *ebpf.Map `ebpf:"events"`
 	Flushes      *ebpf.Map `ebpf:"flushes"`
 	LongTexts    *ebpf.Map `ebpf:"long_texts"`
-	Losses       *ebpf.Map `ebpf:"losses"`
 	Operations   *ebpf.Map `ebpf:"operations"`
 	Pids         *ebpf.Map `ebpf:"pids"`
 	Ports        *ebpf.Map `ebpf:"ports"`
@@ -185,10 +186,12 @@ type queryTLSMaps struct {
 	Scratch      *ebpf.Map `ebpf:"scratch"`
 	Settings     *ebpf.Map `ebpf:"settings"`
 	Shapes       *ebpf.Map `ebpf:"shapes"`
+	Spilled      *ebpf.Map `ebpf:"spilled"`
 	Texts        *ebpf.Map `ebpf:"texts"`
 	TlsCalls     *ebpf.Map `ebpf:"tls_calls"`
 	TlsSessions  *ebpf.Map `ebpf:"tls_sessions"`
 	TlsTraps     *ebpf.Map `ebpf:"tls_traps"`
+	Totals       *ebpf.Map `ebpf:"totals"`
 	Traces       *ebpf.Map `ebpf:"traces"`
 	Traffic      *ebpf.Map `ebpf:"traffic"`
 	Transactions *ebpf.Map `ebpf:"transactions"`
@@ -208,7 +211,6 @@ func (m *queryTLSMaps) Close() error {
 		m.Events,
 		m.Flushes,
 		m.LongTexts,
-		m.Losses,
 		m.Operations,
 		m.Pids,
 		m.Ports,
@@ -218,10 +220,12 @@ func (m *queryTLSMaps) Close() error {
 		m.Scratch,
 		m.Settings,
 		m.Shapes,
+		m.Spilled,
 		m.Texts,
 		m.TlsCalls,
 		m.TlsSessions,
 		m.TlsTraps,
+		m.Totals,
 		m.Traces,
 		m.Traffic,
 		m.Transactions,

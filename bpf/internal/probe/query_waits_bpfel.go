@@ -23,14 +23,13 @@ const (
 	queryWaitsMapDigests        = "digests"
 	queryWaitsMapErrors         = "errors"
 	queryWaitsMapFlushes        = "flushes"
-	queryWaitsMapLosses         = "losses"
 	queryWaitsMapOperations     = "operations"
 	queryWaitsMapPids           = "pids"
 	queryWaitsMapPorts          = "ports"
-	queryWaitsMapPrepared       = "prepared"
 	queryWaitsMapRules          = "rules"
 	queryWaitsMapSettings       = "settings"
 	queryWaitsMapTexts          = "texts"
+	queryWaitsMapTotals         = "totals"
 	queryWaitsMapTraffic        = "traffic"
 	queryWaitsMapTransactions   = "transactions"
 	queryWaitsMapWaits          = "waits"
@@ -105,14 +104,13 @@ type queryWaitsMapSpecs struct {
 	Digests      *ebpf.MapSpec `ebpf:"digests"`
 	Errors       *ebpf.MapSpec `ebpf:"errors"`
 	Flushes      *ebpf.MapSpec `ebpf:"flushes"`
-	Losses       *ebpf.MapSpec `ebpf:"losses"`
 	Operations   *ebpf.MapSpec `ebpf:"operations"`
 	Pids         *ebpf.MapSpec `ebpf:"pids"`
 	Ports        *ebpf.MapSpec `ebpf:"ports"`
-	Prepared     *ebpf.MapSpec `ebpf:"prepared"`
 	Rules        *ebpf.MapSpec `ebpf:"rules"`
 	Settings     *ebpf.MapSpec `ebpf:"settings"`
 	Texts        *ebpf.MapSpec `ebpf:"texts"`
+	Totals       *ebpf.MapSpec `ebpf:"totals"`
 	Traffic      *ebpf.MapSpec `ebpf:"traffic"`
 	Transactions *ebpf.MapSpec `ebpf:"transactions"`
 	Waits        *ebpf.MapSpec `ebpf:"waits"`
@@ -151,14 +149,13 @@ type queryWaitsMaps struct {
 	Digests      *ebpf.Map `ebpf:"digests"`
 	Errors       *ebpf.Map `ebpf:"errors"`
 	Flushes      *ebpf.Map `ebpf:"flushes"`
-	Losses       *ebpf.Map `ebpf:"losses"`
 	Operations   *ebpf.Map `ebpf:"operations"`
 	Pids         *ebpf.Map `ebpf:"pids"`
 	Ports        *ebpf.Map `ebpf:"ports"`
-	Prepared     *ebpf.Map `ebpf:"prepared"`
 	Rules        *ebpf.Map `ebpf:"rules"`
 	Settings     *ebpf.Map `ebpf:"settings"`
 	Texts        *ebpf.Map `ebpf:"texts"`
+	Totals       *ebpf.Map `ebpf:"totals"`
 	Traffic      *ebpf.Map `ebpf:"traffic"`
 	Transactions *ebpf.Map `ebpf:"transactions"`
 	Waits        *ebpf.Map `ebpf:"waits"`
@@ -173,14 +170,13 @@ func (m *queryWaitsMaps) Close() error {
 		m.Digests,
 		m.Errors,
 		m.Flushes,
-		m.Losses,
 		m.Operations,
 		m.Pids,
 		m.Ports,
-		m.Prepared,
 		m.Rules,
 		m.Settings,
 		m.Texts,
+		m.Totals,
 		m.Traffic,
 		m.Transactions,
 		m.Waits,

@@ -7,14 +7,14 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cilium/ebpf"
-
 	"github.com/mooring-dev/mooring/bpf/internal/kernel"
 )
 
 // counters reads what the kernel has counted for each server.
 type counters struct {
 	*registry
+	// retired has the losses of removed servers. mu guards it.
+	retired map[string]uint64
 }
 
 // Operation is the latency distribution of one kind of statement since Set
@@ -100,25 +100,26 @@ func (co *counters) Read(id string) ([]Operation, error) {
 	if !ok {
 		return nil, fmt.Errorf("read statements: server %q is not watched", id)
 	}
+	traffic, err := co.trafficOf(server)
+	if err != nil || server.histograms == nil {
+		return nil, err
+	}
 	var ops []Operation
-	for number, name := range operationNames() {
-		for _, failed := range []uint8{0, 1} {
-			key := queryCoreOperationKey{Slot: server.slot, Operation: uint8(number), Error: failed}
-			var v queryCoreOperationValue
-			err := co.coll.Maps["operations"].Lookup(&key, &v)
-			if errors.Is(err, ebpf.ErrKeyNotExist) {
-				continue
-			}
-			if err != nil {
-				return nil, fmt.Errorf("read %s statements of server %q: %w", name, id, err)
-			}
-			op := operation(&v)
-			if op.Count == 0 {
-				continue // just made, its first statement is about to be counted
-			}
-			op.Name, op.Error = name, failed == 1
-			ops = append(ops, op)
+	var v queryCoreOperationValue
+	for index, used := range traffic.Used {
+		if used == 0 {
+			continue
 		}
+		name := operationName(uint8(index / 2))
+		if err := server.histograms.Lookup(uint32(index), &v); err != nil {
+			return nil, fmt.Errorf("read %s statements of server %q: %w", name, id, err)
+		}
+		op := operation(&v)
+		if op.Count == 0 {
+			continue // its first statement is about to be counted
+		}
+		op.Name, op.Error = name, index%2 == 1
+		ops = append(ops, op)
 	}
 	return ops, nil
 }
@@ -209,16 +210,46 @@ func distribution(d *queryCoreDistribution) Distribution {
 //
 // All reasons are in the map, also those with zero.
 func (co *counters) Lost() (map[string]uint64, error) {
+	co.mu.RLock()
+	defer co.mu.RUnlock()
 	lost := map[string]uint64{}
-	for number, name := range lossNames() {
-		var perCPU []uint64
-		if err := co.coll.Maps["losses"].Lookup(uint32(number), &perCPU); err != nil {
-			return nil, fmt.Errorf("read losses %s: %w", name, err)
-		}
-		lost[name] = kernel.Sum(perCPU)
+	for _, name := range lossNames() {
+		lost[name] = co.retired[name]
 	}
-	lost["aborted"] += co.aborted.Load()
-	lost["sessions"] += co.lostLogouts.Load()
-	lost["audit"] += co.unaudited.Load()
+	for _, server := range co.servers {
+		if err := co.addLosses(lost, server); err != nil {
+			return nil, err
+		}
+	}
 	return lost, nil
+}
+
+// LostOf is like Lost for one server, since Set first named it. It omits the reasons with zero.
+func (co *counters) LostOf(id string) (map[string]uint64, error) {
+	co.mu.RLock()
+	defer co.mu.RUnlock()
+	server, ok := co.servers[id]
+	if !ok {
+		return nil, fmt.Errorf("read losses: server %q is not watched", id)
+	}
+	lost := map[string]uint64{}
+	return lost, co.addLosses(lost, server)
+}
+
+func (co *counters) addLosses(sum map[string]uint64, server *watchedServer) error {
+	traffic, err := co.trafficOf(server)
+	for number, name := range lossNames() {
+		if n := traffic.Lost[number] + server.lost[name]; n > 0 {
+			sum[name] += n
+		}
+	}
+	return err
+}
+
+// retireLosses keeps the losses of removed servers in the node's total. The caller holds mu.
+func (co *counters) retireLosses(removed []*watchedServer) (err error) {
+	for _, server := range removed {
+		err = errors.Join(err, co.addLosses(co.retired, server))
+	}
+	return err
 }

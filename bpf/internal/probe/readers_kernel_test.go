@@ -33,7 +33,9 @@ func newReaders(t testing.TB) *readers {
 	t.Helper()
 	coll := loadProbe(t)
 	slot := uint32(1)
-	require.NoError(t, coll.Maps["rules"].Put(slot, &queryCoreServerRules{Slot: slot, Budget: textBudget}))
+	rules := queryCoreServerRules{Slot: slot, Budget: textBudget}
+	rules.Shares[tablePrepared].Reserve, rules.Shares[tableLongTexts].Reserve = 1, 1
+	require.NoError(t, coll.Maps["rules"].Put(slot, &rules))
 	return &readers{t: t, coll: coll, behind: "\x10ok\x00\x00\x00\x00\x00 insert"}
 }
 

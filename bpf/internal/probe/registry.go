@@ -1,10 +1,12 @@
 package probe
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
+
+	"github.com/cilium/ebpf"
 )
 
 // registry has the watched servers. All parts of Statements share it.
@@ -17,23 +19,39 @@ type registry struct {
 	servers map[string]*watchedServer
 	ids     map[uint32]string // by slot
 	slots   uint32            // the last one assigned
-	// kept is the number of entries after the last sweep, by map name.
-	kept map[string]int
-	// The losses that the sweeper counts.
-	aborted, lostLogouts, unaudited atomic.Uint64
+
+	// tables has the use of the shared tables at the time of counted.
+	tables  [sharedTables]tableUse
+	counted kernelUse
 }
 
 // watchedServer is a server that has a slot in the kernel's maps.
 type watchedServer struct {
 	Watched
 	slot uint32
-	// digests has the digests for which MapText created a counter. registry.mu guards it.
-	digests map[uint32]bool
-	tls     serverTLS
+	*serverCounters
+	tls serverTLS
 	// abilities are the flags of its rules that describe the node.
 	abilities uint32
-	// ringShare and connections are its shares of the events and the connections: see tenants.go.
-	ringShare, connections uint32
+	// ringShare and shares are its claims to the events and the shared tables. rulesMu guards the latter.
+	ringShare uint32
+	shares    [sharedTables]queryCoreShare
+}
+
+// serverCounters lasts as long as a server keeps its slot. registry.mu guards it.
+type serverCounters struct {
+	// histograms is nil if it could not be created.
+	histograms *ebpf.Map
+	// digests has the digests for which MapText created a counter.
+	digests map[uint32]bool
+	// checksums identifies the counts that ChangedDigests has returned last, by digest.
+	checksums map[uint32]uint64
+	// lost has the losses that the agent has counted, by reason.
+	lost map[string]uint64
+}
+
+func newServerCounters() *serverCounters {
+	return &serverCounters{digests: map[uint32]bool{}, checksums: map[uint32]uint64{}, lost: map[string]uint64{}}
 }
 
 func (s *watchedServer) value() queryCoreServer {
@@ -47,11 +65,11 @@ func (re *registry) plan(w []Watched) (next map[string]*watchedServer, fresh map
 		server.PIDs, server.Ports = slices.Clone(server.PIDs), slices.Clone(server.Ports)
 		old, ok := re.servers[server.ID]
 		if ok && old.Protocol == server.Protocol {
-			next[server.ID] = &watchedServer{Watched: server, slot: old.slot, digests: old.digests, connections: old.connections}
+			next[server.ID] = &watchedServer{Watched: server, slot: old.slot, serverCounters: old.serverCounters, shares: old.shares}
 			fresh[server.ID] = old.CgroupID != server.CgroupID || !sameSet(old.Ports, server.Ports)
 			continue
 		}
-		next[server.ID] = &watchedServer{Watched: server, slot: re.nextSlot(next), digests: map[uint32]bool{}}
+		next[server.ID] = &watchedServer{Watched: server, slot: re.nextSlot(next), serverCounters: newServerCounters()}
 		fresh[server.ID] = true
 	}
 	for _, server := range next {
@@ -93,4 +111,45 @@ func (re *registry) watched() []Watched {
 		list = append(list, re.servers[id].Watched)
 	}
 	return list
+}
+
+// putRules writes a server's rules. The caller holds rulesMu.
+func (re *registry) putRules(server *watchedServer) error {
+	rules := server.rules()
+	if err := re.coll.Maps["rules"].Put(server.slot%maxServers, &rules); err != nil {
+		return fmt.Errorf("write rules of server %q: %w", server.ID, err)
+	}
+	return nil
+}
+
+// trafficOf reads a server's entry in the map of traffic. It is zero until Set has reset it.
+func (re *registry) trafficOf(server *watchedServer) (queryCoreServerTraffic, error) {
+	var t queryCoreServerTraffic
+	if err := re.coll.Maps["traffic"].Lookup(server.slot%maxServers, &t); err != nil {
+		return t, fmt.Errorf("read traffic of server %q: %w", server.ID, err)
+	}
+	if t.Slot != server.slot {
+		t = queryCoreServerTraffic{}
+	}
+	return t, nil
+}
+
+// countLoss counts a loss that the kernel has not seen, and the resulting audit gap.
+func (re *registry) countLoss(server *watchedServer, reason string, audited bool) {
+	re.mu.Lock()
+	defer re.mu.Unlock()
+	server.lost[reason]++
+	if audited {
+		server.lost["audit"]++
+	}
+}
+
+// without returns the servers of a whose slots are not in b.
+func without(a, b map[string]*watchedServer) (rest []*watchedServer) {
+	for id, server := range a {
+		if other, ok := b[id]; !ok || other.slot != server.slot {
+			rest = append(rest, server)
+		}
+	}
+	return rest
 }

@@ -92,7 +92,7 @@ func (s *watchedServer) rules() queryCoreServerRules {
 		}),
 		OtherSocket: pathEnd(s.OtherSocket),
 		RingShare:   s.ringShare,
-		Connections: s.connections,
+		Shares:      s.shares,
 	}
 }
 

@@ -2,6 +2,8 @@ package probe
 
 import (
 	"cmp"
+	"errors"
+	"math"
 	"sync"
 	"time"
 
@@ -39,22 +41,102 @@ type Open struct {
 	IdleTransactions int
 }
 
+// Sample has the results of Open, Running and Activity.
+type Sample struct {
+	Open     map[string]Open
+	Running  map[string][]RunningStatement
+	Activity map[string][]Activity
+}
+
+// Sample reads all connections once. While it is called between any two calls of Set, it also removes the closed
+// connections, and Set does not read them.
+func (s *Statements) Sample(minAge time.Duration) (Sample, error) {
+	scan := s.eachConnection
+	if s.sweepDue {
+		scan = s.sweepAndVisit
+	}
+	s.sampled, s.sweepDue = true, false
+	return s.sample(minAge, scan)
+}
+
+// noneRunning is an age that no statement reaches.
+const noneRunning = time.Duration(math.MaxInt64)
+
 // Open returns the current activity of each server that has connections, by Watched.ID.
 func (sa *sampler) Open() (map[string]Open, error) {
+	all, err := sa.sample(noneRunning, sa.eachConnection)
+	return all.Open, err
+}
+
+// Running returns the statements that have been in flight for at least minAge, by Watched.ID.
+func (sa *sampler) Running(minAge time.Duration) (map[string][]RunningStatement, error) {
+	all, err := sa.sample(minAge, sa.eachConnection)
+	return all.Running, err
+}
+
+// Activity returns the connections that are not known to be idle, by Watched.ID.
+func (sa *sampler) Activity() (map[string][]Activity, error) {
+	all, err := sa.sample(noneRunning, sa.eachConnection)
+	return all.Activity, err
+}
+
+func (sa *sampler) eachConnection(visit func(uint64, *queryCoreConnection)) error {
+	return kernel.Each(sa.coll.Maps["connections"], visit)
+}
+
+// serverSample is one server's part of a Sample.
+type serverSample struct {
+	*watchedServer
+	silent   map[uint64]silentSocket
+	open     Open
+	running  []RunningStatement
+	activity []Activity
+}
+
+func (sa *sampler) sample(minAge time.Duration, scan func(func(uint64, *queryCoreConnection)) error) (Sample, error) {
 	now := monotonic()
+	sa.sampling.Lock()
+	defer sa.sampling.Unlock()
 	sa.mu.RLock()
-	defer sa.mu.RUnlock()
-	open := map[string]Open{}
-	err := kernel.Each(sa.coll.Maps["connections"], func(_ uint64, c *queryCoreConnection) {
-		id, ok := sa.ids[c.Slot]
-		if !ok || c.Flags&(connIgnored|connListener) != 0 {
+	findErr := sa.findSilentSockets()
+	bySlot, silent := make(map[uint32]*serverSample, len(sa.servers)), 0
+	for _, server := range sa.servers {
+		bySlot[server.slot] = &serverSample{watchedServer: server, silent: sa.silent[server.slot]}
+		silent += len(sa.silent[server.slot])
+	}
+	sa.mu.RUnlock()
+	threads := sync.OnceValue(func() *threadSampler { return sa.newThreadSampler(now) })
+	err := scan(func(key uint64, c *queryCoreConnection) {
+		x := bySlot[c.Slot]
+		if x == nil {
 			return
 		}
-		o := open[id]
-		o.add(c, now, sa.servers[id].Polls)
-		open[id] = o
+		if c.Started != 0 || c.Flags&connStream != 0 {
+			delete(x.silent, sa.socketName(key, c))
+		}
+		if c.Flags&(connIgnored|connListener) != 0 {
+			return
+		}
+		x.open.add(c, now, x.Polls)
+		running := isRunning(c, x.Polls)
+		if running && now-time.Duration(c.Started) >= minAge {
+			x.running = append(x.running, sa.runningOf(key, c, now, threads().sample(c, &x.Watched)))
+		}
+		if c.Started != 0 && c.Operation != operationAuth && (running || isUnreadable(c) || inTransaction(c)) {
+			x.activity = append(x.activity, sa.activityOf(key, c, now, running))
+		}
 	})
-	return open, err
+	all := Sample{map[string]Open{}, map[string][]RunningStatement{}, map[string][]Activity{}}
+	for _, x := range bySlot {
+		if x.open.Connections > 0 {
+			all.Open[x.ID] = x.open
+		}
+		if len(x.running) > 0 {
+			all.Running[x.ID] = x.running
+		}
+		all.Activity[x.ID] = sa.appendSilent(x.activity, x.silent, now, silentCheck*time.Duration(1+silent/checkRate))
+	}
+	return all, errors.Join(findErr, err)
 }
 
 func (o *Open) add(c *queryCoreConnection, now time.Duration, polls bool) {
@@ -70,53 +152,34 @@ func (o *Open) add(c *queryCoreConnection, now time.Duration, polls bool) {
 			o.OldestBlocked = max(o.OldestBlocked, now-time.Duration(c.Stalled))
 		}
 	}
-	// Another connection may already have ended a prepared transaction.
-	if c.Transaction != 0 && c.DetachedAt == 0 {
+	if inTransaction(c) {
 		o.Transactions++
 		o.IdleTransactions += int(boolean(!inFlight(c, polls)))
 		o.OldestTransaction = max(o.OldestTransaction, now-time.Duration(c.Transaction))
 	}
 }
 
-// Running returns the statements that have been in flight for at least minAge, by Watched.ID.
-func (sa *sampler) Running(minAge time.Duration) (map[string][]RunningStatement, error) {
-	now := monotonic()
-	sa.sampling.Lock()
-	defer sa.sampling.Unlock()
-	sa.mu.RLock()
-	defer sa.mu.RUnlock()
-	threads := sa.newThreadSampler(now)
-	running := map[string][]RunningStatement{}
-	err := kernel.Each(sa.coll.Maps["connections"], func(key uint64, c *queryCoreConnection) {
-		id, ok := sa.ids[c.Slot]
-		age := now - time.Duration(c.Started)
-		if !ok || c.Flags&(connIgnored|connListener) != 0 || age < minAge || !inFlight(c, sa.servers[id].Polls) {
-			return
-		}
-		if c.WaitingSince != 0 && Protocol(c.Protocol) == ProtocolPostgres {
-			return // the client has paused in the middle of a pipeline
-		}
-		r := RunningStatement{Hash: cmp.Or(c.Counted, c.Text), Operation: operationName(c.Operation), Age: age, Blocked: c.Stalled != 0}
-		r.Connection, r.Queued, r.Waits = key, time.Duration(c.Spent.Queued), threads.sample(c, &sa.servers[id].Watched)
-		var text queryCoreTextValue
-		if sa.coll.Maps["texts"].Lookup(&queryCoreTextKey{Hash: r.Hash, Slot: c.Slot}, &text) == nil {
-			r.Digest = text.Digest
-		} else if r.Operation == "tls" {
-			r.Digest = DigestTLS
-		}
-		running[id] = append(running[id], r)
-	})
-	return running, err
+func (sa *sampler) runningOf(key uint64, c *queryCoreConnection, now time.Duration, waits TimeSplit) RunningStatement {
+	r := RunningStatement{
+		Hash: cmp.Or(c.Counted, c.Text), Operation: operationName(c.Operation), Age: now - time.Duration(c.Started),
+		Blocked: c.Stalled != 0, Connection: key, Queued: time.Duration(c.Spent.Queued), Waits: waits,
+	}
+	var text queryCoreTextValue
+	if sa.coll.Maps["texts"].Lookup(&queryCoreTextKey{Hash: r.Hash, Slot: c.Slot}, &text) == nil {
+		r.Digest = text.Digest
+	} else if c.Operation == operationTLS {
+		r.Digest = DigestTLS
+	}
+	return r
 }
 
 func (o *Open) addTransport(c *queryCoreConnection) {
-	operation := operationName(c.Operation)
-	if c.Flags&(connTLS|connTLSText) != 0 || operation == "tls" {
+	if c.Flags&(connTLS|connTLSText) != 0 || c.Operation == operationTLS {
 		o.Encrypted++
 		return
 	}
 	// A login may still switch to TLS, and a request is classified only once it has been received.
-	if c.Sent == 0 || c.Phase == phaseRequest || operation == "auth" || c.Flags&connCompressed != 0 {
+	if c.Sent == 0 || c.Phase == phaseRequest || c.Operation == operationAuth || c.Flags&connCompressed != 0 {
 		return
 	}
 	if client := addrPort(c.Family, c.Address, c.Port).Addr(); client.IsValid() && !client.IsLoopback() {

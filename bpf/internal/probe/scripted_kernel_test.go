@@ -143,30 +143,11 @@ func TestOneServerCannotFillTheMaps(t *testing.T) {
 	for _, mode := range testModes(t) {
 		t.Run(string(mode), func(t *testing.T) {
 			l := newHostileLab(t, mode)
-			t.Run("connections", l.connectionShare)
 			if !l.timer.syscalls { // whose buffers cannot be asked how full they are
 				t.Run("events", l.eventShare)
 			}
 		})
 	}
-}
-
-func (l *hostileLab) connectionShare(t *testing.T) {
-	own := l.watchWithNeighbor(t)
-	server := l.timer.servers[own.ID]
-	require.EqualValues(t, l.timer.coll.Maps["connections"].MaxEntries()/4*3, server.connections)
-	// As if it had nearly as many. The system-call programs also count this process's end of each.
-	server.connections = 1 + boolean(l.timer.syscalls)
-	rules := server.rules()
-	require.NoError(t, l.timer.coll.Maps["rules"].Put(server.slot%maxServers, &rules))
-	before, first := l.lost(t, nil), l.open(t)
-	l.ask(t, first, "SELECT 1")
-	second := l.open(t)
-	l.ask(t, second, "DELETE FROM t")
-	requireCounts(t, l.timer, own.ID, counts{"select": 1})
-	require.Positive(t, l.lost(t, before)["connections_full"])
-	require.NoError(t, first.Close())
-	require.NoError(t, second.Close())
 }
 
 func (l *hostileLab) eventShare(t *testing.T) {

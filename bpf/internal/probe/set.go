@@ -40,17 +40,19 @@ func (s *Statements) Set(w []Watched) error {
 	unwanted := s.attachTLS(next)
 	s.mu.Lock()
 	previous := s.servers
+	removed := without(previous, next)
+	errs := []error{s.retireLosses(removed)}
 	s.servers = next
 	s.ids = make(map[uint32]string, len(next))
 	for id, server := range next {
 		s.ids[server.slot] = id
 	}
 	s.mu.Unlock()
-	errs := []error{s.forgetSwitched(previous), s.apply(previous, fresh)}
+	errs = append(errs, s.forgetSwitched(previous), s.updateHistograms(removed), s.apply(previous, fresh))
 	for _, probes := range unwanted {
 		errs = append(errs, probes.close())
 	}
-	if err := errors.Join(append(errs, s.sweep())...); err != nil {
+	if err := errors.Join(append(errs, s.sweep(len(removed) > 0))...); err != nil {
 		return fmt.Errorf("set watched servers: %w", err)
 	}
 	return nil
@@ -104,8 +106,8 @@ func (t *claims) check(server *Watched) error {
 	if server.Protocol < ProtocolPostgres || server.Protocol > ProtocolMongo {
 		return fmt.Errorf("server %q: protocol %d is unknown", server.ID, server.Protocol)
 	}
-	if len(t.ids) == maxServers/2 {
-		return fmt.Errorf("server %q: at most %d servers can be monitored", server.ID, maxServers/2)
+	if len(t.ids) == MaxInstances {
+		return fmt.Errorf("server %q: at most %d servers can be monitored", server.ID, MaxInstances)
 	}
 	if n := len(server.Ports); n > serverPorts || t.ports+n > maxPorts {
 		return fmt.Errorf("server %q listens on %d ports, and the limits are %d per server and %d per node: configure fewer ports", server.ID, n, serverPorts, maxPorts)
@@ -145,7 +147,9 @@ func (s *Statements) apply(previous map[string]*watchedServer, fresh map[string]
 		}
 	}
 	errs := []error{
-		s.writeRules(previous),
+		s.resetSlots(previous),
+		s.refreshUse(),
+		s.writeShares(),
 		syncMap(s.coll.Maps["ports"], ports),
 		s.writeSettings(settings),
 	}
@@ -158,31 +162,19 @@ func (s *Statements) apply(previous map[string]*watchedServer, fresh map[string]
 	return errors.Join(errs...)
 }
 
-// writeRules writes each server's rules, and resets the traffic counters of new servers. It clears the rules of
-// removed servers, so that the kernel can reassign their connections.
-func (s *Statements) writeRules(previous map[string]*watchedServer) error {
+// resetSlots resets the counters of new servers. It clears the rules of removed servers, so that the kernel can
+// reassign their connections.
+func (s *Statements) resetSlots(previous map[string]*watchedServer) error {
 	s.rulesMu.Lock()
 	defer s.rulesMu.Unlock()
-	for id, old := range previous {
-		if server, ok := s.servers[id]; ok && server.slot == old.slot {
-			continue
-		}
-		place := old.slot % maxServers
-		if err := s.coll.Maps["rules"].Put(&place, &queryCoreServerRules{}); err != nil {
-			return fmt.Errorf("clear rules of server %q: %w", id, err)
+	for _, old := range without(previous, s.servers) {
+		if err := s.coll.Maps["rules"].Put(old.slot%maxServers, &queryCoreServerRules{}); err != nil {
+			return fmt.Errorf("clear rules of server %q: %w", old.ID, err)
 		}
 	}
-	for id, server := range s.servers {
-		place, rules := server.slot%maxServers, server.rules()
-		if err := s.coll.Maps["rules"].Put(&place, &rules); err != nil {
-			return fmt.Errorf("write rules of server %q: %w", id, err)
-		}
-		if old, ok := previous[id]; ok && old.slot == server.slot {
-			continue
-		}
-		zero := queryCoreServerTraffic{Slot: server.slot}
-		if err := s.coll.Maps["traffic"].Put(&place, &zero); err != nil {
-			return fmt.Errorf("clear traffic of server %q: %w", id, err)
+	for _, server := range without(s.servers, previous) {
+		if err := s.coll.Maps["traffic"].Put(server.slot%maxServers, &queryCoreServerTraffic{Slot: server.slot}); err != nil {
+			return fmt.Errorf("clear traffic of server %q: %w", server.ID, err)
 		}
 		for _, digest := range kernelDigests() {
 			_ = s.createDigest(server, digest) // the kernel tries again, and counts each failure as a loss
@@ -232,6 +224,10 @@ func (s *Statements) trackProcesses(known map[uint32]queryCoreServer) error {
 		for _, pid := range server.PIDs {
 			key, value := uint32(pid), server.value()
 			if known[key] == value {
+				continue
+			}
+			if _, replaces := known[key]; !replaces && !s.admit(tablePIDs, server.slot) {
+				s.countLoss(server, "pids_full", server.Audit != 0)
 				continue
 			}
 			if err := m.Put(&key, &value); err != nil {
@@ -295,12 +291,14 @@ func (s *Statements) markSocket(server *watchedServer, d descriptor, role uint32
 	if server.Protocol == ProtocolPostgres {
 		value.Flags |= connUnsynced // it may be in the middle of a message
 	}
-	if role == connServer {
-		var old queryCoreConnection
-		if err := m.Lookup(&key, &old); err == nil && old.Slot == server.slot &&
-			old.Flags&(connIgnored|connListener) == 0 && (old.Flags&connServer != 0 || !server.reads()) {
-			return nil
-		}
+	var old queryCoreConnection
+	if m.Lookup(&key, &old) != nil && !s.admit(tableConnections, server.slot) {
+		s.countLoss(server, "connections_full", role == connServer && server.Audit != 0)
+		return nil
+	}
+	if role == connServer && old.Slot == server.slot && old.Flags&(connIgnored|connListener) == 0 &&
+		(old.Flags&connServer != 0 || !server.reads()) {
+		return nil
 	}
 	if err := m.Put(&key, &value); err != nil {
 		return fmt.Errorf("mark descriptor %d of process %d of server %q: %w", d.fd, d.pid, server.ID, err)

@@ -111,11 +111,10 @@ func TestOneServerCannotTakeOthersPorts(t *testing.T) {
 }
 
 func TestALogoutThatFindsNoRoomIsALoss(t *testing.T) {
-	s := newStatements(ModeTracepoint)
-	s.ids, s.servers = map[uint32]string{1: "a"}, map[string]*watchedServer{"a": {Watched: Watched{Audit: AuditSession}}}
+	s := newStatements(ModeTracepoint, CapacityFor(0))
+	s.ids, s.servers = map[uint32]string{1: "a"}, map[string]*watchedServer{"a": {Watched: Watched{Audit: AuditSession}, serverCounters: newServerCounters()}}
 	for key := range uint64(maxLogouts + 3) {
 		s.logout(key, &queryCoreConnection{Slot: 1})
 	}
-	require.EqualValues(t, 3, s.lostLogouts.Load())
-	require.EqualValues(t, 3, s.unaudited.Load())
+	require.Equal(t, map[string]uint64{"sessions": 3, "audit": 3}, s.servers["a"].lost)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/mooring-dev/mooring/bpf/internal/kernel"
 )
 
-//go:generate go tool bpf2go -target bpfel -output-stem query_core -type connection -type server -type port_key -type operation_key -type operation_value -type distribution -type query_settings -type prepared_value -type text_key -type text_value -type digest_key -type digest_value -type error_key -type server_rules -type server_traffic -type event_head -type text_event -type record_event -type session_event -type tls_call -type batch_event -type shape_table -type time_split queryCore query_core.bpf.c -- -O2 -g -Wall -Wextra -Werror -Wpadded -Iheaders -I../../headers -idirafter /usr/include/x86_64-linux-gnu -idirafter /usr/include/aarch64-linux-gnu
+//go:generate go tool bpf2go -target bpfel -output-stem query_core -type connection -type server -type port_key -type share -type operation_value -type distribution -type query_settings -type prepared_value -type text_key -type text_value -type digest_key -type digest_value -type error_key -type server_rules -type server_traffic -type event_head -type text_event -type record_event -type session_event -type tls_call -type batch_event -type shape_table -type time_split queryCore query_core.bpf.c -- -O2 -g -Wall -Wextra -Werror -Wpadded -Iheaders -I../../headers -idirafter /usr/include/x86_64-linux-gnu -idirafter /usr/include/aarch64-linux-gnu
 //go:generate go tool bpf2go -target amd64,arm64 -output-stem query_legacy -no-global-types queryLegacy query_legacy.bpf.c -- -O2 -g -Wall -Wextra -Werror -Wpadded -Iheaders -I../../headers -idirafter /usr/include/x86_64-linux-gnu -idirafter /usr/include/aarch64-linux-gnu
 //go:generate go tool bpf2go -target amd64,arm64 -output-stem query_syscall -no-global-types querySyscall query_legacy.bpf.c -- -DQUERY_SHAPES -O2 -g -Wall -Wextra -Werror -Wpadded -Iheaders -I../../headers -idirafter /usr/include/x86_64-linux-gnu -idirafter /usr/include/aarch64-linux-gnu
 //go:generate go tool bpf2go -target amd64,arm64 -output-stem query_socket -no-global-types querySocket query_socket.bpf.c -- -O2 -g -Wall -Wextra -Werror -Wpadded -Iheaders -I../../headers -idirafter /usr/include/x86_64-linux-gnu -idirafter /usr/include/aarch64-linux-gnu
@@ -103,6 +103,10 @@ type Statements struct {
 	sweeper
 	eventReader
 	tlsReader
+
+	// sampled is true if Sample was called since the last Set. Set then sets sweepDue, and leaves the
+	// connections to the next Sample.
+	sampled, sweepDue bool
 }
 
 // OpenStatements loads and attaches the programs, which are idle until Set names a server. If the kernel rejects a
@@ -110,8 +114,14 @@ type Statements struct {
 //
 // Use Verify to check that the programs run. Loading needs CAP_BPF and CAP_PERFMON, or CAP_SYS_ADMIN before Linux
 // 5.8, and takes about a second on a slow machine. ModeTracepoint mounts tracefs if necessary.
-func OpenStatements(m Mode) (*Statements, error) {
-	s := newStatements(m)
+func OpenStatements(m Mode) (*Statements, error) { return OpenStatementsFor(m, CapacityFor(0)) }
+
+// OpenStatementsFor is like OpenStatements, but with the given capacity.
+func OpenStatementsFor(m Mode, c Capacity) (*Statements, error) {
+	if c.Instances < 1 || c.Instances > MaxInstances || c.CPUs < 1 {
+		return nil, fmt.Errorf("open statement timer: capacity %+v needs 1 to %d instances and a CPU", c, MaxInstances)
+	}
+	s := newStatements(m, c)
 	var open func() error
 	switch m {
 	case ModeFentry:
@@ -130,14 +140,15 @@ func OpenStatements(m Mode) (*Statements, error) {
 	return s, nil
 }
 
-func newStatements(m Mode) *Statements {
+func newStatements(m Mode, c Capacity) *Statements {
 	proc := kernel.ProcFS{Root: "/proc"}
 	s := &Statements{registry: registry{
-		programs: programs{mode: m, proc: proc, runDelay: countsRunDelay(proc)},
+		programs: programs{mode: m, capacity: c, proc: proc, runDelay: countsRunDelay(proc)},
 		servers:  map[string]*watchedServer{}, ids: map[uint32]string{},
 	}}
 	r, logouts := &s.registry, make(chan Session, maxLogouts)
-	s.counters, s.digestTable, s.preparedTable = counters{registry: r}, digestTable{registry: r}, preparedTable{registry: r}
+	s.counters = counters{registry: r, retired: map[string]uint64{}}
+	s.digestTable, s.preparedTable = digestTable{registry: r}, preparedTable{registry: r}
 	s.sampler, s.sweeper = sampler{registry: r}, sweeper{registry: r, closed: logouts}
 	s.eventReader = eventReader{registry: r, logouts: logouts}
 	s.tlsReader = tlsReader{registry: r, tls: tlsText{attached: map[tlsTarget]*tlsProbes{}}}
@@ -145,4 +156,6 @@ func newStatements(m Mode) *Statements {
 }
 
 // Close detaches the programs and discards all counters.
-func (s *Statements) Close() error { return errors.Join(s.tls.close(), s.unload()) }
+func (s *Statements) Close() error {
+	return errors.Join(s.tls.close(), s.unload(), s.closeHistograms())
+}

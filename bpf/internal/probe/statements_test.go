@@ -32,13 +32,13 @@ func TestStatementObjects(t *testing.T) {
 			"pids":        {4, unsafe.Sizeof(queryCoreServer{})},
 			"ports":       {unsafe.Sizeof(queryCorePortKey{}), 1},
 			"connections": {8, unsafe.Sizeof(queryCoreConnection{})},
-			"operations":  {unsafe.Sizeof(queryCoreOperationKey{}), unsafe.Sizeof(queryCoreOperationValue{})},
+			"blank":       {4, unsafe.Sizeof(queryCoreOperationValue{})},
 			"texts":       {unsafe.Sizeof(queryCoreTextKey{}), unsafe.Sizeof(queryCoreTextValue{})},
 			"digests":     {unsafe.Sizeof(queryCoreDigestKey{}), unsafe.Sizeof(queryCoreDigestValue{})},
 			"errors":      {unsafe.Sizeof(queryCoreErrorKey{}), 8},
 			"rules":       {4, unsafe.Sizeof(queryCoreServerRules{})},
 			"traffic":     {4, unsafe.Sizeof(queryCoreServerTraffic{})},
-			"losses":      {4, 8},
+			"totals":      {4, 4},
 		}
 		for name, size := range sizes {
 			for _, spec := range []*ebpf.CollectionSpec{core, legacy, socket} {
@@ -71,7 +71,7 @@ func TestStatementObjects(t *testing.T) {
 		for name, p := range legacy.Programs {
 			require.Contains(t, []ebpf.ProgramType{ebpf.TracePoint, ebpf.RawTracepoint, ebpf.Kprobe}, p.Type, name)
 		}
-		known := []ebpf.MapType{ebpf.Hash, ebpf.LRUHash, ebpf.Array, ebpf.PerCPUArray, ebpf.ProgramArray, ebpf.PerfEventArray}
+		known := []ebpf.MapType{ebpf.Hash, ebpf.LRUHash, ebpf.Array, ebpf.PerCPUArray, ebpf.ProgramArray, ebpf.ArrayOfMaps, ebpf.PerfEventArray}
 		for name, m := range legacy.Maps {
 			require.False(t, strings.HasPrefix(name, "."), "map of globals %s", name)
 			require.Contains(t, known, m.Type, name)
@@ -88,7 +88,8 @@ func TestStatementObjects(t *testing.T) {
 		require.ElementsMatch(t, slices.Collect(maps.Keys(legacy.Programs)), without)
 	})
 	t.Run("every number has a name", func(t *testing.T) {
-		require.EqualValues(t, len(lossNames()), core.Maps["losses"].MaxEntries)
+		require.Len(t, queryCoreServerTraffic{}.Lost, len(lossNames()))
+		require.Equal(t, "auth tls", operationName(operationAuth)+" "+operationName(operationTLS))
 		require.LessOrEqual(t, len(operationNames()), 20)
 		require.Len(t, places(), 218+len(ClassicBounds()))
 	})

@@ -10,95 +10,149 @@ import (
 	"github.com/mooring-dev/mooring/bpf/internal/kernel"
 )
 
-// sweeper ends the connections whose close the programs cannot see.
+// checkRate is how many idle connections a sweep checks in /proc, in case their close has left no other sign.
+const checkRate = 512
+
+// sweeper deletes the map entries of servers, processes and connections that have ended.
 type sweeper struct {
 	*registry
 	closed chan<- Session
+	// round counts the sweeps of connections, and began has the start of the last two, oldest first.
+	round uint64
+	began [2]time.Duration
+	// removals is how many more sweeps look for the counters of removed servers.
+	removals int
 }
 
-// sweep deletes the map entries of servers and processes that no longer exist.
-func (s *Statements) sweep() error {
-	live := map[uint32]bool{}
-	byPID := map[uint32]bool{}
-	inside := map[uint32]bool{}
-	for _, server := range s.servers {
-		inside[server.slot] = server.tls.On
-		live[server.slot] = true
-		byPID[server.slot] = server.CgroupID == 0
+// sweep is the last step of Set. removed is true if that has removed a server.
+func (s *Statements) sweep(removed bool) error {
+	err := errors.Join(s.sweepCounters(removed), s.forgetTexts(), s.sweepProcesses(), s.sweepLongTexts())
+	if s.sweepDue, s.sampled = s.sampled, false; s.sweepDue {
+		return errors.Join(err, s.writeShares())
 	}
-	ended := s.endedProcesses()
-	kept := map[string]int{"pids": 0, "operations": 0, "transactions": 0}
-	counted := func(name string, gone bool) bool {
-		if !gone {
-			kept[name]++
-		}
-		return gone
-	}
-	errs := []error{
-		kernel.DeleteFunc(s.coll.Maps["pids"], func(pid uint32, v *queryCoreServer) bool {
-			return counted("pids", !byPID[v.Slot] || ended(pid))
-		}),
-		sweepKeys(s.coll.Maps["operations"], func(k queryCoreOperationKey) bool { return counted("operations", !live[k.Slot]) }),
-		sweepKeys(s.coll.Maps["digests"], func(k queryCoreDigestKey) bool { return !live[k.Slot] }),
-		sweepKeys(s.coll.Maps["transactions"], func(k queryCoreDigestKey) bool { return counted("transactions", !live[k.Slot]) }),
-		sweepKeys(s.coll.Maps["errors"], func(k queryCoreErrorKey) bool { return !live[k.Slot] }),
-		s.forgetTexts(),
-	}
-	s.mu.Lock()
-	s.kept = kept
-	s.mu.Unlock()
-	if !s.syscalls {
-		errs = append(errs, kernel.DeleteFunc(s.coll.Maps["tls_calls"], func(thread uint64, v *queryCoreTlsCall) bool {
-			return !inside[v.Slot] || ended(uint32(thread))
-		}), sweepKeys(s.coll.Maps["long_texts"], s.hasNoMissingText))
-	}
-	var entries map[uint32]uint32
-	if s.mode == ModeTracepoint {
-		// Only the fentry programs see a socket close.
-		entries = map[uint32]uint32{}
-		errs = append(errs, s.sweepConnections(live, ended, entries))
-	}
-	return errors.Join(append(errs, s.shareConnections(entries))...)
+	return errors.Join(err, s.sweepAndVisit(func(uint64, *queryCoreConnection) {}))
 }
 
-// hasNoMissingText reports whether a connection is gone, or has waited too long for the rest of a text.
-func (sw *sweeper) hasNoMissingText(key uint64) bool {
-	const timeout = time.Minute
-	var c queryCoreConnection
-	return sw.coll.Maps["connections"].Lookup(&key, &c) != nil || monotonic()-time.Duration(c.Started) > timeout
+// sweepAndVisit deletes the closed connections and their prepared statements, and calls visit for the others.
+func (s *Statements) sweepAndVisit(visit func(uint64, *queryCoreConnection)) error {
+	untracked, listErr := s.purgeCandidates()
+	err := s.sweepConnections(func(key uint64, c *queryCoreConnection) {
+		delete(untracked, preparedOn(c, key))
+		visit(key, c)
+	})
+	if err == nil && untracked != nil {
+		err = s.purge(untracked)
+	}
+	return errors.Join(listErr, err, s.writeShares())
 }
 
-// sweepConnections ends the connections whose socket is closed or whose process or
-// server is gone. It counts the others in entries, by slot.
-func (sw *sweeper) sweepConnections(live map[uint32]bool, ended func(uint32) bool, entries map[uint32]uint32) error {
-	var errs []error
-	err := kernel.DeleteFunc(sw.coll.Maps["connections"], func(key uint64, v *queryCoreConnection) bool {
-		if !live[v.Slot] {
+func (sw *sweeper) sweepCounters(removed bool) error {
+	if removed {
+		sw.removals = 2 // a statement that ends during the first can leave a counter
+	}
+	if sw.removals == 0 {
+		return nil
+	}
+	sw.removals--
+	gone := func(k queryCoreDigestKey) bool { return sw.ids[k.Slot] == "" }
+	return errors.Join(sweepKeys(sw.coll.Maps["digests"], gone), sweepKeys(sw.coll.Maps["transactions"], gone),
+		sweepKeys(sw.coll.Maps["errors"], func(k queryCoreErrorKey) bool { return sw.ids[k.Slot] == "" }))
+}
+
+// hasTurn selects about checkRate entries of a table for this sweep, and others for the next.
+func (sw *sweeper) hasTurn(t sharedTable, key uint64) bool {
+	const golden = 0x9e3779b97f4a7c15 // spreads addresses and descriptors evenly
+	return (key*golden>>32+sw.round)%uint64(1+max(0, sw.tables[t].total)/checkRate) == 0
+}
+
+func (sw *sweeper) sweepProcesses() error {
+	ended := func(pid uint32) bool { return sw.hasTurn(tablePIDs, uint64(pid)) && !sw.proc.Alive(int(pid)) }
+	var use tableUse
+	err := kernel.DeleteFunc(sw.coll.Maps["pids"], func(pid uint32, v *queryCoreServer) bool {
+		if server := sw.servers[sw.ids[v.Slot]]; server == nil || server.CgroupID != 0 || ended(pid) {
 			return true
 		}
-		if !ended(uint32(key>>32)) && isSocket(sw.proc, int(key>>32), int(uint32(key)), v.Socket) {
-			entries[v.Slot]++
-			return false
-		}
-		if !sw.syscalls {
-			errs = append(errs, sw.gone(key, v.Socket))
-			return false
-		}
-		// The descriptor may have been reused.
-		var now queryCoreConnection
-		if err := sw.coll.Maps["connections"].Lookup(&key, &now); err != nil || now.Started != v.Started {
-			return false
-		}
-		sw.logout(key, v)
-		return true
+		use.add(v.Slot, 1)
+		return false
 	})
-	return errors.Join(append(errs, err)...)
+	if err = errors.Join(err, sw.recounted(tablePIDs, use)); sw.syscalls {
+		return err
+	}
+	return errors.Join(err, kernel.DeleteFunc(sw.coll.Maps["tls_calls"], func(thread uint64, v *queryCoreTlsCall) bool {
+		server := sw.servers[sw.ids[v.Slot]]
+		return server == nil || !server.tls.On || ended(uint32(thread))
+	}))
+}
+
+// sweepLongTexts deletes the texts whose connection is gone, or has waited too long for the rest.
+func (sw *sweeper) sweepLongTexts() error {
+	const timeout = time.Minute
+	if sw.syscalls {
+		return nil
+	}
+	var use tableUse
+	err := sweepKeys(sw.coll.Maps["long_texts"], func(key uint64) bool {
+		var c queryCoreConnection
+		if sw.coll.Maps["connections"].Lookup(&key, &c) != nil || monotonic()-time.Duration(c.Started) > timeout {
+			return true
+		}
+		use.add(c.Slot, 1)
+		return false
+	})
+	return errors.Join(err, sw.recounted(tableLongTexts, use))
+}
+
+// sweepConnections ends the connections whose socket is closed or whose server is gone, and visits the others.
+func (sw *sweeper) sweepConnections(visit func(uint64, *queryCoreConnection)) error {
+	var errs []error
+	var use tableUse
+	began := monotonic()
+	err := kernel.DeleteFunc(sw.coll.Maps["connections"], func(key uint64, c *queryCoreConnection) bool {
+		switch {
+		case sw.mode == ModeFentry: // its programs see a socket close
+		case sw.ids[c.Slot] == "":
+			return true
+		case !sw.mayBeClosed(key, c) || sw.isOpen(key, c):
+		case !sw.syscalls:
+			errs = append(errs, sw.gone(key, c.Socket))
+			return false
+		case !sw.reused(key, c):
+			sw.logout(key, c)
+			return true
+		}
+		use.add(c.Slot, 1)
+		visit(key, c)
+		return false
+	})
+	sw.round, sw.began = sw.round+1, [2]time.Duration{sw.began[1], began}
+	return errors.Join(append(errs, err, sw.recounted(tableConnections, use))...)
+}
+
+// mayBeClosed reports whether a connection is worth a system call. The socket tracepoints mark a TCP connection
+// that closes. Any other usually closes right after its last message, or after an empty receive.
+func (sw *sweeper) mayBeClosed(key uint64, c *queryCoreConnection) bool {
+	active := c.Phase == phaseRequest || c.Stalled != 0 || c.Transaction != 0 || time.Duration(max(c.Started, c.Sent)) >= sw.began[0]
+	return c.Closing != 0 || c.Family == 0 && (active || c.Flags&connIgnored != 0) || sw.hasTurn(tableConnections, key)
+}
+
+func (sw *sweeper) isOpen(key uint64, c *queryCoreConnection) bool {
+	if !sw.syscalls {
+		key = c.Hook.Socket.Descriptor
+	}
+	// Without a descriptor, the kernel is still filling in the entry.
+	return key == 0 || isSocket(sw.proc, int(key>>32), int(uint32(key)), c.Socket)
+}
+
+// reused reports whether the descriptor of a connection has been used again since it was read.
+func (sw *sweeper) reused(key uint64, c *queryCoreConnection) bool {
+	var now queryCoreConnection
+	return sw.coll.Maps["connections"].Lookup(&key, &now) != nil || now.Started != c.Started
 }
 
 // gone makes the kernel count the last reply of a closed connection and delete it.
 func (sw *sweeper) gone(key, socket uint64) error {
 	if _, err := sw.coll.Programs[goneProgram].Run(&ebpf.RunOptions{Context: []uint64{key, socket}}); err != nil {
-		return fmt.Errorf("end connection of process %d: %w", key>>32, err)
+		return fmt.Errorf("end the connection of socket %d: %w", socket, err)
 	}
 	return nil
 }
@@ -110,37 +164,18 @@ func (sw *sweeper) logout(key uint64, c *queryCoreConnection) {
 	if !ok || c.Flags&(connIgnored|connStream) == connIgnored || c.Flags&connListener != 0 {
 		return
 	}
+	server := sw.servers[id]
 	if c.Phase != phaseIdle && operationName(c.Operation) != "tls" {
-		sw.aborted.Add(1)
-		if sw.servers[id].Audit.operations()>>c.Operation&1 != 0 {
-			sw.unaudited.Add(1)
-		}
+		sw.countLoss(server, "aborted", server.Audit.operations()>>c.Operation&1 != 0)
 	}
 	select {
 	case sw.closed <- Session{ID: id, Connection: key, Event: SessionLogout, At: time.Now()}:
 	default:
-		sw.lostLogouts.Add(1)
-		if sw.servers[id].Audit&AuditSession != 0 {
-			sw.unaudited.Add(1)
-		}
+		sw.countLoss(server, "sessions", server.Audit&AuditSession != 0)
 	}
 }
 
-// endedProcesses returns a function that checks each process only once.
-func (sw *sweeper) endedProcesses() func(uint32) bool {
-	asked := map[uint32]bool{}
-	return func(pid uint32) bool {
-		ended, ok := asked[pid]
-		if !ok {
-			ended = !sw.proc.Alive(int(pid))
-			asked[pid] = ended
-		}
-		return ended
-	}
-}
-
-// sweepKeys deletes the entries for which gone returns true. It reads only keys, because values can be large. A
-// statement that ends while its server is removed may leave a counter for the next sweep.
+// sweepKeys deletes the entries for which gone returns true. It reads only keys, because values can be large.
 func sweepKeys[K comparable](m *ebpf.Map, gone func(K) bool) error {
 	var found []K
 	var key K

@@ -57,7 +57,7 @@ func (l *loadedTimer) again(t testing.TB) *Statements {
 	for name, m := range l.coll.Maps {
 		require.NoError(t, empty(m), name)
 	}
-	s := newStatements(l.user.mode)
+	s := newStatements(l.user.mode, l.user.capacity)
 	s.coll, s.syscalls, s.loopFree = duplicate(t, l.coll), l.user.syscalls, l.user.loopFree
 	l.user = s
 	t.Cleanup(func() { require.NoError(t, s.Close()) })
@@ -95,7 +95,7 @@ func empty(m *ebpf.Map) error {
 		return zeroAll(m)
 	case ebpf.RingBuf:
 		return readAll(m)
-	case ebpf.ProgramArray, ebpf.PerfEventArray: // written on attach and by the reader
+	case ebpf.ProgramArray, ebpf.PerfEventArray, ebpf.ArrayOfMaps: // written on attach, by the reader and by Set
 		return nil
 	}
 	return errors.New("cannot empty a " + m.Type().String())

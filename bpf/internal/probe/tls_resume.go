@@ -40,7 +40,7 @@ func (tr *tlsReader) forgetUnseen(servers map[uint32]*watchedServer) error {
 		}
 	})
 	if len(named) > 0 {
-		for _, name := range []string{"prepared", "cursors"} {
+		for _, name := range []string{"prepared", "spilled", "cursors"} {
 			err = errors.Join(err, sweepKeys(tr.coll.Maps[name], func(k queryCorePreparedKey) bool { return named[k.Connection] }))
 		}
 	}

@@ -2,7 +2,6 @@ package probe
 
 import (
 	"errors"
-	"fmt"
 	"time"
 )
 
@@ -96,10 +95,7 @@ func (tr *tlsReader) setReading(p *tlsProbes, reading bool) error {
 	p.reading.Store(reading)
 	var errs []error
 	for _, server := range tr.serversOf(p) {
-		place, rules := server.slot%maxServers, server.rules()
-		if err := tr.coll.Maps["rules"].Put(&place, &rules); err != nil {
-			errs = append(errs, fmt.Errorf("write rules of server %q: %w", server.ID, err))
-		}
+		errs = append(errs, tr.putRules(server))
 	}
 	return errors.Join(errs...)
 }

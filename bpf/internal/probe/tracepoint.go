@@ -75,7 +75,7 @@ func (pr *programs) openSockets() error {
 	if err != nil {
 		return fmt.Errorf("read socket program: %w", err)
 	}
-	if pr.coll, err = newTimerCollection(spec); err != nil {
+	if pr.coll, err = newTimerCollection(spec, pr.capacity); err != nil {
 		return fmt.Errorf("load socket program: %w", err)
 	}
 	return pr.attach()
@@ -123,24 +123,24 @@ func (pr *programs) openSyscalls() error {
 func (pr *programs) loadSyscalls() error {
 	var loops error
 	if !pr.loopFree {
-		if pr.coll, loops = loadCollection(loadQuerySyscall); loops == nil {
+		if pr.coll, loops = pr.loadCollection(loadQuerySyscall); loops == nil {
 			return nil
 		}
 		pr.loopFree = true
 	}
 	var err error
-	if pr.coll, err = loadCollection(loadQueryLegacy); err != nil {
+	if pr.coll, err = pr.loadCollection(loadQueryLegacy); err != nil {
 		return errors.Join(err, loops)
 	}
 	return nil
 }
 
-func loadCollection(read func() (*ebpf.CollectionSpec, error)) (*ebpf.Collection, error) {
+func (pr *programs) loadCollection(read func() (*ebpf.CollectionSpec, error)) (*ebpf.Collection, error) {
 	spec, err := read()
 	if err != nil {
 		return nil, fmt.Errorf("read system call program: %w", err)
 	}
-	coll, err := newTimerCollection(spec)
+	coll, err := newTimerCollection(spec, pr.capacity)
 	if err != nil {
 		return nil, fmt.Errorf("load system call program: %w", err)
 	}

@@ -57,7 +57,7 @@ func openSyscallTimer(t *testing.T) *Statements { return openSyscalls(t, false) 
 func openSyscalls(t *testing.T, loopFree bool) *Statements {
 	t.Helper()
 	s := timerOf(t, fmt.Sprint("system calls, loopFree ", loopFree), func() (*Statements, error) {
-		s := newStatements(ModeTracepoint)
+		s := newStatements(ModeTracepoint, CapacityFor(0))
 		s.loopFree = loopFree
 		return s, s.openSyscalls()
 	})

@@ -21,7 +21,7 @@ type Traffic struct {
 	// StreamInBytes and StreamOutBytes are those of replication and subscriptions.
 	StreamInBytes, StreamOutBytes uint64
 	// SeenBytes is what the probe saw on tracked connections, and SocketBytes is what their sockets counted, or 0
-	// if that is unavailable.
+	// if that is unavailable. It includes the connections that found no room.
 	SeenBytes, SocketBytes uint64
 	// Slow counts statements at or above Watched.Slow.
 	Slow uint64
@@ -57,14 +57,16 @@ func (co *counters) Traffic(id string) (Traffic, error) {
 	if !ok {
 		return Traffic{}, fmt.Errorf("read traffic: server %q is not watched", id)
 	}
-	var v queryCoreServerTraffic
-	place := server.slot % maxServers
-	if err := co.coll.Maps["traffic"].Lookup(&place, &v); err != nil {
-		return Traffic{}, fmt.Errorf("read traffic of server %q: %w", id, err)
+	v, err := co.trafficOf(server)
+	if err != nil {
+		return Traffic{}, err
+	}
+	if co.syscalls && v.Missed > 0 {
+		v.Carried = v.Seen // a lower bound, which is enough to show the loss
 	}
 	return Traffic{
 		StreamInBytes: v.StreamIn, StreamOutBytes: v.StreamOut,
-		SeenBytes: v.Seen, SocketBytes: v.Carried, Slow: v.Slow, AcceptedLogins: v.Accepted, UnclearLogins: v.Unclear,
+		SeenBytes: v.Seen, SocketBytes: v.Carried + v.Missed, Slow: v.Slow, AcceptedLogins: v.Accepted, UnclearLogins: v.Unclear,
 	}, nil
 }
 

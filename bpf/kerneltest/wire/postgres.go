@@ -165,10 +165,10 @@ func Postgres() []Scenario {
 			ask("COMMIT PREPARED 'x'"), Server(pgError("42704"), pgReady("I")), ask("COMMIT PREPARED 'a'"), done("COMMIT PREPARED", "I"),
 			ask("BEGIN"), done("BEGIN", "T"), ask("PREPARE TRANSACTION 'b'"), done("PREPARE TRANSACTION", "I"),
 			ask("ROLLBACK PREPARED 'b'"), done("ROLLBACK PREPARED", "I")},
-			Want: map[string]uint64{"txn": 4, "txn!": 1, "prepare": 2}, Detail: Detail{Transactions: []string{"commit", "rollback"}, TwoPhase: true}},
+			Want: map[string]uint64{"txn": 6, "txn!": 1}, Detail: Detail{Transactions: []string{"commit", "rollback"}, TwoPhase: true}},
 		{Name: "a PREPARE TRANSACTION that fails", Steps: []Step{
 			ask("BEGIN"), done("BEGIN", "T"), ask("PREPARE TRANSACTION 'a'"), Server(pgError("40001"), pgReady("I"))},
-			Want: map[string]uint64{"txn": 1, "prepare!": 1}, Detail: Detail{Transactions: []string{"rollback"}}},
+			Want: map[string]uint64{"txn": 1, "txn!": 1}, Detail: Detail{Transactions: []string{"rollback"}}},
 		{Name: "a COMMIT that fails", Steps: []Step{ask("BEGIN"), Server(join(pgDone("BEGIN"), pgReady("T"))), ask("COMMIT"), Server(pgError("40001"), pgReady("I"))},
 			Want: map[string]uint64{"txn": 1, "txn!": 1}, Detail: Detail{Transactions: []string{"rollback"}}},
 		{Name: "a transaction that fails", Steps: []Step{

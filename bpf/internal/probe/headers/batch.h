@@ -20,7 +20,7 @@
 /* The batch that each connection is receiving. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
-	__uint(max_entries, 2048);
+	__uint(max_entries, SIZED_AT_LOAD);
 	__type(key, __u64);
 	__type(value, struct batch_event);
 } batches SEC(".maps");
@@ -52,7 +52,7 @@ __noinline __u32 count_untimed(connection_arg of, __u64 text, __u32 operation)
 static __always_inline struct batch_event *join_batch(struct connection *c)
 {
 	__u64 member = count_untimed(connection_to_arg(c), c->member, c->member_operation), key = c->key;
-	struct batch_event *b = lookup_or_create(&batches, &key, LOSS_DIGESTS_FULL);
+	struct batch_event *b = lookup_or_create(&batches, &key, c->slot, LOSS_DIGESTS_FULL);
 
 	if (!member)
 		member = c->member;
@@ -123,9 +123,9 @@ __noinline int name_batch(connection_arg of)
 		return 0;
 	fill_head(&b->head, c, c->key, EVENT_BATCH);
 	if (!charge_budget(c->slot, bpf_ktime_get_ns(), WEIGHT_PLAIN, 1))
-		count_loss(LOSS_BUDGET);
+		count_loss(c->slot, LOSS_BUDGET);
 	else if (!ring_has_space(c, WEIGHT_PLAIN, sizeof(*b)) || bpf_ringbuf_output(&events, b, sizeof(*b), 0))
-		count_loss(LOSS_TEXTS);
+		count_loss(c->slot, LOSS_TEXTS);
 	return 0;
 }
 

@@ -107,6 +107,11 @@ struct byte_counts {
 
 /* hook_state is private to the program that owns the connection. An extent is a contiguous size. */
 union hook_state {
+	/* Socket tracepoints. The agent sees only this first member. */
+	struct {
+		__u64 descriptor; /* process and descriptor of the last receive */
+		__u64 closed_at;  /* see on_state */
+	} socket;
 	/* The user buffers of the calls in progress. One thread may send while another receives. */
 	struct {
 		__u64 buffer;
@@ -120,7 +125,6 @@ union hook_state {
 		__u32 extent;
 		__u32 ended; /* the request finishes after the search for an error */
 	} step;
-	__u64 closed_at; /* socket tracepoints: see on_state */
 };
 
 /* The members that a short statement touches come first. Times are CLOCK_MONOTONIC, in ns. */
@@ -186,7 +190,7 @@ struct connection {
 	__u64 detached_at; /* when the transaction was prepared: see transaction.h; or 0 */
 	__u64 socket;      /* inode number; socket tracepoints only */
 	__u8 address[16];  /* of the client, network byte order */
-	__u64 _pad;
+	__u64 closing;     /* tracepoints: one side has ended it, so the agent checks whether it is closed */
 };
 _Static_assert(sizeof(struct connection) == 456, "connection is shared with Go");
 

@@ -60,6 +60,28 @@ static __always_inline void count_parts(struct operation_value *v, const struct 
 		__sync_fetch_and_add(&v->parts[i], 1);
 }
 
+/* histogram_of returns the counters for a finished request, or NULL if the agent could not create them. */
+static __always_inline struct operation_value *histogram_of(const struct connection *c, __u8 operation)
+{
+	struct server_traffic *t = traffic_of(c->slot);
+	__u64 index = 2 * operation + c->error;
+	__u32 key = c->slot % SERVERS;
+	void *all;
+
+	asm volatile("" : "+r"(index));
+	if (!t || t->slot != c->slot || index >= HISTOGRAMS)
+		return NULL;
+	if (unlikely(!t->used[index]))
+		t->used[index] = 1;
+	all = bpf_map_lookup_elem(&operations, &key);
+	if (unlikely(!all)) {
+		count_loss(c->slot, LOSS_OPERATIONS_FULL);
+		return NULL;
+	}
+	key = index;
+	return bpf_map_lookup_elem(all, &key);
+}
+
 /*
  * count_operation adds a finished request to its operation. All CPUs contend for these cache lines, so
  * zeros are not added and the sums are adjacent.
@@ -67,12 +89,7 @@ static __always_inline void count_parts(struct operation_value *v, const struct 
 static __always_inline void count_operation(const struct connection *c, __u8 operation, __u64 ns,
 					    __u64 native)
 {
-	struct operation_key key = {
-		.slot = c->slot,
-		.operation = operation,
-		.error = c->error,
-	};
-	struct operation_value *v = lookup_or_create(&operations, &key, LOSS_OPERATIONS_FULL);
+	struct operation_value *v = histogram_of(c, operation);
 	__u64 i = native + classic_bucket(ns);
 
 	if (!v)

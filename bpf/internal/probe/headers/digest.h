@@ -37,7 +37,7 @@ static __always_inline struct digest_value *digest_counters(struct connection *c
 	struct digest_value *v;
 
 	if (digest <= DIGEST_UNSAMPLED || digest == DIGEST_BATCH)
-		v = lookup_or_create(&digests, &key, LOSS_DIGESTS_FULL);
+		v = lookup_or_create(&digests, &key, c->slot, LOSS_DIGESTS_FULL);
 	else
 		v = bpf_map_lookup_elem(&digests, &key);
 	if (!v)

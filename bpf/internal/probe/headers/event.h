@@ -274,27 +274,19 @@ static __always_inline void fill_head(struct event_head *head, const struct conn
 	head->family = c->family;
 }
 
-/* count_lost_event counts a dropped event, and the resulting audit gap. */
-static __always_inline void count_lost_event(__u32 why, int audited)
-{
-	count_loss(why);
-	if (audited)
-		count_loss(LOSS_AUDIT);
-}
-
 /* count_audit_gap counts unreadable client input, if the server is audited. */
 static __always_inline void count_audit_gap(const struct connection *c)
 {
 	struct server_rules *r = rules_of(c->slot);
 
 	if (r && r->slot == c->slot && r->audit)
-		count_loss(LOSS_AUDIT);
+		count_loss(c->slot, LOSS_AUDIT);
 }
 
 /* count_unparsed counts a request that the parser could not follow. */
 static __always_inline void count_unparsed(const struct connection *c)
 {
-	count_loss(LOSS_UNPARSED);
+	count_loss(c->slot, LOSS_UNPARSED);
 	count_audit_gap(c);
 }
 
@@ -302,7 +294,7 @@ static __always_inline void count_lost_session(const struct connection *c)
 {
 	struct server_rules *r = rules_of(c->slot);
 
-	count_lost_event(LOSS_SESSIONS, r && (r->flags & RULE_SESSIONS));
+	count_lost_event(c->slot, LOSS_SESSIONS, r && (r->flags & RULE_SESSIONS));
 }
 
 static __always_inline void emit_session_inline(void *ctx, const struct connection *c, __u64 key, __u8 kind,

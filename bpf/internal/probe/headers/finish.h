@@ -68,7 +68,7 @@ static __always_inline __u8 audit_reasons(struct connection *c, __u8 operation, 
 	if (c->text && !(c->flags & REQ_UNRESOLVED) && digest_of_text(c, c->text))
 		return c->cached.audit_mask & audit ? RECORD_AUDITED : 0;
 	if (is_opaque(c, operation)) {
-		count_loss(LOSS_AUDIT);
+		count_loss(c->slot, LOSS_AUDIT);
 		return 0;
 	}
 	if (!is_unclear(c, operation))

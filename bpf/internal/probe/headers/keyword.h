@@ -354,6 +354,23 @@ static __always_inline int is_block(__u64 text, __u64 end, __u32 mysql, const in
 }
 #endif
 
+/* prepares_transaction reports whether PostgreSQL's PREPARE at text is PREPARE TRANSACTION. */
+QUERY_FUNCTION int prepares_transaction(__u64 text, __u64 end)
+{
+	__u64 rest;
+
+#ifdef QUERY_LEGACY
+	text += sizeof("prepare");
+#else
+	text = skip_run(text + sizeof("prepare"), end, 0);
+#endif
+	if ((text_word(text, end) | EACH_BYTE(0x20)) != EIGHT('t', 'r', 'a', 'n', 's', 'a', 'c', 't'))
+		return 0;
+	rest = text_word(text + 8, end);
+	/* The name of a statement can start with the same letters. */
+	return ((rest | EACH_BYTE(0x20)) & 0xffffff) == W3('i', 'o', 'n') && (__u8)(rest >> 24) <= '\'';
+}
+
 /* operation_of classifies the statement from text up to end, which starts with word. */
 QUERY_FUNCTION __u32 operation_of(__u64 word, __u64 text, __u64 end, __u32 mysql)
 {
@@ -375,6 +392,8 @@ QUERY_FUNCTION __u32 operation_of(__u64 word, __u64 text, __u64 end, __u32 mysql
 	if ((__u32)word == W4('d', 'e', 'c', 'l'))
 		return is_block(text, end, mysql, 2) ? QUERY_CALL : QUERY_SELECT;
 #endif
+	if (!mysql && (__u32)word == W4('p', 'r', 'e', 'p') && prepares_transaction(text, end))
+		return QUERY_TXN;
 	return sets_privilege(word, text, end) ? QUERY_DDL : word_operation(word);
 }
 

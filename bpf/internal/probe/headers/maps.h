@@ -7,6 +7,9 @@
 
 #include "connection.h"
 
+/* The agent replaces this number of entries: see capacity.go. */
+#define SIZED_AT_LOAD 1
+
 /* server is one watched server, found by cgroup or by process. */
 struct server {
 	__u32 slot; /* never reused while the programs are loaded */
@@ -23,14 +26,6 @@ struct port_key {
 };
 _Static_assert(sizeof(struct port_key) == 8, "port_key is shared with Go");
 
-struct operation_key {
-	__u32 slot;
-	__u8 operation;
-	__u8 error;
-	__u16 _pad;
-};
-_Static_assert(sizeof(struct operation_key) == 8, "operation_key is shared with Go");
-
 struct prepared_key {
 	__u64 connection; /* see prepared_on */
 	__u64 statement; /* MySQL: ID; PostgreSQL: hash of the name, inverted for a portal */
@@ -41,7 +36,8 @@ _Static_assert(sizeof(struct prepared_key) == 16, "prepared_key is shared with G
 struct prepared_value {
 	__u64 text; /* hash, or 0 if it was not read */
 	__u8 operation;
-	__u8 _pad[7];
+	__u8 _pad[3];
+	__u32 slot; /* 0 if it was taken over */
 };
 _Static_assert(sizeof(struct prepared_value) == 16, "prepared_value is shared with Go");
 
@@ -119,6 +115,22 @@ struct digest_value {
 	struct time_split spent;
 };
 
+/* The maps in which each server has a reserve. The numbers match sharedTable in shares.go. */
+enum shared_table {
+	TABLE_CONNECTIONS,
+	TABLE_PREPARED,
+	TABLE_PIDS,
+	TABLE_LONG_TEXTS,
+	TABLES,
+};
+
+/* share is a server's claim to a shared table: see has_room. */
+struct share {
+	__u32 offset;  /* corrects server_traffic.entries for what the agent has added and deleted */
+	__u32 reserve; /* entries that the server can always have */
+	__u32 ceiling; /* value in totals at which only the reserves are left */
+};
+
 /* server_rules is the agent's configuration for one server, at index slot % SERVERS. */
 struct server_rules {
 	__u64 slow; /* ns from which a statement is recorded; or 0 */
@@ -130,9 +142,10 @@ struct server_rules {
 	__u32 budget; /* texts and uncounted records per second: see charge_budget */
 	__u32 flags;  /* RULE_... */
 	__u32 ring_share;  /* bytes: see ring_has_space */
-	__u32 connections; /* limit of server_traffic.connections; 0 is none */
+	__u32 _pad;
+	struct share shares[TABLES];
 };
-_Static_assert(sizeof(struct server_rules) == 56, "rules is shared with Go");
+_Static_assert(sizeof(struct server_rules) == 104, "rules is shared with Go");
 
 #define RULE_NO_TEXT 1
 #define RULE_SESSIONS 2 /* logins and logouts are audited */
@@ -143,6 +156,9 @@ _Static_assert(sizeof(struct server_rules) == 56, "rules is shared with Go");
 #define RULE_SEND_WAITS 64 /* waits in a blocking send are visible */
 #define RULE_POLLS 128	   /* it receives in the middle of a long reply */
 #define RULE_GREETS 256	   /* a connection without a greeting has another protocol */
+
+/* A server has a histogram at index 2 * operation, and one for failed requests after it. */
+#define HISTOGRAMS (2 * QUERY_OPERATIONS)
 
 /* server_traffic has the counters that belong to no operation, at index slot % SERVERS. */
 struct server_traffic {
@@ -159,9 +175,13 @@ struct server_traffic {
 	__u64 codes; /* number of error codes that have a counter */
 	__u64 ring_mark; /* position of the ring from which ring_used counts */
 	__u32 ring_used;
-	__u32 connections; /* entries that the programs have added, minus those they deleted */
+	__u32 _pad;
+	__u64 missed;          /* bytes of connections that found no room */
+	__u32 entries[TABLES]; /* that the programs have added, minus those they deleted */
+	__u64 lost[LOSSES];
+	__u8 used[HISTOGRAMS]; /* the agent reads only these histograms */
 };
-_Static_assert(sizeof(struct server_traffic) == 96, "traffic is shared with Go");
+_Static_assert(sizeof(struct server_traffic) == 288, "traffic is shared with Go");
 
 #define SERVERS 1024
 
@@ -196,7 +216,7 @@ struct {
 
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
-	__uint(max_entries, 49152);
+	__uint(max_entries, SIZED_AT_LOAD);
 	__type(key, __u32); /* process; also threads, which are never looked up */
 	__type(value, struct server);
 } pids SEC(".maps");
@@ -208,10 +228,10 @@ struct {
 	__type(value, __u8);
 } ports SEC(".maps");
 
-/* Keyed by socket (fentry) or by process and descriptor (tracepoints). */
+/* Keyed by socket or, in system call mode, by process and descriptor. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
-	__uint(max_entries, 49152);
+	__uint(max_entries, SIZED_AT_LOAD);
 	__type(key, __u64);
 	__type(value, struct connection);
 } connections SEC(".maps");
@@ -235,17 +255,6 @@ typedef __u64 connection_arg;
 	})
 #endif
 
-/*
- * This is an LRU map because some clients never close their statements. Executions of an evicted
- * statement are still timed, but count as "other" and as unresolved.
- */
-struct {
-	__uint(type, BPF_MAP_TYPE_LRU_HASH);
-	__uint(max_entries, 65536);
-	__type(key, struct prepared_key);
-	__type(value, struct prepared_value);
-} prepared SEC(".maps");
-
 #ifndef QUERY_LEGACY
 /*
  * The queries of portals and cursors that may have more rows. Clients generate unlimited names for
@@ -253,26 +262,25 @@ struct {
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
-	__uint(max_entries, 8192);
+	__uint(max_entries, SIZED_AT_LOAD);
 	__type(key, struct prepared_key);
 	__type(value, struct prepared_value);
 } cursors SEC(".maps");
 #endif
 
-/*
- * prepared_on identifies a connection in prepared_key. It prefers the cookie, which is the same for
- * the next agent.
- */
-static __always_inline __u64 prepared_on(const struct connection *c, __u64 key)
-{
-	return c->cookie ? c->cookie : key;
-}
+struct histograms {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, HISTOGRAMS);
+	__uint(key_size, sizeof(__u32));
+	__uint(value_size, sizeof(struct operation_value));
+};
 
+/* The agent creates the histograms of each server, at index slot % SERVERS. */
 struct {
-	__uint(type, BPF_MAP_TYPE_HASH);
-	__uint(max_entries, 2048);
-	__type(key, struct operation_key);
-	__type(value, struct operation_value);
+	__uint(type, BPF_MAP_TYPE_ARRAY_OF_MAPS);
+	__uint(max_entries, SERVERS);
+	__type(key, __u32);
+	__array(values, struct histograms);
 } operations SEC(".maps");
 
 /* Zeros that new map values are copied from, because those do not fit on the stack. */
@@ -289,28 +297,28 @@ struct {
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
-	__uint(max_entries, 65536);
+	__uint(max_entries, SIZED_AT_LOAD);
 	__type(key, struct text_key);
 	__type(value, struct text_value);
 } texts SEC(".maps");
 
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
-	__uint(max_entries, 16384);
+	__uint(max_entries, SIZED_AT_LOAD);
 	__type(key, struct digest_key);
 	__type(value, struct digest_value);
 } digests SEC(".maps");
 
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
-	__uint(max_entries, 4096);
+	__uint(max_entries, 2 * SERVERS); /* three outcomes for each of SERVERS / 2 servers */
 	__type(key, struct digest_key); /* digest is the outcome here */
 	__type(value, struct distribution);
 } transactions SEC(".maps");
 
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
-	__uint(max_entries, 4096);
+	__uint(max_entries, SIZED_AT_LOAD);
 	__type(key, struct error_key);
 	__type(value, __u64);
 } errors SEC(".maps");
@@ -329,26 +337,40 @@ struct {
 	__type(value, struct server_traffic);
 } traffic SEC(".maps");
 
+/* The sums of server_traffic.entries, by table. */
 struct {
-	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);
-	__uint(max_entries, LOSSES);
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, TABLES);
 	__type(key, __u32);
-	__type(value, __u64);
-} losses SEC(".maps");
+	__type(value, __u32);
+} totals SEC(".maps");
 
-static __always_inline void count_loss(__u32 why)
+static __always_inline struct server_traffic *traffic_of(__u32 slot)
 {
-	__u64 *n = bpf_map_lookup_elem(&losses, &why);
+	__u32 place = slot % SERVERS;
 
-	if (n)
-		*n += 1;
+	return bpf_map_lookup_elem(&traffic, &place);
 }
+
+/* count_lost_event counts a server's loss, and the resulting audit gap. */
+static __always_inline void count_lost_event(__u32 slot, enum query_loss why, int audited)
+{
+	struct server_traffic *t = traffic_of(slot);
+
+	if (!t)
+		return;
+	__sync_fetch_and_add(&t->lost[why], 1);
+	if (audited)
+		__sync_fetch_and_add(&t->lost[LOSS_AUDIT], 1);
+}
+
+#define count_loss(slot, why) count_lost_event(slot, why, 0)
 
 /*
  * lookup_or_create returns a map value, and adds a zero value if there is none. The value must not be
  * larger than that of blank. If another CPU adds it first, that one is used.
  */
-#define lookup_or_create(map, key, why)                                            \
+#define lookup_or_create(map, key, slot, why)                                      \
 	({                                                                         \
 		void *_found = bpf_map_lookup_elem(map, key);                      \
 		if (unlikely(!_found)) {                                           \
@@ -358,7 +380,7 @@ static __always_inline void count_loss(__u32 why)
 				bpf_map_update_elem(map, key, _none, BPF_NOEXIST); \
 			_found = bpf_map_lookup_elem(map, key);                    \
 			if (!_found)                                               \
-				count_loss(why);                                   \
+				count_loss(slot, why);                             \
 		}                                                                  \
 		_found;                                                            \
 	})

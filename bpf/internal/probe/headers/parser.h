@@ -7,6 +7,7 @@
 
 #include "arrival.h"
 #include "batch.h"
+#include "statements.h"
 
 /* full_buffer reports whether a send of n bytes may be a full buffer, which can end anywhere. */
 static __always_inline int full_buffer(__u64 n)
@@ -84,7 +85,7 @@ static __always_inline void count_error(const struct connection *c)
 	if (t) {
 		if (t->codes >= SERVER_CODES)
 			key.code = 0;
-		n = lookup_or_create(&errors, &key, LOSS_ERRORS_FULL);
+		n = lookup_or_create(&errors, &key, c->slot, LOSS_ERRORS_FULL);
 		if (n)
 			t->codes++;
 	}

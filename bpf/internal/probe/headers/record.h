@@ -37,7 +37,7 @@ static __always_inline int emit_record(void *ctx, const struct connection *c, __
 	e.digest = digest;
 	if (!event_output(ctx, &e, sizeof(e)))
 		return 1;
-	count_lost_event(LOSS_RECORDS, why & RECORD_AUDITED);
+	count_lost_event(c->slot, LOSS_RECORDS, why & RECORD_AUDITED);
 	return 0;
 }
 #else
@@ -76,7 +76,7 @@ __noinline int send_record(connection_arg of, __u64 hash, __u32 operation, __u32
 		bpf_probe_read_kernel(e->trace, TRACE_SIZE, trace->context);
 	}
 	if (!e) {
-		count_lost_event(LOSS_RECORDS, why & RECORD_AUDITED);
+		count_lost_event(c->slot, LOSS_RECORDS, why & RECORD_AUDITED);
 		return 0;
 	}
 	fill_record(e, c, c->key);
@@ -103,7 +103,7 @@ static __always_inline int emit_uncounted(void *ctx, struct connection *c, __u64
 	/* Charge the current second, because the request may have ended long ago. */
 	if (charge_budget(c->slot, bpf_ktime_get_ns(), weight_of(c, operation), 1))
 		return emit_record(ctx, c, key, hash, operation, 0, why | RECORD_UNCOUNTED);
-	count_lost_event(LOSS_BUDGET, why & RECORD_AUDITED);
+	count_lost_event(c->slot, LOSS_BUDGET, why & RECORD_AUDITED);
 	return 0;
 }
 

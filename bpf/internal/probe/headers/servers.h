@@ -55,42 +55,75 @@ static __always_inline int has_tls_text(__u32 slot)
 	return has_rule(slot, RULE_TLS_TEXT);
 }
 
-static __always_inline struct server_traffic *traffic_of(__u32 slot)
-{
-	__u32 place = slot % SERVERS;
+/* Beyond its reserve, a server may have this many times the entries that are still free. */
+#define SHARE_FACTOR 4
 
-	return bpf_map_lookup_elem(&traffic, &place);
-}
-
-/* admit_connection reserves an entry in the map of connections, unless the server has used its share. */
-static __always_inline int admit_connection(__u32 slot)
+/* has_room reports whether a server may add an entry to a shared table. shares.go has the same rule. */
+static __always_inline int has_room(__u32 slot, const enum shared_table table)
 {
+	__u32 index = table, *total = bpf_map_lookup_elem(&totals, &index);
 	struct server_traffic *t = traffic_of(slot);
 	struct server_rules *r = rules_of(slot);
+	__s32 own;
 
-	if (!t || !r || (r->connections && (__s32)(t->connections - r->connections) >= 0))
+	if (!total || !t || !r)
 		return 0;
-	__sync_fetch_and_add(&t->connections, 1);
+	own = t->entries[table] + r->shares[table].offset;
+	return own < (__s32)r->shares[table].reserve ||
+	       own < SHARE_FACTOR * (__s32)(r->shares[table].ceiling - *total);
+}
+
+/* count_entry counts an entry that was added to a shared table or, with -1, deleted. */
+static __always_inline void count_entry(__u32 slot, const enum shared_table table, int change)
+{
+	__u32 index = table, *total = bpf_map_lookup_elem(&totals, &index);
+	struct server_traffic *t;
+
+	if (total)
+		__sync_fetch_and_add(total, change);
+	t = traffic_of(slot);
+	if (t && t->slot == slot)
+		__sync_fetch_and_add(&t->entries[table], change);
+}
+
+/* count_untracked counts a request or a process that found no room, and so escapes any audit. */
+static __always_inline void count_untracked(__u32 slot, enum query_loss why)
+{
+	struct server_rules *r = rules_of(slot);
+
+	count_lost_event(slot, why, r && (r->audit | (r->flags & RULE_SESSIONS)));
+}
+
+/* count_missed counts n bytes of a connection that found no room. */
+static __always_inline void count_missed(__u32 slot, __u64 n)
+{
+	struct server_traffic *t = traffic_of(slot);
+
+	if (t)
+		__sync_fetch_and_add(&t->missed, n);
+}
+
+/* insert_connection adds an empty connection if the server has room, or replaces the one with that key. */
+QUERY_FUNCTION int insert_connection(__u64 key, __u32 slot)
+{
+	struct connection *before = bpf_map_lookup_elem(&connections, &key);
+	__u32 zero = 0;
+	void *none;
+
+	if (before)
+		count_entry(before->slot, TABLE_CONNECTIONS, -1);
+	else if (!has_room(slot, TABLE_CONNECTIONS))
+		return 0;
+	none = bpf_map_lookup_elem(&blank, &zero);
+	if (!none || bpf_map_update_elem(&connections, &key, none, BPF_ANY))
+		return 0;
+	count_entry(slot, TABLE_CONNECTIONS, 1);
 	return 1;
 }
 
-static __always_inline void release_connection(__u32 slot)
+static __always_inline struct connection *add_connection(__u64 key, __u32 slot)
 {
-	struct server_traffic *t = traffic_of(slot);
-
-	if (t && t->slot == slot)
-		__sync_fetch_and_add(&t->connections, -1);
-}
-
-/* add_connection adds an empty connection, and replaces any other with that key. */
-static __always_inline struct connection *add_connection(__u64 key)
-{
-	__u32 zero = 0;
-	void *none = bpf_map_lookup_elem(&blank, &zero);
-
-	if (!none || bpf_map_update_elem(&connections, &key, none, BPF_ANY))
-		return NULL;
-	return bpf_map_lookup_elem(&connections, &key);
+	return insert_connection(key, slot) ? bpf_map_lookup_elem(&connections, &key) : NULL;
 }
 
 static __always_inline int watched_port(__u32 slot, __u16 port)
@@ -110,8 +143,22 @@ static __always_inline void track_child(__u32 child)
 	if (!set || !(set->follow & FOLLOW_PIDS))
 		return;
 	parent = bpf_map_lookup_elem(&pids, &tgid);
-	if (parent && bpf_map_update_elem(&pids, &child, parent, BPF_ANY))
-		count_loss(LOSS_PIDS_FULL);
+	if (!parent)
+		return;
+	if (has_room(parent->slot, TABLE_PIDS) && !bpf_map_update_elem(&pids, &child, parent, BPF_ANY))
+		count_entry(parent->slot, TABLE_PIDS, 1);
+	else
+		count_untracked(parent->slot, LOSS_PIDS_FULL);
+}
+
+static __always_inline void forget_process(__u32 pid)
+{
+	struct server *server = bpf_map_lookup_elem(&pids, &pid);
+
+	if (!server)
+		return;
+	count_entry(server->slot, TABLE_PIDS, -1);
+	bpf_map_delete_elem(&pids, &pid);
 }
 
 #endif

@@ -40,18 +40,17 @@ __noinline int lacks_greeting(connection_arg of)
 	return BPF_CORE_READ(tcp, bytes_acked) + pending < GREETING_MIN;
 }
 
-/* new_connection adds the connection of a server's socket. It returns NULL if the map is full. */
-static __always_inline struct connection *new_connection(__u64 key, struct sock *sk,
-							 const struct server *server)
+/* new_connection adds the connection of a server's socket. It returns NULL if the server has no room. */
+static __always_inline struct connection *new_connection(struct sock *sk, const struct server *server)
 {
-	struct connection *c = NULL;
+	__u64 key = (__u64)sk;
+	struct connection *c;
 
-	if (admit_connection(server->slot) && !(c = add_connection(key)))
-		release_connection(server->slot);
-	if (!c) {
-		count_loss(LOSS_CONNECTIONS_FULL);
+	/* A global function takes the address only as a scalar, which this copy makes of it. */
+	bpf_probe_read_kernel(&key, sizeof(key), &key);
+	c = add_connection(key, server->slot);
+	if (!c)
 		return NULL;
-	}
 	c->key = key;
 	c->slot = server->slot;
 	c->protocol = server->protocol;
@@ -59,8 +58,6 @@ static __always_inline struct connection *new_connection(__u64 key, struct sock 
 		c->flags = CONN_UNSYNCED; /* until its login or a whole request was seen */
 	save_client(c, sk);
 	c->temp = (__u64)sk;
-	/* The verifier may treat key as a pointer. Reloading it from the map gives a scalar. */
-	asm volatile("" ::: "memory");
 	if (lacks_greeting(connection_to_arg(c)))
 		c->flags |= CONN_UNGREETED;
 	c->temp = 0;
@@ -170,7 +167,7 @@ static __always_inline int is_tls_shutdown(const struct connection *c, struct so
  */
 static __always_inline void close_connection(struct connection *c, __u64 left)
 {
-	release_connection(c->slot);
+	count_entry(c->slot, TABLE_CONNECTIONS, -1);
 	forget_long_text(c);
 	if ((c->flags & (CONN_IGNORED | CONN_STREAM)) == CONN_IGNORED)
 		return;
@@ -185,7 +182,7 @@ static __always_inline void close_connection(struct connection *c, __u64 left)
 	} else if (protocol_check(c, REQUEST_SKIPPED)) {
 		protocol_handle(c, ON_SKIPPED, 0);
 	} else if (c->phase != PHASE_IDLE) {
-		count_loss(LOSS_ABORTED);
+		count_loss(c->slot, LOSS_ABORTED);
 		audit_unanswered(connection_to_arg(c));
 	}
 	if (c->bytes.carried == c->bytes.seen + 1)
@@ -267,6 +264,22 @@ static __always_inline int server_side(struct sock *sk, __u32 slot)
 	if (family != AF_INET && family != AF_INET6)
 		return 0;
 	return watched_port(slot, sk->__sk_common.skc_num);
+}
+
+/* count_missed_receive is called when a server has received n > 0 bytes from a client without a connection. */
+__noinline int count_missed_receive(__u32 slot, __u32 n)
+{
+	count_untracked(slot, LOSS_CONNECTIONS_FULL);
+	count_missed(slot, n);
+	return 0;
+}
+
+/* count_missed_send is the same for a send. If the server has room, the client has not sent anything yet. */
+__noinline int count_missed_send(__u32 slot, __u32 n)
+{
+	if (!has_room(slot, TABLE_CONNECTIONS))
+		count_missed(slot, n);
+	return 0;
 }
 
 #endif

@@ -176,7 +176,7 @@ static __always_inline void emit_text_inline(void *ctx, struct connection *c, __
 	if (!r || !s)
 		return;
 	if (s->hash != hash) {
-		count_lost_event(LOSS_PREEMPTED, r->audit != 0);
+		count_lost_event(c->slot, LOSS_PREEMPTED, r->audit != 0);
 		return;
 	}
 	if (speaks_sql(c) && has_several_statements(s))
@@ -184,7 +184,7 @@ static __always_inline void emit_text_inline(void *ctx, struct connection *c, __
 	weight = weight_of(c, operation);
 	audited = r->audit && (audit_includes(r->audit, operation) || is_unclear(c, operation));
 	if (!charge_budget(c->slot, now, weight, 1 + s->size / TEXT_COST)) {
-		count_lost_event(LOSS_BUDGET, audited);
+		count_lost_event(c->slot, LOSS_BUDGET, audited);
 		return;
 	}
 	fill_head(&s->head, c, key, EVENT_TEXT);
@@ -197,7 +197,7 @@ static __always_inline void emit_text_inline(void *ctx, struct connection *c, __
 		return;
 	if (!ring_has_space(c, weight, __builtin_offsetof(struct text_event, text) + size) ||
 	    event_output(ctx, s, __builtin_offsetof(struct text_event, text) + size))
-		count_lost_event(LOSS_TEXTS, audited);
+		count_lost_event(c->slot, LOSS_TEXTS, audited);
 }
 
 #ifdef QUERY_SHAPES
@@ -252,7 +252,7 @@ static __always_inline struct text_event *copy_text(const struct connection *c, 
 	end_text(s, n);
 	if (query_read_max(s->text, TEXT_MAX, n, text))
 		return s;
-	count_lost_event(LOSS_UNREADABLE, r->audit != 0);
+	count_lost_event(c->slot, LOSS_UNREADABLE, r->audit != 0);
 	return NULL;
 }
 
@@ -262,7 +262,7 @@ static __always_inline __u64 seal_text(struct connection *c, struct text_event *
 	if (speaks_sql(c))
 		c->temp = *(__u64 *)s->text;
 	if (s->owner != bpf_get_current_pid_tgid()) {
-		count_loss(LOSS_PREEMPTED);
+		count_loss(c->slot, LOSS_PREEMPTED);
 		count_audit_gap(c);
 		return 0;
 	}
@@ -289,7 +289,7 @@ static __always_inline __u64 capture_text(struct connection *c, __u64 text, __u6
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
-	__uint(max_entries, 128);
+	__uint(max_entries, SIZED_AT_LOAD);
 	__type(key, __u64);
 	__type(value, struct text_event);
 } long_texts SEC(".maps");
@@ -316,7 +316,7 @@ struct trace {
 /* Trace contexts of requests with NOTE_TRACED. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
-	__uint(max_entries, 4096);
+	__uint(max_entries, SIZED_AT_LOAD);
 	__type(key, struct request_key);
 	__type(value, struct trace);
 } traces SEC(".maps");
@@ -324,7 +324,7 @@ struct {
 static __always_inline void keep_trace(struct connection *c, const struct text_event *s)
 {
 	struct request_key key = {.connection = c->key, .place = c->queued};
-	struct trace *t = lookup_or_create(&traces, &key, LOSS_RECORDS);
+	struct trace *t = lookup_or_create(&traces, &key, c->slot, LOSS_RECORDS);
 	__u64 n = s->size - shape_of(s)->trace;
 
 	if (!t)
@@ -379,6 +379,24 @@ static __always_inline int append_text(struct text_event *s, __u64 at, __u64 n)
 	return 1;
 }
 
+/* keep_long_text saves the start of a text from the scratch memory, and returns whether it had room. */
+__noinline int keep_long_text(__u64 key, __u32 slot)
+{
+	struct text_event *s = text_scratch();
+
+	if (!s || !has_room(slot, TABLE_LONG_TEXTS) || bpf_map_update_elem(&long_texts, &key, s, BPF_ANY))
+		return 0;
+	count_entry(slot, TABLE_LONG_TEXTS, 1);
+	return 1;
+}
+
+__noinline int delete_long_text(__u64 key, __u32 slot)
+{
+	if (!bpf_map_delete_elem(&long_texts, &key))
+		count_entry(slot, TABLE_LONG_TEXTS, -1);
+	return 0;
+}
+
 /*
  * read_text returns the hash of a text, or 0: see copy_text. If the text is incomplete, it returns 0
  * and sets connection.missing, and read_more_text returns the hash later. sequence is 0, or the
@@ -388,7 +406,7 @@ __noinline __u64 read_text(connection_arg of, __u64 text, __u64 end, __u64 lengt
 {
 	struct connection *c = connection_from_arg(of);
 	struct text_event *s = c ? copy_text(c, text, end, length) : NULL;
-	__u64 wanted = length < TEXT_MAX ? length : TEXT_MAX, key;
+	__u64 wanted = length < TEXT_MAX ? length : TEXT_MAX;
 
 	if (!c || !s)
 		return 0;
@@ -396,10 +414,8 @@ __noinline __u64 read_text(connection_arg of, __u64 text, __u64 end, __u64 lengt
 		append_text(s, sequence, text - 1 - sequence);
 		s->length = s->size;
 	} else if (s->size < wanted) {
-		key = c->key;
-		s->head.at = bpf_ktime_get_ns();
-		/* If the map is full, the statement is identified by its first piece. */
-		if (!bpf_map_update_elem(&long_texts, &key, s, BPF_ANY)) {
+		/* Without room, the statement is identified by its first piece. */
+		if (keep_long_text(c->key, c->slot)) {
 			c->missing = wanted - s->size;
 			return 0;
 		}
@@ -409,12 +425,10 @@ __noinline __u64 read_text(connection_arg of, __u64 text, __u64 end, __u64 lengt
 
 static __always_inline void forget_long_text(struct connection *c)
 {
-	__u64 key = c->key;
-
 	if (!c->missing)
 		return;
 	c->missing = 0;
-	bpf_map_delete_elem(&long_texts, &key);
+	delete_long_text(c->key, c->slot);
 }
 
 /* read_more_text takes n received bytes of a missing text, and returns its hash once it is complete. */
@@ -426,7 +440,7 @@ static __always_inline __u64 read_more_text(struct connection *c, __u64 at, __u6
 	if (n > c->missing)
 		n = c->missing;
 	if (!kept || !s || !append_text(kept, at, n)) {
-		count_loss(LOSS_UNREADABLE);
+		count_loss(c->slot, LOSS_UNREADABLE);
 		forget_long_text(c);
 		return 0;
 	}

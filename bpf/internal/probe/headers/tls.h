@@ -27,7 +27,7 @@ _Static_assert(sizeof(struct tls_call) == 40, "tls_call is shared with Go");
 /* Keyed by thread. The agent removes the entries of threads that exit during a call. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
-	__uint(max_entries, 16384);
+	__uint(max_entries, SIZED_AT_LOAD);
 	__type(key, __u64);
 	__type(value, struct tls_call);
 } tls_calls SEC(".maps");

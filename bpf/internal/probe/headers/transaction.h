@@ -16,7 +16,7 @@
 static __always_inline void count_transaction(struct connection *c, __u32 outcome, __u64 end)
 {
 	struct digest_key key = {.slot = c->slot, .digest = outcome};
-	struct distribution *d = lookup_or_create(&transactions, &key, LOSS_OPERATIONS_FULL);
+	struct distribution *d = lookup_or_create(&transactions, &key, c->slot, LOSS_OPERATIONS_FULL);
 
 	if (d)
 		distribute(d, end - c->transaction);

@@ -21,7 +21,7 @@ struct thread_waits {
 /* By thread. An evicted entry only turns some disk time into other sleep. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
-	__uint(max_entries, 8192);
+	__uint(max_entries, SIZED_AT_LOAD);
 	__type(key, __u32);
 	__type(value, struct thread_waits);
 } waits SEC(".maps");

@@ -251,7 +251,7 @@ static __always_inline __u64 mongo_body(void *ctx, struct connection *c, __u64 k
 	if (n < 8)
 		return 0;
 	if (!query_read_max(head, 12, n, at)) {
-		count_loss(LOSS_UNREADABLE);
+		count_loss(c->slot, LOSS_UNREADABLE);
 		return 0;
 	}
 	if (c->mongo.flags & MONGO_QUERY_BODY) {
@@ -275,7 +275,7 @@ static __always_inline __u64 mongo_body(void *ctx, struct connection *c, __u64 k
 
 		/* No reply will show when it has finished. */
 		if (r && audit_includes(r->audit, c->operation))
-			count_loss(LOSS_AUDIT);
+			count_loss(c->slot, LOSS_AUDIT);
 		mongo_skip_message(c, n);
 	}
 	return login;
@@ -291,7 +291,7 @@ static __always_inline int mongo_start(struct connection *c, __u64 *at, __u64 *n
 	__u32 size;
 
 	if (!query_read_max(head, 20, *n, *at)) {
-		count_loss(LOSS_UNREADABLE);
+		count_loss(c->slot, LOSS_UNREADABLE);
 		return 0;
 	}
 	/* The length of a message may look like a TLS record, so the opcode decides. */

@@ -120,13 +120,7 @@ static __always_inline int mysql_answers_command(const struct connection *c, con
 /* mysql_prepared saves the last prepared statement under the ID that the server assigned. */
 static __always_inline void mysql_prepared(const struct connection *c, __u64 key, __u32 number)
 {
-	struct prepared_key stmt = {.connection = prepared_on(c, key), .statement = number};
-	struct prepared_value value = {
-		.text = c->prepared_text,
-		.operation = c->prepared,
-	};
-
-	bpf_map_update_elem(&prepared, &stmt, &value, BPF_ANY);
+	save_prepared(prepared_on(c, key), number, c->slot, c->prepared_text, c->prepared);
 }
 
 /*

@@ -61,6 +61,21 @@ static __always_inline int mysql_has_no_reply(__u8 command)
 	       command == COM_STMT_SEND_LONG_DATA;
 }
 
+#ifdef QUERY_SHAPES
+/* mysql_close forgets a statement if the command at address at closes it. */
+QUERY_FUNCTION int mysql_close(__u64 connection, __u64 at)
+{
+	__u8 head[8] = {};
+
+	if (query_read(head, 5, at) && head[0] == COM_STMT_CLOSE)
+		forget_prepared(connection, little_endian(head + 1));
+	return 0;
+}
+#else
+/* The instruction limit does not allow it. The statement goes with its connection. */
+#define mysql_close(connection, at) ((void)(connection))
+#endif
+
 /* mysql_executed resolves a prepared statement by its ID. */
 static __always_inline void mysql_executed(struct connection *c, __u64 key, __u32 number)
 {
@@ -72,9 +87,9 @@ static __always_inline void mysql_executed(struct connection *c, __u64 key, __u3
 		set_text(c, c->prepared_text);
 		return;
 	}
-	known = bpf_map_lookup_elem(&prepared, &stmt);
+	known = find_prepared(&stmt);
 	if (!known) {
-		count_loss(LOSS_UNRESOLVED);
+		count_loss(c->slot, LOSS_UNRESOLVED);
 		set_text(c, 0);
 		c->flags |= REQ_UNRESOLVED;
 		return;
@@ -324,7 +339,7 @@ static __always_inline void mysql_prexecute(void *ctx, struct connection *c, __u
 static __always_inline void mysql_fetch(struct connection *c, __u32 number)
 {
 	struct prepared_key stmt = {.connection = prepared_on(c, c->key), .statement = number};
-	const struct prepared_value *known = bpf_map_lookup_elem(&prepared, &stmt);
+	const struct prepared_value *known = find_prepared(&stmt);
 
 	c->counted = known ? known->text : 0;
 	if (!(c->mysql.flags & MYSQL_OB20))
@@ -380,10 +395,12 @@ static __always_inline void mysql_command(void *ctx, struct connection *c, __u64
 	if (n > c->mysql.remaining)
 		n = c->mysql.remaining; /* the next command follows */
 	if (!n || !query_read_max(head, 8, n, at)) {
-		count_loss(LOSS_UNREADABLE);
+		count_loss(c->slot, LOSS_UNREADABLE);
 		return;
 	}
 	if (mysql_has_no_reply(head[0])) {
+		if (n == c->mysql.remaining)
+			mysql_close(prepared_on(c, key), at);
 		if (c->mysql.remaining == MYSQL_MAX_PAYLOAD)
 			c->mysql.flags |= MYSQL_CONTINUED;
 		mysql_skip_packet(c, at, n);
@@ -538,7 +555,7 @@ static __always_inline int mysql_proxied(struct connection *c, const __u8 *head,
  * mysql_start classifies the first *n bytes of a request. It returns whether they contain a command
  * or, with MYSQL_BODY_PENDING, a login, and advances *at and *n to it.
  */
-static __always_inline int mysql_start(struct connection *c, __u64 *at, __u64 *n)
+static __always_inline int mysql_start(struct connection *c, __u64 key, __u64 *at, __u64 *n)
 {
 	ob20_head(head, 12);
 	__u64 size;
@@ -590,6 +607,7 @@ static __always_inline int mysql_start(struct connection *c, __u64 *at, __u64 *n
 		size = 4 + (little_endian(head) & MYSQL_MAX_PAYLOAD);
 		if (!mysql_has_no_reply(head[4]) || size + 5 > *n)
 			break;
+		mysql_close(prepared_on(c, key), *at + 4);
 		*at += size;
 		*n -= size;
 		if (!query_read(head, 5, *at))
@@ -620,7 +638,7 @@ static __always_inline int mysql_read(void *ctx, struct connection *c, __u64 key
 		restart_clock(c);
 		c->in = n;
 	}
-	if (!(c->mysql.flags & MYSQL_BODY_PENDING) && !mysql_start(c, &at, &n))
+	if (!(c->mysql.flags & MYSQL_BODY_PENDING) && !mysql_start(c, key, &at, &n))
 		return ob20_open(c);
 	if (!(c->mysql.flags & MYSQL_BODY_PENDING) ||
 	    (c->operation != QUERY_AUTH && !(c->flags & CONN_COMPRESSED)))
@@ -694,6 +712,10 @@ static __always_inline int mysql_unframe(struct connection *c, __u64 *at, __u64 
 			*n = end - *at;
 			return FRAME_COMMAND;
 		}
+#ifndef QUERY_LEGACY
+		if (!f.number)
+			mysql_close(prepared_on(c, c->key), *at + f.packet + 4);
+#endif
 		c->mysql.remaining = f.size;
 	}
 	*n = mysql_skip_packet(c, *at, left);

@@ -93,7 +93,7 @@ __noinline __u64 pg_skip_copy(connection_arg of, __u64 at, __u64 n)
 	if (!c->temp)
 		return 0;
 	if (c->phase != PHASE_IDLE) { /* it has arrived before the reply to the COPY */
-		count_loss(LOSS_UNREADABLE);
+		count_loss(c->slot, LOSS_UNREADABLE);
 		count_audit_gap(c);
 		return 0;
 	}

@@ -37,7 +37,7 @@ struct queued_request {
 /* An evicted request counts as one whose text is unknown. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
-	__uint(max_entries, 8192);
+	__uint(max_entries, SIZED_AT_LOAD);
 	__type(key, struct request_key);
 	__type(value, struct queued_request);
 } requests SEC(".maps");
@@ -45,7 +45,7 @@ struct {
 static __always_inline void pg_save_request(const struct connection *c)
 {
 	struct request_key key = {.connection = c->key, .place = c->queued};
-	struct queued_request *q = lookup_or_create(&requests, &key, LOSS_UNRESOLVED);
+	struct queued_request *q = lookup_or_create(&requests, &key, c->slot, LOSS_UNRESOLVED);
 
 	if (!q)
 		return;
@@ -171,7 +171,7 @@ __noinline int pg_skip_request(connection_arg of, __u32 counts)
 	run = c->run;
 	c->run = c->calls ? c->calls : 1;
 	if (!counts)
-		count_loss(LOSS_ABORTED);
+		count_loss(c->slot, LOSS_ABORTED);
 	else if ((c->pg.flags & PG_EXECUTED) && !(c->notes & NOTE_BATCH))
 		count_untimed(connection_to_arg(c), counted_text(c), c->operation);
 	c->run = run;
@@ -195,7 +195,7 @@ __noinline int pg_skip_requests(connection_arg of, __u32 counts)
 	for (int i = 0; i < PG_SKIPPED; i++)
 		if (!pg_skip_request(connection_to_arg(c), counts))
 			return 0;
-	count_loss(LOSS_ABORTED);
+	count_loss(c->slot, LOSS_ABORTED);
 	count_audit_gap(c);
 	c->phase = PHASE_IDLE;
 	c->flags |= CONN_UNSYNCED;

@@ -105,11 +105,11 @@ static __always_inline void pg_resolve(struct connection *c, const struct prepar
 	value->text = c->prepared_text;
 	if (!named)
 		return;
-	known = bpf_map_lookup_elem(&prepared, stmt);
+	known = find_prepared(stmt);
 	value->operation = known ? known->operation : QUERY_OTHER;
 	value->text = known ? known->text : 0;
 	if (!known) {
-		count_loss(LOSS_UNRESOLVED);
+		count_loss(c->slot, LOSS_UNRESOLVED);
 		c->flags |= REQ_UNRESOLVED;
 	}
 }
@@ -126,7 +126,7 @@ struct cut_name {
 /* Keyed by connection, and valid while PG_CUT_BIND is set. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
-	__uint(max_entries, 1024);
+	__uint(max_entries, SIZED_AT_LOAD);
 	__type(key, __u64);
 	__type(value, struct cut_name);
 } cut_names SEC(".maps");
@@ -141,7 +141,7 @@ __noinline int pg_defer_bind(connection_arg of, __u64 at, __u64 left)
 	if (!c || size > PG_NAME)
 		return 0;
 	key = c->key;
-	cut = lookup_or_create(&cut_names, &key, LOSS_UNRESOLVED);
+	cut = lookup_or_create(&cut_names, &key, c->slot, LOSS_UNRESOLVED);
 	if (!cut)
 		return 0;
 	__builtin_memset(cut->name, 0, PG_NAME);
@@ -170,7 +170,7 @@ __noinline int pg_resume_bind(connection_arg of, __u64 at)
 	if (cut && cut->received == 5)
 		query_read(&portal, 1, at++);
 	if (!cut || portal) {
-		count_loss(LOSS_UNRESOLVED);
+		count_loss(c->slot, LOSS_UNRESOLVED);
 		c->flags |= REQ_UNRESOLVED;
 		c->pg.bound = 0;
 		c->pg.bound_text = 0;
@@ -206,7 +206,7 @@ static __always_inline void pg_bind(struct connection *c, __u64 key, __u64 at, c
 	pg_resolve(c, &stmt, next != name + 1, value);
 	if (portal) {
 		stmt.statement = portal;
-		bpf_map_update_elem(&prepared, &stmt, value, BPF_ANY);
+		save_prepared(stmt.connection, stmt.statement, c->slot, value->text, value->operation);
 		return;
 	}
 	c->pg.bound = value->operation | PG_BOUND;
@@ -234,7 +234,7 @@ static __always_inline int pg_execute(struct connection *c, __u64 key, __u64 at,
 		return bound && (!c->text || c->text != value->text);
 	}
 	portal.statement = ~pg_name(c, at + 5, &next);
-	known = bpf_map_lookup_elem(&prepared, &portal);
+	known = find_prepared(&portal);
 	bound = known != NULL;
 #ifndef QUERY_LEGACY
 	if (!known)
@@ -250,8 +250,27 @@ static __always_inline int pg_execute(struct connection *c, __u64 key, __u64 at,
 	if (c->pg.row_limit)
 		bpf_map_update_elem(&cursors, &portal, value, BPF_ANY);
 #endif
-	bpf_map_delete_elem(&prepared, &portal);
+	forget_prepared(portal.connection, portal.statement);
 	return 1;
+}
+
+/* pg_close forgets the statement whose name is at address at. */
+static __always_inline void pg_close(struct connection *c, __u64 key, __u64 at)
+{
+	__u64 next, name = pg_name(c, at, &next);
+
+	forget_prepared(prepared_on(c, key), name);
+}
+
+/*
+ * pg_closed_name returns the address of the name in a complete message that closes a statement, or 0.
+ * Before version 17, libpq cannot send Close, so its users send DEALLOCATE.
+ */
+static __always_inline __u64 pg_closed_name(const __u8 *head, __u64 at, __u8 operation)
+{
+	if (head[0] == 'Q' && operation == QUERY_PREPARE && (head[5] | 0x20) == 'd')
+		return at + 5 + sizeof("deallocate");
+	return head[0] == 'C' && head[5] == 'S' ? at + 6 : 0;
 }
 
 #ifdef QUERY_LEGACY
@@ -286,7 +305,7 @@ static __always_inline void pg_cursor(const struct connection *c, struct prepare
 static __always_inline void pg_name_text(const struct connection *c, __u64 hash)
 {
 	struct prepared_key stmt = {.connection = prepared_on(c, c->key), .statement = c->pg.name};
-	struct prepared_value *value = bpf_map_lookup_elem(&prepared, &stmt);
+	struct prepared_value *value = find_prepared(&stmt);
 
 	if (value)
 		value->text = hash;

@@ -73,7 +73,7 @@ static __always_inline void pg_start(void *ctx, struct connection *c, __u64 key,
 	__u32 code;
 
 	if (!query_read_max(&word, 8, n, at)) {
-		count_loss(LOSS_UNREADABLE);
+		count_loss(c->slot, LOSS_UNREADABLE);
 		return;
 	}
 	if (c->phase != PHASE_IDLE && head[0])
@@ -158,7 +158,7 @@ static __always_inline void pg_text(void *ctx, struct connection *c, __u64 key, 
 #ifndef QUERY_LEGACY
 		c->pg.name = stmt.statement;
 #endif
-		bpf_map_update_elem(&prepared, &stmt, value, BPF_ANY);
+		save_prepared(stmt.connection, stmt.statement, c->slot, value->text, value->operation);
 	} else {
 		c->prepared = value->operation;
 		c->prepared_text = value->text;
@@ -333,6 +333,9 @@ static __always_inline __u64 pg_message(void *ctx, struct connection *c, __u64 k
 		c->pg.remaining = size - left;
 		return left;
 	}
+	at = pg_closed_name(head, at, value.operation);
+	if (unlikely(at))
+		pg_close(c, key, at);
 	return size;
 }
 

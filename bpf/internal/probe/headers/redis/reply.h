@@ -30,7 +30,7 @@ static __always_inline int redis_pipelined(const struct connection *c)
 static __always_inline void redis_lose_replies(struct connection *c)
 {
 	if (!(c->redis.flags & REDIS_REPLIES_LOST))
-		count_loss(LOSS_REPLIES);
+		count_loss(c->slot, LOSS_REPLIES);
 	c->redis.flags |= REDIS_REPLIES_LOST;
 }
 

@@ -328,7 +328,7 @@ static __always_inline void redis_start(void *ctx, struct connection *c, __u64 k
 	__u64 name, word, end = at + n;
 
 	if (!query_read_max(head, 16, n, at)) {
-		count_loss(LOSS_UNREADABLE);
+		count_loss(c->slot, LOSS_UNREADABLE);
 		return;
 	}
 	/*

@@ -1,0 +1,107 @@
+package probe
+
+import (
+	"path/filepath"
+	"runtime"
+
+	"github.com/cilium/ebpf"
+	"golang.org/x/sys/unix"
+)
+
+// Capacity determines the sizes of the probe's maps.
+type Capacity struct {
+	// Instances is the number of typical servers that the maps hold. A node can have more or larger ones, as long
+	// as the total fits.
+	Instances int
+	// CPUs is the number of CPUs of the machine.
+	CPUs int
+}
+
+const (
+	// MaxInstances is the number of servers that the probe can watch.
+	MaxInstances = maxServers / 2
+	// The range of CapacityFor, and the share of a memory limit that it uses.
+	minDerived, maxDerived = 4, 128
+	mapsPercent            = 35
+
+	// Entries for each instance, including the reserves.
+	instanceConnections = 640
+	instancePrepared    = 2560
+	// serverCodes is SERVER_CODES, and one more for all other codes.
+	serverCodes = 65
+	// lruBatch is how many free entries of an LRU map each CPU can hold back (LOCAL_FREE_TARGET in
+	// kernel/bpf/bpf_lru_list.c). Without room for them, the map evicts entries that are in use.
+	lruBatch = 128
+
+	// The memory of the maps when they are full.
+	baseBytes, instanceBytes, cpuBytes = 15_000_000, 1_050_000, 110_000
+)
+
+// CapacityFor returns the capacity for this machine, within a memory limit in bytes. A limit of 0 means none.
+func CapacityFor(limit int64) Capacity {
+	var info unix.Sysinfo_t
+	_ = unix.Sysinfo(&info) // it fails only for a bad address
+	// The agent's own cpuset can be much smaller than the machine.
+	present, _ := filepath.Glob("/sys/devices/system/cpu/cpu[0-9]*")
+	return deriveCapacity(max(len(present), runtime.NumCPU()), int64(info.Totalram)*int64(info.Unit), limit)
+}
+
+func deriveCapacity(cpus int, memory, limit int64) Capacity {
+	const smallestServer = 256 << 20
+	n := min(12+2*int64(cpus), memory/smallestServer, maxDerived)
+	if limit > 0 {
+		n = min(n, (limit/100*mapsPercent-Capacity{CPUs: cpus}.Bytes())/instanceBytes)
+	}
+	return Capacity{Instances: max(minDerived, int(n)), CPUs: cpus}
+}
+
+// Bytes estimates the memory of the maps when they are full.
+func (c Capacity) Bytes() int64 {
+	return baseBytes + int64(c.Instances)*instanceBytes + int64(c.CPUs)*cpuBytes
+}
+
+// Connections returns how many connections the servers can have together, apart from their reserves.
+func (c Capacity) Connections() int { return unreserved(c.Instances * instanceConnections) }
+
+// Digests returns how many digests from FirstDigest on the servers can have together.
+func (c Capacity) Digests() int { return 2400 + 96*c.Instances }
+
+// entries returns the size of each map that is SIZED_AT_LOAD.
+func (c Capacity) entries() map[string]int {
+	n, held := c.Instances, c.CPUs*lruBatch
+	return map[string]int{
+		"connections": n * instanceConnections,
+		"pids":        n * instanceConnections,
+		"prepared":    n * instancePrepared,
+		"long_texts":  64 + n,
+		"digests":     c.Digests() + max(c.Digests()*2/5, MaxInstances*int(DigestBatch)), // and the reserved digests
+		"errors":      max(128, 2*n) * serverCodes,
+		"tls_calls":   2048 + n*instanceConnections/4,
+
+		"tls_sessions": max(n*instanceConnections, 2*held),
+		"spilled":      max(n*512, 2*held),
+		"texts":        max(8192+n*512, 2*held),
+		"requests":     4096 + n*32 + held,
+		"cursors":      2048 + n*64 + held,
+		"waits":        2048 + n*64 + held,
+		"traces":       max(2048+n*32, held/4),
+		"batches":      512 + n*16 + held,
+		"cut_names":    max(1024, held/4),
+	}
+}
+
+func (c Capacity) resize(spec *ebpf.CollectionSpec) {
+	for name, n := range c.entries() {
+		if m := spec.Maps[name]; m != nil {
+			m.MaxEntries = uint32(n)
+		}
+	}
+}
+
+// perfBuffer returns the size of each CPU's event buffer in system call mode.
+func (c Capacity) perfBuffer() int {
+	if c.CPUs > 64 {
+		return 64 << 10
+	}
+	return 256 << 10
+}

@@ -1,0 +1,63 @@
+package probe
+
+import (
+	"testing"
+	"time"
+
+	"github.com/cilium/ebpf"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
+)
+
+func TestDeriveCapacity(t *testing.T) {
+	for name, tt := range map[string]struct {
+		cpus          int
+		memory, limit int64
+		want          int
+	}{
+		"small node":    {2, 8 << 30, 320 << 20, 16},
+		"little memory": {8, 2 << 30, 0, 8},
+		"large node":    {96, 512 << 30, 320 << 20, 87},
+		"many CPUs":     {256, 1 << 40, 320 << 20, 70},
+		"no limit":      {256, 1 << 40, 0, maxDerived},
+		"tiny limit":    {256, 1 << 40, 32 << 20, minDerived},
+	} {
+		require.Equal(t, Capacity{tt.want, tt.cpus}, deriveCapacity(tt.cpus, tt.memory, tt.limit), name)
+	}
+}
+
+func TestEveryHashMapIsSized(t *testing.T) {
+	const cpus = 256
+	spec, err := loadQueryTLS() // it has all maps
+	require.NoError(t, err)
+	Capacity{Instances: 1, CPUs: cpus}.resize(spec)
+	for name, m := range spec.Maps {
+		if m.Type == ebpf.Hash || m.Type == ebpf.LRUHash {
+			require.Greater(t, int(m.MaxEntries), 1, name)
+		}
+	}
+	for _, name := range []string{"batches", "requests", "cursors", "waits", "texts", "spilled"} {
+		require.Greater(t, int(spec.Maps[name].MaxEntries), cpus*lruBatch, name)
+	}
+}
+
+func TestSweepChecksFewIdleConnections(t *testing.T) {
+	const n = 40_000
+	sw := sweeper{registry: &registry{}, began: [2]time.Duration{10, 20}}
+	sw.tables[tableConnections].total = n
+	checked := map[uint64]bool{}
+	for ; sw.round <= n/checkRate; sw.round++ {
+		before := len(checked)
+		for key := range uint64(n) {
+			if sw.mayBeClosed(key<<11, &queryCoreConnection{Started: 1}) {
+				checked[key] = true
+			}
+		}
+		require.Less(t, len(checked)-before, 2*checkRate)
+	}
+	require.Len(t, checked, n)
+	for key := range uint64(10) {
+		require.True(t, sw.mayBeClosed(key, &queryCoreConnection{Closing: 1, Family: unix.AF_INET}))
+		require.True(t, sw.mayBeClosed(key, &queryCoreConnection{Started: 15}))
+	}
+}
