@@ -157,6 +157,10 @@ func newWith(cfg Config, log *slog.Logger, env environment) (*Agent, error) {
 
 	// Steps that can fail come after recovery. Otherwise a failed start could leave the previous agent's
 	// faults active.
+	limit, _ := cgroup.OwnMemoryLimit(cfg.CgroupRoot) // an unknown limit counts as none
+	if err := a.probe.SetSize(cfg.NodeSize, limit); err != nil {
+		return nil, errors.Join(err, j.Close())
+	}
 	sink, err := record.Open(cfg.Records, os.Stdout)
 	if err != nil {
 		return nil, errors.Join(err, j.Close())

@@ -40,6 +40,7 @@ func Check(ctx context.Context, cfg Config) ([]state.Capability, error) {
 		cfg: cfg, log: log, host: h, kubelet: kubelet.NewMonitor(h, nil, log), probe: statement.NewProbe(),
 		usage: collect.NewUsage(h, cfg.Discover), load: load.New(cfg.ProcRoot), commands: fault.NewCommands(cfg.Commands),
 	}
+	_ = a.probe.SetSize(1, 0) // a check watches nothing, and no size fails without a limit
 	a.probeNode(ctx)
 	return a.nodeCapabilities(), errors.Join(a.probe.Close(), a.usage.Close())
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/policy"
 	"github.com/mooring-dev/mooring/agent/pool"
 	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/bpf"
 )
 
 // Config configures an Agent. Start from Default.
@@ -48,6 +49,9 @@ type Config struct {
 	KubeletCgroupRoot string
 	// Probe is "auto", "fentry", "tracepoint" or "off".
 	Probe string
+	// NodeSize is the number of typical instances that the statement probe is sized for. With 0, it follows from the
+	// machine and the agent's memory limit.
+	NodeSize int
 	// ProbeLogins is the credentials file for active probes of instances outside Kubernetes. If empty,
 	// those instances are not probed. See active.File.
 	ProbeLogins string
@@ -140,6 +144,9 @@ func (c Config) Validate() error {
 	}
 	if modes := []string{"auto", "fentry", "tracepoint", "off"}; !slices.Contains(modes, c.Probe) {
 		errs = append(errs, fmt.Errorf("--probe %q must be one of %v", c.Probe, modes))
+	}
+	if c.NodeSize < 0 || c.NodeSize > bpf.MaxInstances {
+		errs = append(errs, fmt.Errorf("--node-size %d must be from 1 to %d instances, or 0 to derive it", c.NodeSize, bpf.MaxInstances))
 	}
 	if !slices.Contains(cri.Modes(), c.Runtime) {
 		errs = append(errs, fmt.Errorf("--runtime %q must be one of %v", c.Runtime, cri.Modes()))

@@ -9,18 +9,20 @@ func probe() family {
 			"Always 1. How statements are timed: fentry, tracepoint, or off if the probe is disabled or the kernel supports neither.", "mode")
 		lost = counter("db_probe_lost_total",
 			"Events that the statement probe could not record in full, by reason. docs/monitoring.md lists the reasons and which of them mean missing statements.", "reason")
+		lostOf = counter("db_probe_instance_lost_total",
+			"The instance's part of db_probe_lost_total. A reason is absent until it occurs.", instanceLabels("reason")...)
 		coverage = gauge("db_probe_coverage_ratio",
-			"Fraction of the bytes on the instance's tracked sockets that the probe has seen since discovery. For the current value, divide the rate of db_probe_seen_bytes_total by that of db_probe_socket_bytes_total. Absent if the kernel does not report socket bytes.", instanceLabels()...)
+			"Fraction of the bytes on the instance's sockets that the probe has seen since discovery. For the current value, divide the rate of db_probe_seen_bytes_total by that of db_probe_socket_bytes_total. Absent if the kernel does not report socket bytes.", instanceLabels()...)
 		seen = counter("db_probe_seen_bytes_total",
 			"Bytes that the probe saw on the instance's connections. Absent if the kernel does not report socket bytes.", instanceLabels()...)
 		carried = counter("db_probe_socket_bytes_total",
-			"Bytes that the sockets of the instance's tracked connections carried. Absent if the kernel does not report them.", instanceLabels()...)
+			"Bytes that the sockets of the instance's connections carried. Absent if the kernel does not report them.", instanceLabels()...)
 		events = counter("db_probe_events_total",
 			"Events sent from the kernel to the agent: new statement texts, completed statements, logins and logouts.", "kind")
 		entries = gauge("db_probe_map_entries",
 			"Entries in a BPF map. When the map is full, new entries are dropped and counted as lost.", "map")
 		capacity = gauge("db_probe_map_capacity",
-			"Maximum number of entries in a BPF map.", "map")
+			"Number of entries at which a BPF map has no more room for some instance. It excludes the reserves of the others.", "map")
 		run = counter("db_probe_program_run_seconds_total",
 			"Run time of a BPF program since it was loaded. Absent unless the sysctl kernel.bpf_stats_enabled is set.", "program")
 		inside = gauge("db_probe_tls_text",
@@ -32,7 +34,7 @@ func probe() family {
 	)
 	return family{
 		name:    "probe",
-		metrics: []*metric{mode, lost, coverage, seen, carried, events, entries, capacity, run, inside, sampled, insideCost},
+		metrics: []*metric{mode, lost, lostOf, coverage, seen, carried, events, entries, capacity, run, inside, sampled, insideCost},
 		collect: func(s *scrape) {
 			if m := s.snap.Probe.Mode; m != "" {
 				s.set(mode, 1, m)
@@ -57,6 +59,9 @@ func probe() family {
 				in := &s.snap.Instances[i]
 				if in.Statements == nil {
 					continue
+				}
+				for reason, n := range in.Statements.Lost {
+					s.set(lostOf, float64(n), labelValues(&in.Instance, reason)...)
 				}
 				if x := in.Statements.TLSText; x != nil {
 					s.set(inside, 1, labelValues(&in.Instance, x.State)...)

@@ -129,7 +129,7 @@ func statementsOf() *state.Statements {
 	few := state.Distribution{Count: 3, Sum: 30 * time.Millisecond, Native: map[int]uint64{-16: 1, -13: 2}}
 	split := state.TimeSplit{CPU: 10 * time.Millisecond, Disk: 20 * time.Millisecond, DiskReadBytes: 8192}
 	return &state.Statements{
-		Abandoned: 2, Time: split, Load: split,
+		Abandoned: 2, Time: split, Load: split, Lost: map[string]uint64{"connections_full": 4},
 		Traffic: state.Traffic{
 			Requests: 13, Statements: 14, RequestBytes: 900, ResponseBytes: 9000, StreamInBytes: 7, StreamOutBytes: 70000,
 			Blocked: 3 * time.Second, SeenBytes: 990, SocketBytes: 1000,

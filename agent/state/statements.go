@@ -189,6 +189,8 @@ type Statements struct {
 	// unclear login is unknown.
 	AcceptedLogins uint64 `json:"acceptedLogins"`
 	UnclearLogins  uint64 `json:"unclearLogins"`
+	// Lost is the instance's part of Probe.Lost, without the reasons that have not occurred.
+	Lost map[string]uint64 `json:"lost,omitempty"`
 	// TLSText is nil unless TLS text capture is enabled.
 	TLSText *TLSText `json:"tlsText,omitempty"`
 }

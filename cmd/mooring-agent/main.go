@@ -101,6 +101,7 @@ func configFlags(f *pflag.FlagSet, c *agent.Config) {
 	f.StringVar(&c.Kubeconfig, "kubeconfig", c.Kubeconfig, "path to a kubeconfig file (default: in-cluster configuration)")
 	f.StringVar(&c.KubeletCgroupRoot, "kubelet-cgroup-root", c.KubeletCgroupRoot, "cgroupRoot setting of this node's kubelet, if set; the default matches kind clusters")
 	f.StringVar(&c.Probe, "probe", c.Probe, "statement probe mode: auto, fentry, tracepoint or off")
+	f.IntVar(&c.NodeSize, "node-size", c.NodeSize, "number of instances, with 500 connections each, that the statement probe is sized for; 0 derives it from the machine and the memory limit")
 	f.StringVar(&c.ProbeLogins, "probe-logins", c.ProbeLogins, "file (mode 0600) with active probe logins for instances outside Kubernetes (default: no probes)")
 	f.StringVar(&c.Commands, "commands", c.Commands, "file that lists the commands allowed for custom-command faults; must be writable only by root (default: no commands)")
 	f.StringVar(&c.Runtime, "runtime", c.Runtime, "how to notify the container runtime of pins and resizes: auto or nri (send updates through CRI, and answer NRI events), cri (no NRI plug-in) or off")

@@ -33,25 +33,26 @@ func probeAlerts() []Rule {
 			"The audit "+onNode+" missed {{ $value | humanize }} events in 5 minutes",
 			"Some audited statements, texts or logins did not reach the agent. They ran normally but are missing "+
 				"from the records.",
-			"Note the time, because the database's own log may have the missing events. Then check panel \"Lost "+
-				"by reason\" of dashboard Mooring / Agents. For budget, the instance exceeds its rate of new texts: "+
+			"Note the time, because the database's own log may have the missing events. Then find the instance and "+
+				"the reason in db_probe_instance_lost_total. For connections_full or pids_full, raise `--node-size`. "+
+				"For budget, the instance exceeds its rate of new texts: "+
 				"audit less, starting with reads. For texts, records or sessions, give the agent more CPU. For "+
-				"unresolved, clients use statements that were prepared while no agent ran, until they reconnect. "+
+				"unresolved, clients use statements that were prepared while no agent ran or that found no room, "+
+				"until they reconnect. "+
 				"Otherwise clients probably use TLS: enable tlsText, or look for records of kind gap if it is sampled."),
 		alert("DBProbeCoverageLow", warning, 10*time.Minute,
 			coverage+" < 0.99",
 			"The probe sees only {{ $value | humanizePercentage }} of the traffic of {{ $labels.instance }}",
-			"For 10 minutes the probe has seen less than 99% of the bytes on the instance's tracked connections.",
+			"For 10 minutes the probe has seen less than 99% of the bytes on the instance's connections.",
 			"Check whether the server uses io_uring, splice or sendfile, which the probe cannot see. Treat the "+
-				"instance's rates as lower bounds. Untracked connections do not affect this ratio; to find them, "+
-				"compare db_server_connections with mooring_instance_tcp_connections."),
+				"instance's rates as lower bounds. If db_probe_instance_lost_total shows connections_full, raise "+
+				"`--node-size`."),
 		alert("DBProbeMapNearFull", warning, 5*time.Minute,
 			"db_probe_map_entries / db_probe_map_capacity > 0.8",
 			"BPF map {{ $labels.map }} "+onNode+" is {{ $value | humanizePercentage }} full",
 			"A BPF map of the statement probe is more than 80% full. When it is full, the probe loses events.",
-			"On dashboard Mooring / Agents, see which map is growing in panel \"BPF map usage\". Connections "+
-				"grow with client pools. Digests grow if statements contain literals that Mooring does not "+
-				"normalize; report those as a bug."),
+			"On dashboard Mooring / Agents, see which map is growing in panel \"BPF map usage\". Then raise "+
+				"`--node-size` and the agent's memory limit (see docs/installation.md)."),
 		alert("DBProbeUnsupported", warning, 15*time.Minute,
 			`db_probe_mode{mode="off"} == 1`,
 			"Statements are not timed "+onNode,

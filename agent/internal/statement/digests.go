@@ -96,11 +96,25 @@ func (k kernelDigests) MapText(id string, hash uint64, number uint32, holds stat
 // Digests implements digest.Kernel.
 func (k kernelDigests) Digests(id string) ([]digest.Counts, error) {
 	all, err := k.Statements.Digests(id)
+	return allDigestCounts(all), err
+}
+
+// ChangedDigests spares the table the counters of idle digests.
+func (k kernelDigests) ChangedDigests() (map[string][]digest.Counts, error) {
+	changed, err := k.Statements.ChangedDigests()
+	counts := make(map[string][]digest.Counts, len(changed))
+	for id, all := range changed {
+		counts[id] = allDigestCounts(all)
+	}
+	return counts, err
+}
+
+func allDigestCounts(all []bpf.DigestCounts) []digest.Counts {
 	counts := make([]digest.Counts, 0, len(all))
 	for _, c := range all {
 		counts = append(counts, digestCounts(c))
 	}
-	return counts, err
+	return counts
 }
 
 // DropDigest implements digest.Kernel.

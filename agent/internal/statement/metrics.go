@@ -22,8 +22,6 @@ func (mo *Monitor) Report(next *state.Snapshot) error {
 	}
 	codes, err := mo.probe.timer.Errors()
 	errs := []error{err}
-	open, err := mo.probe.timer.Open()
-	errs = append(errs, err)
 	digests, err := mo.probe.digests.Tick()
 	errs = append(errs, err)
 	unread := make(map[string]state.UnreadCounter, len(next.Instances))
@@ -33,15 +31,10 @@ func (mo *Monitor) Report(next *state.Snapshot) error {
 			continue
 		}
 		s := &state.Statements{
-			Errors:           mo.errorCounts(in.ID, codes[in.ID]),
-			OpenTransactions: open[in.ID].Transactions, OldestTransaction: open[in.ID].OldestTransaction,
-			IdleTransactions: open[in.ID].IdleTransactions,
-			InFlight:         open[in.ID].InFlight, OldestInFlight: open[in.ID].OldestInFlight,
-			Blocked: open[in.ID].Blocked, OldestBlocked: open[in.ID].OldestBlocked, OldestAtWork: open[in.ID].OldestAtWork,
-			Connections: open[in.ID].Connections,
-			Digests:     digests[in.ID],
-			Threshold:   mo.policyOf(&in.Instance).Slow,
-			TLSText:     mo.tlsTextOf(&in.Instance),
+			Errors:    mo.errorCounts(in.ID, codes[in.ID]),
+			Digests:   digests[in.ID],
+			Threshold: mo.policyOf(&in.Instance).Slow,
+			TLSText:   mo.tlsTextOf(&in.Instance),
 		}
 		if err := mo.readInstance(in, s); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", in.ID, err))
@@ -49,7 +42,6 @@ func (mo *Monitor) Report(next *state.Snapshot) error {
 			in.Operations = nil // do not report partial data
 			continue
 		}
-		s.EncryptedConnections, s.RemotePlainConnections = open[in.ID].Encrypted, open[in.ID].RemotePlain
 		totals := mo.probe.digests.Totals(in.ID)
 		s.Abandoned, s.Time = totals.Abandoned, totals.Time
 		s.Traffic.Statements += totals.ExtraStatements
@@ -59,9 +51,13 @@ func (mo *Monitor) Report(next *state.Snapshot) error {
 		in.Statements = s
 	}
 	mo.unread = unread
-	errs = append(errs, mo.reportRunning(next, open), mo.reportTLS(next))
+	errs = append(errs, mo.reportRunning(next), mo.reportTLS(next))
+	mo.recordLosses(next.Instances, time.Now())
 	health, err := mo.probe.timer.Health()
 	errs = append(errs, err)
+	if err == nil {
+		next.Capabilities = append(next.Capabilities, capacityCheck(mo.probe.capacity, health.Maps))
+	}
 	next.Probe.Events, next.Probe.RunTime = health.Events, health.RunTime
 	next.Probe.Maps = make(map[string]state.MapFill, len(health.Maps))
 	for name, fill := range health.Maps {
@@ -102,6 +98,9 @@ func (mo *Monitor) readInstance(in *state.InstanceStatus, s *state.Statements) e
 	s.Traffic.StreamInBytes, s.Traffic.StreamOutBytes = traffic.StreamInBytes, traffic.StreamOutBytes
 	s.Traffic.SeenBytes, s.Traffic.SocketBytes = traffic.SeenBytes, traffic.SocketBytes
 	s.Slow, s.AcceptedLogins, s.UnclearLogins = traffic.Slow, traffic.AcceptedLogins, traffic.UnclearLogins
+	if s.Lost, err = mo.probe.timer.LostOf(in.ID); err != nil {
+		return err
+	}
 	transactions, err := mo.probe.timer.Transactions(in.ID)
 	if err != nil {
 		return err

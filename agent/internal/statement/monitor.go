@@ -28,6 +28,7 @@ type Monitor struct {
 	codes  map[string]map[string]time.Time
 	unread map[string]state.UnreadCounter
 	meters map[string]*loadMeter
+	losses map[string]lossTracker
 
 	activity sessionState
 

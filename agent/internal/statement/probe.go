@@ -18,13 +18,16 @@ const probeTimeout = 30 * time.Second
 // Probe owns the eBPF statement probe and its digest table. After Open returns, it is safe for concurrent use.
 type Probe struct {
 	// timer and digests are nil while the probe is off.
-	timer   *bpf.Statements
-	digests *digest.Table
-	status  state.Probe
+	timer    *bpf.Statements
+	digests  *digest.Table
+	status   state.Probe
+	capacity bpf.Capacity
 }
 
 // NewProbe returns a Probe that is off.
-func NewProbe() *Probe { return &Probe{status: state.Probe{Mode: "off", Detail: "not started"}} }
+func NewProbe() *Probe {
+	return &Probe{status: state.Probe{Mode: "off", Detail: "not started"}, capacity: bpf.CapacityFor(0)}
+}
 
 // Status returns the mode of the probe and the reason for it.
 func (pr *Probe) Status() state.Probe { return pr.status }
@@ -79,13 +82,13 @@ func (pr *Probe) Open(ctx context.Context, mode string) []state.Capability {
 		if pr.timer != nil {
 			break // a better mode is already attached
 		}
-		s, err := openVerified(ctx, m)
+		s, err := openVerified(ctx, m, pr.capacity)
 		if err != nil {
 			tried = append(tried, fmt.Errorf("%s: %w", m, err))
 			caps = append(caps, state.Capability{Name: name, Detail: err.Error()})
 			continue
 		}
-		pr.timer, pr.digests = s, digest.New(kernelDigests{s})
+		pr.timer, pr.digests = s, digest.New(kernelDigests{s}, digest.WithCapacity(pr.capacity.Digests()))
 		detail := "attached and verified"
 		if err := s.WaitsUnseen(); err != nil {
 			detail += "; cannot detect slow clients of servers that use blocking sockets: " + format.OneLine(err)
@@ -106,8 +109,8 @@ func (pr *Probe) Open(ctx context.Context, mode string) []state.Capability {
 }
 
 // openVerified attaches a statement probe and keeps it only if it fires.
-func openVerified(ctx context.Context, m bpf.Mode) (*bpf.Statements, error) {
-	s, err := bpf.OpenStatements(m)
+func openVerified(ctx context.Context, m bpf.Mode, c bpf.Capacity) (*bpf.Statements, error) {
+	s, err := bpf.OpenStatementsFor(m, c)
 	if err != nil {
 		return nil, err
 	}

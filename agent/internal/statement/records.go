@@ -27,14 +27,14 @@ type Records struct {
 	exemplars exemplars
 	access    activity.Access
 
-	// Only the tick goroutine uses these.
-	sinkWatch    sinkWatch
-	sessionsLost uint64
+	// Only the tick goroutine uses this.
+	sinkWatch sinkWatch
 }
 
 // NewRecords returns a Records that writes to sink, which can be nil. path names the sink in log messages.
 func NewRecords(p *Probe, node string, sink io.WriteCloser, path string, log *slog.Logger) *Records {
-	return &Records{probe: p, log: log, recorder: record.New(node, sink), sink: sink, path: path, health: &eventHealth{log: log}}
+	recorder := record.New(node, sink, record.WithConnections(p.capacity.Connections()))
+	return &Records{probe: p, log: log, recorder: recorder, sink: sink, path: path, health: &eventHealth{log: log}}
 }
 
 // Recorder returns the recorder, to which clients subscribe.
@@ -131,10 +131,6 @@ func (re *Records) Report(next *state.Snapshot) {
 	bugs, err := re.health.report()
 	next.Records.Bugs = bugs
 	next.Collectors = append(next.Collectors, state.Collector{Name: state.CollectorEvents, Err: format.OneLine(err)})
-	if lost := next.Probe.Lost["sessions"]; lost > re.sessionsLost {
-		re.sessionsLost = lost
-		re.recorder.SessionsLost()
-	}
 }
 
 func recordsOf(s record.Stats) state.Records {

@@ -3,7 +3,6 @@ package statement
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/netip"
 	"strings"
@@ -172,20 +171,17 @@ func TestReadingEventsGoesOnAfterItFailed(t *testing.T) {
 
 func TestUsersOfLocalConnectionsAreForgottenWhenSessionsWereLost(t *testing.T) {
 	a := recording(t)
-	a.probe.digests = digest.New(hostile{})
-	a.records.recorder.Session(&record.Session{ID: "/db/orders", Kind: record.KindLogin, Connection: 7, User: "root"})
-	a.records.Report(&state.Snapshot{Probe: state.Probe{Lost: map[string]uint64{"sessions": 0}}})
-	require.Equal(t, 1, a.records.recorder.Stats().Sessions)
-	for lost, left := range []int{1, 0} {
-		next := &state.Snapshot{Probe: state.Probe{Lost: map[string]uint64{"sessions": uint64(lost)}}}
-		a.records.Report(next)
-		require.Equal(t, left, a.records.recorder.Stats().Sessions, fmt.Sprint(lost))
+	usersAfter := func(id string, s *state.Statements) int {
+		a.records.recorder.Session(&record.Session{ID: "/db/orders", Kind: record.KindLogin, Connection: 7, User: "root"})
+		a.recordLosses([]state.InstanceStatus{{Instance: state.Instance{ID: id}, Statements: s}}, time.Now())
+		return a.records.recorder.Stats().Sessions
 	}
-	a.records.recorder.Session(&record.Session{ID: "/db/orders", Kind: record.KindLogin, Connection: 7, User: "root"})
-	for _, lost := range []map[string]uint64{nil, {"sessions": 1}} {
-		a.records.Report(&state.Snapshot{Probe: state.Probe{Lost: lost}})
-		require.Equal(t, 1, a.records.recorder.Stats().Sessions, "no more were lost")
-	}
+	lost := &state.Statements{Lost: map[string]uint64{"sessions": 1}}
+	require.Equal(t, 1, usersAfter("/db/other", lost))
+	require.Equal(t, 1, usersAfter("/db/orders", &state.Statements{}))
+	require.Equal(t, 0, usersAfter("/db/orders", lost))
+	require.Equal(t, 1, usersAfter("/db/orders", nil))
+	require.Equal(t, 1, usersAfter("/db/orders", lost), "a failed read does not make an old loss new")
 }
 
 // recorded holds Records and the last snapshot that they reported to.

@@ -2,7 +2,6 @@ package statement
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"time"
 
@@ -18,20 +17,17 @@ const (
 	maxRunning   = 5
 )
 
-// running lists the statements older than runningAfter. It skips the scan if open reports no statement that old.
-func (mo *Monitor) running(open map[string]bpf.Open) (map[string][]bpf.RunningStatement, error) {
-	for _, o := range open {
-		if o.OldestInFlight >= runningAfter {
-			return mo.probe.timer.Running(runningAfter)
-		}
-	}
-	return nil, nil
+func setOpen(s *state.Statements, o bpf.Open) {
+	s.Connections, s.EncryptedConnections, s.RemotePlainConnections = o.Connections, o.Encrypted, o.RemotePlain
+	s.OpenTransactions, s.IdleTransactions, s.OldestTransaction = o.Transactions, o.IdleTransactions, o.OldestTransaction
+	s.InFlight, s.OldestInFlight, s.OldestAtWork = o.InFlight, o.OldestInFlight, o.OldestAtWork
+	s.Blocked, s.OldestBlocked = o.Blocked, o.OldestBlocked
 }
 
 // reportRunning adds the running statements, the load and the sessions to the instances whose counters have been read.
-func (mo *Monitor) reportRunning(next *state.Snapshot, open map[string]bpf.Open) error {
+func (mo *Monitor) reportRunning(next *state.Snapshot) error {
 	now := time.Now()
-	running, err := mo.running(open)
+	sample, err := mo.probe.timer.Sample(runningAfter)
 	meters := make(map[string]*loadMeter, len(next.Instances))
 	for i := range next.Instances {
 		in := &next.Instances[i]
@@ -39,8 +35,9 @@ func (mo *Monitor) reportRunning(next *state.Snapshot, open map[string]bpf.Open)
 		if in.Statements == nil {
 			continue
 		}
+		setOpen(in.Statements, sample.Open[in.ID])
 		var requests []request
-		for _, r := range running[in.ID] {
+		for _, r := range sample.Running[in.ID] {
 			if addsLoad(in.Engine, r.Operation) {
 				known := mo.probe.digests.Running(in.ID, r.Digest, r.Hash, r.Age)
 				requests = append(requests, request{
@@ -50,10 +47,11 @@ func (mo *Monitor) reportRunning(next *state.Snapshot, open map[string]bpf.Open)
 			}
 		}
 		meters[in.ID].update(now, in.Operations, in.Statements, requests)
-		in.Statements.Running = oldestRunning(mo.probe.digests, in.ID, running[in.ID])
+		in.Statements.Running = oldestRunning(mo.probe.digests, in.ID, sample.Running[in.ID])
 	}
 	mo.meters = meters
-	return errors.Join(err, mo.reportSessions(next, running))
+	mo.reportSessions(next, sample)
+	return err
 }
 
 // addsLoad reports whether an unanswered request is known to be a statement in progress. In unread TLS, it could

@@ -43,8 +43,7 @@ func (mo *Monitor) sessionsPolicyOf(in *state.Instance) state.SessionsPolicy {
 }
 
 // reportSessions adds the sessions to the instances whose counters have been read.
-func (mo *Monitor) reportSessions(next *state.Snapshot, running map[string][]bpf.RunningStatement) error {
-	all, err := mo.probe.timer.Activity()
+func (mo *Monitor) reportSessions(next *state.Snapshot, all bpf.Sample) {
 	kept := make(map[string]*instanceSessions, len(next.Instances))
 	for i := range next.Instances {
 		in := &next.Instances[i]
@@ -52,8 +51,8 @@ func (mo *Monitor) reportSessions(next *state.Snapshot, running map[string][]bpf
 		if kept[in.ID] = own; in.Statements == nil {
 			continue
 		}
-		connections := listOrder(in.Engine, all[in.ID])
-		sample := mo.sample(&in.Instance, connections, running[in.ID])
+		connections := listOrder(in.Engine, all.Activity[in.ID])
+		sample := mo.sample(&in.Instance, connections, all.Running[in.ID])
 		mo.recordLongTransactions(own, sample, connections)
 		if in.Engine == state.PostgreSQL {
 			mo.addBackendPIDs(own, sample.Sessions, connections)
@@ -62,7 +61,6 @@ func (mo *Monitor) reportSessions(next *state.Snapshot, running map[string][]bpf
 		mo.reportAccess(in)
 	}
 	mo.activity.instances = kept
-	return err
 }
 
 // listOrder sorts connections by age, and puts last those that may be idle. An idle Redis client holds nothing.

@@ -89,8 +89,8 @@ spec:
           requests:
             cpu: 100m
             memory: 160Mi
-          # The agent's own memory is below 100 MiB; the tables of its BPF programs,
-          # about 60 MiB, are charged to it as well. No CPU limit: an agent that is
+          # The agent sizes its BPF maps and its heap to this limit: see "Size the agent"
+          # in docs/installation.md. No CPU limit: an agent that is
           # held back measures late and ends faults late.
           limits:
             memory: 320Mi

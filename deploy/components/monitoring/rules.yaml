@@ -769,12 +769,13 @@ spec:
         description: Some audited statements, texts or logins did not reach the agent.
           They ran normally but are missing from the records.
         runbook: 'Note the time, because the database''s own log may have the missing
-          events. Then check panel "Lost by reason" of dashboard Mooring / Agents.
-          For budget, the instance exceeds its rate of new texts: audit less, starting
-          with reads. For texts, records or sessions, give the agent more CPU. For
-          unresolved, clients use statements that were prepared while no agent ran,
-          until they reconnect. Otherwise clients probably use TLS: enable tlsText,
-          or look for records of kind gap if it is sampled.'
+          events. Then find the instance and the reason in db_probe_instance_lost_total.
+          For connections_full or pids_full, raise `--node-size`. For budget, the
+          instance exceeds its rate of new texts: audit less, starting with reads.
+          For texts, records or sessions, give the agent more CPU. For unresolved,
+          clients use statements that were prepared while no agent ran or that found
+          no room, until they reconnect. Otherwise clients probably use TLS: enable
+          tlsText, or look for records of kind gap if it is sampled.'
         summary: The audit on {{ $labels.node }} ({{ $labels.instance }}) missed {{
           $value | humanize }} events in 5 minutes
       expr: sum by (node, instance) (increase(db_probe_lost_total{reason="audit"}[5m]))
@@ -784,11 +785,10 @@ spec:
     - alert: DBProbeCoverageLow
       annotations:
         description: For 10 minutes the probe has seen less than 99% of the bytes
-          on the instance's tracked connections.
+          on the instance's connections.
         runbook: Check whether the server uses io_uring, splice or sendfile, which
-          the probe cannot see. Treat the instance's rates as lower bounds. Untracked
-          connections do not affect this ratio; to find them, compare db_server_connections
-          with mooring_instance_tcp_connections.
+          the probe cannot see. Treat the instance's rates as lower bounds. If db_probe_instance_lost_total
+          shows connections_full, raise `--node-size`.
         summary: The probe sees only {{ $value | humanizePercentage }} of the traffic
           of {{ $labels.instance }}
       expr: instance:db_probe_coverage:ratio5m < 0.99
@@ -806,8 +806,8 @@ spec:
         description: A BPF map of the statement probe is more than 80% full. When
           it is full, the probe loses events.
         runbook: On dashboard Mooring / Agents, see which map is growing in panel
-          "BPF map usage". Connections grow with client pools. Digests grow if statements
-          contain literals that Mooring does not normalize; report those as a bug.
+          "BPF map usage". Then raise `--node-size` and the agent's memory limit (see
+          docs/installation.md).
         summary: BPF map {{ $labels.map }} on {{ $labels.node }} ({{ $labels.instance
           }}) is {{ $value | humanizePercentage }} full
       expr: db_probe_map_entries / db_probe_map_capacity > 0.8
