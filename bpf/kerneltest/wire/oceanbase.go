@@ -45,7 +45,7 @@ func oceanBase() []Scenario {
 	one := mysqlRows(1, 1, autocommit)
 	rows := forProxy(one, "")
 	done := Server(OceanBase20(1, "", obOK(1, autocommit)))
-	closed := OceanBase20(0, "", Packet(0, "\x19\x07\x00\x00\x00"))
+	closed := OceanBase20(0, "", Packet(0, "\x19\x06\x00\x00\x00"))
 	long := Packet(0, "\x18\x07\x00\x00\x00\x00\x00"+strings.Repeat("\x03DROP", 200))
 	insert := []Step{proxied(comPrepare + "INSERT INTO t VALUES (?)"), forProxy(preparedOK(7), "")}
 	split := OceanBase20(0, traced, Packet(0, comQuery+"UPDATE t SET a=1"))
