@@ -171,9 +171,10 @@ func TestReadingEventsGoesOnAfterItFailed(t *testing.T) {
 
 func TestUsersOfLocalConnectionsAreForgottenWhenSessionsWereLost(t *testing.T) {
 	a := recording(t)
+	mo := &Monitor{records: a.records}
 	usersAfter := func(id string, s *state.Statements) int {
 		a.records.recorder.Session(&record.Session{ID: "/db/orders", Kind: record.KindLogin, Connection: 7, User: "root"})
-		a.recordLosses([]state.InstanceStatus{{Instance: state.Instance{ID: id}, Statements: s}}, time.Now())
+		mo.recordLosses([]state.InstanceStatus{{Instance: state.Instance{ID: id}, Statements: s}}, time.Now())
 		return a.records.recorder.Stats().Sessions
 	}
 	lost := &state.Statements{Lost: map[string]uint64{"sessions": 1}}

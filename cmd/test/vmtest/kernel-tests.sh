@@ -40,7 +40,7 @@ readonly fentry_tests=(
 	TestAChangeWhoseClientIsGoneIsAudited TestCallsOfServers TestMongoAnswers TestOnePortInTwoPods
 	TestStatementsOfPostgres TestStatementsOfRedis TestTextInsideTLSOfMariaDB TestPreparedStatementsSurviveHandover
 	TestVerifierHeadroom TestWaitClasses TestWireConversations TestDistributedDatabases
-	TestEveryErrorOfARedisPipeline TestMessagesOfOpenGauss TestNoRequestVanishes
+	TestEveryErrorOfARedisPipeline TestMessagesOfOpenGauss TestNoRequestVanishes TestNeighborsCannotBlindAServer
 )
 
 # Stress tests, and others that are slow in emulation. They run in "vm", which "make test-release" includes.
