@@ -54,7 +54,7 @@ var arrows = map[string][]string{
 	"agent/internal/placement":       {"agent/cgroup", "agent/cri", "agent/internal/capacity", "agent/internal/format", "agent/internal/host", "agent/internal/kubelet", "agent/internal/reject", "agent/internal/snapshot", "agent/internal/writer", "agent/pages", "agent/pods", "agent/pool", "agent/profile", "agent/trend", "numa"},
 	"agent/internal/isolation":       {"agent/cgroup", "agent/internal/format", "agent/internal/host", "agent/internal/neighbor", "agent/internal/writer", "agent/keeper", "agent/pods", "bpf", "numa"},
 	"agent/internal/neighbor":        {"numa"},
-	"agent/explain":                  {"agent/state", "agent/trend"},
+	"agent/explain":                  {"agent/internal/waits", "agent/state", "agent/trend"},
 	"agent/tlsdir":                   {},
 	"agent/trend":                    {"agent/state"},
 	"agent/active":                   {"agent/internal/waits", "agent/osthread", "agent/peek", "agent/sqltext", "agent/state", "agent/internal/safeopen"},

@@ -98,7 +98,12 @@ func (l lockLab) run(t *testing.T, c lockCase, fixes ...[2]string) (b *state.Blo
 			require.Eventually(t, waiting, time.Minute, time.Millisecond)
 		}
 		for _, fix := range fixes {
-			require.Contains(t, fmt.Sprint(readGraph(t, l.engine, l.Server).Notes), fix[0])
+			g := readGraph(t, l.engine, l.Server)
+			require.Contains(t, fmt.Sprint(g.Notes), fix[0])
+			if l.engine == state.PostgreSQL { // its chain needs no grant
+				require.Len(t, g.Blocking().Chain, len(ids))
+				require.Empty(t, g.Blocking().Chain[0].EndCommand, "the blocker might be committing")
+			}
 			query(t, l.Server, fix[1])
 		}
 		b = readGraph(t, l.engine, l.Server).Blocking()
@@ -153,8 +158,8 @@ func TestBlockersInPostgres(t *testing.T) {
 		return uint64(c.PID()), func(text string) error { return c.Exec(context.Background(), text).Close() }
 	}
 	requireCounters(t, l.engine, s, state.Checkpoints, state.Deadlocks)
-	l.run(t, chainOfThree)
 	b := l.run(t, rowLock, [2]string{"pg_read_all_stats", "GRANT pg_read_all_stats TO mooring"})
+	l.run(t, chainOfThree)
 	require.Equal(t, state.SessionIdleInTransaction, b.Chain[0].State)
 	require.Equal(t, "Lock:transactionid update t set v = ? where id = ?", b.Chain[1].Wait+" "+b.Chain[1].Text)
 	l.run(t, metadataLock)

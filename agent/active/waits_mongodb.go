@@ -19,6 +19,8 @@ const mongoOperations = `{"aggregate": 1, "cursor": {"batchSize": %d}, "maxTimeM
 {"$match": {"$or": [{"locks.Global": {"$exists": true}}, {"waitingForLock": true}, {"writeConflicts": {"$gt": 0}}]}},
 {"$project": {"opid": 1, "active": 1, "client": 1, "ns": 1, "op": 1, "app": {"$ifNull": ["$appName", "$desc"]},
 "users": "$effectiveUsers.user", "session": "$lsid.id", "waiting": "$waitingForLock", "conflicts": "$writeConflicts",
+"ending": {"$or": ["$command.commitTransaction", "$command.abortTransaction", "$command.prepareTransaction",
+"$transaction.timePreparedMicros"]},
 "age": "$microsecs_running", "open": "$transaction.timeOpenMicros"}},
 {"$sort": {"open": -1, "age": -1}}, {"$limit": %d}]}`
 
@@ -33,7 +35,7 @@ const (
 // mongoOperation is a result of mongoOperations. Its times are in microseconds.
 type mongoOperation struct {
 	OpID, Conflicts, Age, Open int64
-	Active, Waiting            bool
+	Active, Waiting, Ending    bool
 	Client, NS, Op, App        string
 	Users                      []string
 	Session                    bson.Binary
@@ -118,6 +120,9 @@ func (o *mongoOperation) node() waits.Node {
 		s.Wait = writeConflict
 	}
 	n := waits.Node{Session: bounded(s), Blocked: s.Wait != ""}
+	if o.Ending || o.NS == "local.oplog.rs" { // its outcome is decided, or it feeds a secondary
+		return n
+	}
 	if id := o.transaction(); id != "" {
 		n.EndCommand = fmt.Sprintf("db.adminCommand({killSessions: [{id: UUID(%q)}]})", id)
 	} else if o.Client != "" { // internal operations must not be ended

@@ -139,6 +139,10 @@ func mysqlNode(row map[string]string) waits.Node {
 	switch {
 	case row["trx"] == "LOCK WAIT":
 		s.Wait = rowLockWait
+	case row["trx"] == "COMMITTING" || row["trx"] == "ROLLING BACK":
+		s.Wait = strings.ToLower(row["trx"])
+	case row["command"] == "Killed":
+		s.Wait = "killed"
 	case row["command"] == "Sleep" && row["trx"] != "":
 		s.State = state.SessionIdleInTransaction
 	case row["command"] == "Sleep":
@@ -147,7 +151,8 @@ func mysqlNode(row map[string]string) waits.Node {
 	n := waits.Node{Session: bounded(s)}
 	n.Blocked = s.Wait == rowLockWait || s.Wait == "User lock" || s.Wait == "Waiting for table flush" ||
 		strings.HasPrefix(s.Wait, "Waiting for ") && strings.HasSuffix(s.Wait, " lock")
-	if s.ID != 0 && s.User != "system user" { // ending an applier would stop replication
+	replicates := s.User == "system user" || row["command"] == "Connect" || strings.HasPrefix(row["command"], "Binlog Dump")
+	if s.ID != 0 && !replicates {
 		n.EndCommand = fmt.Sprintf("KILL %d;", s.ID)
 	}
 	return n

@@ -19,7 +19,7 @@ const postgresWaiters = 100
 const postgresWaits = `/* mooring */ WITH RECURSIVE w(pid, blockers) AS (
 SELECT pid, (pg_blocking_pids(pid))[1:8] FROM (SELECT DISTINCT pid FROM pg_locks WHERE NOT granted LIMIT %d) s
 UNION SELECT pid, (pg_blocking_pids(pid))[1:8] FROM (SELECT DISTINCT unnest(blockers) AS pid FROM w) s)
-SELECT pid, array_to_string(blockers, ' ') AS blockers, state, usename, datname, host(client_addr), client_port,
+SELECT pid, array_to_string(blockers, ' ') AS blockers, state, usename, datname, host(client_addr), client_port, backend_type,
 coalesce(nullif(application_name, ''), nullif(backend_type, 'client backend')) AS application,
 extract(epoch FROM now() - state_change) AS age, extract(epoch FROM now() - xact_start) AS transaction_age,
 CASE WHEN state = 'active' THEN wait_event_type || ':' || wait_event END AS wait, left(query, %d) AS query
@@ -77,7 +77,10 @@ func postgresNode(row map[string]string) waits.Node {
 		s.Client = net.JoinHostPort(row["host"], row["client_port"])
 	}
 	n := waits.Node{Session: bounded(s), Blocked: row["blockers"] != "", BlockedBy: strings.Fields(row["blockers"])}
-	if s.ID != 0 && s.Database != "" { // the recovery process has no database, and cannot be ended
+	n.WaitHidden = row["backend_type"] == ""
+	// Other processes belong to replication, recovery or an extension.
+	ordinary := row["backend_type"] == "client backend" || row["backend_type"] == "autovacuum worker"
+	if s.ID != 0 && s.Database != "" && (ordinary || n.WaitHidden) {
 		n.EndCommand = fmt.Sprintf("SELECT pg_terminate_backend(%d);", s.ID)
 	}
 	return n

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/internal/waits"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/agent/trend"
 )
@@ -132,7 +133,9 @@ func blockedTitle(b *state.Blocking) string {
 }
 
 func (v *view) blockedAdvice(b *state.Blocking, live bool) string {
-	switch {
+	switch caution := waits.Caution(b.Chain[0].Session); {
+	case live && caution != "":
+		return "do not end the blocker: " + caution
 	case b.Guess:
 		return "confirm the blocker (" + lockQuery(v.h.Engine) + "), then have its client commit or roll back"
 	case v.identify && b.Chain[0].EndCommand != "":

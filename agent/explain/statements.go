@@ -104,7 +104,7 @@ func (v *view) locks() []Finding {
 			fmt.Sprintf("up to %d in flight, the oldest for %s", s.InFlight, duration(s.OldestInFlight)),
 			fmt.Sprintf("CPU %s, normally %s; not explained by throttling, slow I/O or blocked clients", cores(s.Load(s.CPU.Total)), cores(v.cpuMedian.value)),
 		},
-		Next: "find the blocking session (" + lockQuery(v.h.Engine) + ") and commit or terminate it",
+		Next: "find the blocking session (" + lockQuery(v.h.Engine) + ") and have its client finish",
 	}
 	if s.OldestAtWork >= lockAge.time() {
 		f.added = max(f.added, float64(s.InFlight-s.Blocked))

@@ -29,7 +29,7 @@ func join(answer *waits.Graph, s Sample, sessions []Session) *waits.Graph {
 	g, elapsed := *answer, max(0, s.Time.Sub(answer.Time))
 	g.Nodes = maps.Clone(g.Nodes)
 	for name, n := range g.Nodes {
-		if elapsed > commandLifetime {
+		if elapsed > commandLifetime || waits.Caution(n.Session) != "" { // before the text is removed
 			n.EndCommand = ""
 		}
 		if s.NoText {

@@ -23,6 +23,8 @@ type Node struct {
 	Blocked    bool
 	BlockedBy  []string
 	EndCommand string
+	// WaitHidden means that the server does not show whether a running statement is committing.
+	WaitHidden bool
 }
 
 // Graph has the sessions of a server and their lock waits at one time.
@@ -80,7 +82,7 @@ func (g *Graph) Blocking() *state.Blocking {
 	for _, root := range roots {
 		links := g.appendTree(nil, span(root, waiters, seen), root, 0)
 		if !guess {
-			links[0].EndCommand = g.Nodes[root].EndCommand
+			links[0].EndCommand = g.Nodes[root].safeEndCommand()
 		}
 		b.Chain = append(b.Chain, links[:min(len(links), maxTree, maxChain-len(b.Chain))]...)
 	}

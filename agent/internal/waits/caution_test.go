@@ -1,0 +1,39 @@
+package waits
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+func TestEndCommandIsOfferedOnlyIfItRollsBack(t *testing.T) {
+	const running, open = state.SessionRunning, state.SessionIdleInTransaction
+	for _, c := range []struct {
+		state, wait, text string
+		hidden, offered   bool
+	}{
+		{state: open, text: "update t set v = ?", offered: true},
+		{state: open, text: "rollback to savepoint a", offered: true},
+		{state: state.SessionIdle, text: "commit", offered: true},
+		{state: running, wait: "Sending data", text: "select * from commits", offered: true},
+		{state: open, hidden: true, offered: true},
+		{state: running, text: "update t set v = ?", hidden: true},
+		{state: state.SessionUnknown, hidden: true},
+		{state: running, wait: "IPC:SyncRep", text: "update t set v = ?"},
+		{state: running, wait: "Waiting for semi-sync ACK from source"},
+		{state: running, wait: "waiting for handler commit"},
+		{state: running, wait: "IO:WalSync"},
+		{state: running, wait: "rolling back"},
+		{state: running, text: "commit prepared ?"},
+		{state: running, text: "rollback"},
+		{state: open, text: "xa prepare ?"},
+	} {
+		g := NewGraph(time.Now())
+		g.Nodes["root"] = Node{Session: state.Session{State: c.state, Wait: c.wait, Text: c.text}, WaitHidden: c.hidden, EndCommand: "!"}
+		g.Block("waiter", "root")
+		require.Equal(t, c.offered, g.Blocking().Chain[0].EndCommand != "", "%+v", c)
+	}
+}
