@@ -287,7 +287,6 @@ func (s *Server) Alive() bool {
 	}
 }
 
-
 // Stop ends the server and waits for it: SIGINT (a fast shutdown for
 // PostgreSQL), SIGTERM for the others, and SIGKILL after ten seconds.
 func (s *Server) Stop() error {
