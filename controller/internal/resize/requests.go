@@ -97,8 +97,12 @@ func (r *Reconciler) deferredTooLong(
 	if kube.PendingResize(pod) == nil || r.now().Sub(x.StartedAt.Time) <= allowed {
 		return false
 	}
+	s := kube.ContainerStatus(pod, x.Container)
+	if s != nil && s.Resources != nil && reported(s.Resources.Limits, &z.Spec.Resources) {
+		return false // this size was granted, so the pending request is that of another resize
+	}
 	p, _ := policyOf(ctx, r.kube, z) // after an error, the timeout applies
-	return p.Spec.Autoscale.Acts() || restarted(x, pod) != "" || kube.Stopped(kube.ContainerStatus(pod, x.Container))
+	return p.Spec.Autoscale.Acts() || restarted(x, pod) != "" || kube.Stopped(s)
 }
 
 // Withdraw resets the named resources of a container whose resize is pending to what the kubelet has granted. It
