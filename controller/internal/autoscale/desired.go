@@ -69,6 +69,9 @@ func (c *cluster) recordResize(d dimension, z *v1alpha1.InstanceResize) {
 	if replaces {
 		want.ResetAt = kube.MicroTime(lastChange(z))
 	}
+	if reasonOf(z) == state.DemandOOMKilled && size > d.amount(want.Limit) {
+		c.size.OOMKilledAt = kube.MicroTime(lastChange(z)) // the growth can finish before the kill is stored
+	}
 	if replaces || size > d.amount(want.Limit) {
 		want.Limit, want.Reason = d.quantity(size), kube.Truncate(string(cmp.Or(reasonOf(z), reasonRequested)), 64)
 	}
@@ -146,7 +149,7 @@ func (c *cluster) followTemplate(d dimension, was, is int64) {
 	limit, need := d.amount(want.Limit), c.need(d)
 	if d == memory {
 		need = max(need, d.amount(c.size.MemoryNeed))
-		if c.killedRecently() && 2*is <= limit {
+		if c.killedRecently() && is <= c.killedLimit() {
 			need = max(need, limit)
 		}
 	}
@@ -190,6 +193,15 @@ func (c *cluster) recordNeed() {
 
 func (c *cluster) killedRecently() bool {
 	return c.now.Sub(kube.TimeOf(c.size.OOMKilledAt)) < killBlocksDecrease
+}
+
+// killedLimit estimates the limit at the last kill. Growth doubles it, unless the maximum or the node allows less.
+func (c *cluster) killedLimit() int64 {
+	limit := memory.amount(c.size.Memory.Limit) / 2
+	if z := c.resizes.completed().because(state.DemandOOMKilled).last(); z != nil {
+		limit = max(limit, memory.of(z.Status.Targets[0].From))
+	}
+	return limit
 }
 
 // missingCache returns the desired cache size if a member with a memory limit can have it, and has not received it.

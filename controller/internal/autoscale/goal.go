@@ -83,7 +83,7 @@ func (c *cluster) goals(d dimension) []*goal {
 			}
 			continue
 		}
-		if g.down == nil || g.killed { // otherwise the minimum can wait for a server whose cache follows it
+		if !c.minimumWaits(g) {
 			g.raise(least)
 		}
 		if follows || g.down != nil {
@@ -102,6 +102,16 @@ func (c *cluster) goals(d dimension) []*goal {
 		}
 	}
 	return goals
+}
+
+// minimumWaits reports whether growth to the minimum comes later. It may include the cache, which needs a server and
+// can fail, so it must not replace growth against an OOM kill.
+func (c *cluster) minimumWaits(g *goal) bool {
+	if g.down != nil {
+		return !g.killed
+	}
+	return g.dimension == memory && g.starved() && c.policy.Spec.Autoscale.Cache == v1alpha1.CacheFollow &&
+		c.cacheHandling(g) == v1alpha1.CacheLeave
 }
 
 // restoreCache makes a goal restore the cache of a member that has the limit of its cluster, and reports whether it has.
@@ -169,8 +179,8 @@ func (c *cluster) decrease(goals []*goal, largest *goal) (lower state.Demand, bl
 		lower = c.revertedMemory(largest.current)
 	}
 	reverts := lower.Wanted > 0
-	if largest.dimension == memory && !reverts && c.killedRecently() {
-		return lower, kube.Reject(string(state.DemandOOMKilled),
+	if largest.dimension == memory && c.killedRecently() && (!reverts || c.killedSinceGrowth()) {
+		return state.Demand{}, kube.Reject(string(state.DemandOOMKilled),
 			"memory does not shrink before %s, because a member was OOM-killed",
 			c.size.OOMKilledAt.Add(killBlocksDecrease).Format(time.DateOnly))
 	}

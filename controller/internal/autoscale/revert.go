@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -21,6 +22,14 @@ func (c *cluster) toleratesRevert(g *goal, to state.Demand) bool {
 	// With Follow, the dry run checks the usage with the smaller cache, and that no key is evicted.
 	return c.policy.Spec.Autoscale.Cache == v1alpha1.CacheFollow ||
 		g.instance.GetResources().GetMemoryInUseBytes() <= to.Wanted/100*85
+}
+
+// killedSinceGrowth reports whether a member was OOM-killed even with the memory that a revert would remove.
+func (c *cluster) killedSinceGrowth() bool {
+	z := c.resizes.completed().of(memory).where(func(z *v1alpha1.InstanceResize) bool {
+		return reasonOf(z) == reasonSchedule || reasonOf(z) == state.DemandCacheTooSmall
+	}).last()
+	return z != nil && kube.TimeOf(c.size.OOMKilledAt).After(lastChange(z))
 }
 
 // ineffectiveGrowth returns the memory limit before the latest growth for the cache, if that growth did not help.
