@@ -31,8 +31,10 @@ func (p *pass) claimOf(ctx context.Context, c *cluster, m *member) (*corev1.Pers
 			dir = path.Clean(d.Path)
 		}
 	}
-	name := claimName(&pod, cmp.Or(m.container(), p.policy.Spec.Container), dir)
-	if name == "" && m.missing != nil { // a server with a full volume may be unable to start
+	container := cmp.Or(m.container(), p.policy.Spec.Container, c.size.Container)
+	name := claimName(&pod, container, dir)
+	// A server with a full volume may never have started, so the place of its data can be unknown.
+	if name == "" && m.missing != nil && (dir == "" || kube.Container(&pod, container) == nil) {
 		claims := slices.DeleteFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.PersistentVolumeClaim == nil })
 		if len(claims) != 1 {
 			return nil, kube.Reject("NoClaim", "no server was found, and the pod has %d claims: expand its data volume with kubectl edit pvc", len(claims))
