@@ -166,6 +166,18 @@ func TestApprovalCoversOnlyWhatWasApproved(t *testing.T) {
 	}
 }
 
+func TestUserWhoWidensAResizeCannotApproveIt(t *testing.T) {
+	w := fourEyesWorld(t)
+	newKubelets(w)
+	w.newResize()
+	w.submit("alice", nil, w.resized("grow"))
+	changeAs(w, "bob", w.resized("grow"), func(z *v1alpha1.InstanceResize) { z.Spec.IgnoreWindows = true })
+	changeAs(w, "bob", w.resized("grow"), func(z *v1alpha1.InstanceResize) { z.Spec.Approved = []string{"pg-1"} })
+	require.Equal(t, "pg-1", w.turnsOf("grow").Status.Next)
+	changeAs(w, "carol", w.resized("grow"), func(z *v1alpha1.InstanceResize) { z.Spec.Reapproved = []string{"pg-1"} })
+	require.Equal(t, "pg-2", w.turnsOf("grow").Status.Next)
+}
+
 func TestWidenedWorkflowWaitsForANewApproval(t *testing.T) {
 	w := fourEyesWorld(t)
 	w.workflow([]v1alpha1.WorkflowStep{approvedSteps[0], {Name: "rest", Pause: new(v1alpha1.Duration("1m"))}, approvedSteps[1]})

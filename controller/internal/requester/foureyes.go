@@ -18,7 +18,8 @@ func Objection(requester, approver string) string {
 	case requester == "":
 		return "the requester is unknown, so no approval can count: abort and repeat the request"
 	case person(approver) == "":
-		return fmt.Sprintf("no known user has approved the current spec, and the approver must be someone other than %q", requester)
+		return fmt.Sprintf("no known user has approved the current spec, and the approver must be someone other than %q "+
+			"and any user who widened the request", requester)
 	case approver == requester:
 		return fmt.Sprintf("%q is the requester, so another user must approve", requester)
 	}

@@ -19,6 +19,7 @@ import (
 const (
 	keyCreated = kube.UserPrefix + "created"
 	keyAborted = kube.UserPrefix + "aborted"
+	keyWidened = kube.UserPrefix + "widened"
 	keyDeleted = "deleted"
 )
 
@@ -36,7 +37,7 @@ type record struct {
 		Volume                                struct{ Size json.RawMessage }
 	}
 	Status struct {
-		Phase              string
+		Phase, RequestedBy string
 		ObservedGeneration int64
 	}
 }

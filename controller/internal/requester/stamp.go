@@ -51,6 +51,7 @@ func (reg *Registry) Stamp(old, object []byte, user string) map[string]string {
 	set(keyCreated, len(old) == 0)
 	set(is.changeKey(), changed)
 	set(keyAborted, is.Spec.Abort && !was.Spec.Abort)
+	set(keyWidened, len(old) > 0 && !(was.scope()|notSuspended).covers(is.scope()))
 	set(is.haltKey(), is.Spec.Chaos.Halt && !was.Spec.Chaos.Halt)
 	set(is.volumeKey(), is.volumeKey() != was.volumeKey())
 	for _, name := range is.Spec.Approved {

@@ -16,7 +16,7 @@ import (
 )
 
 // approver returns who last approved a step or pod, or "" if unknown. With fourEyes, the approval must cover the
-// current spec. inStatus is the previous result.
+// current spec, and not come from the user who widened it. inStatus is the previous result.
 func (reg *Registry) approver(r *record, name, inStatus string, fourEyes bool) string {
 	key, approved := r.storedApproval(name)
 	who := reg.display(r.Metadata.Annotations[key])
@@ -27,7 +27,9 @@ func (reg *Registry) approver(r *record, name, inStatus string, fourEyes bool) s
 			approved |= continuesAfterFailure
 		}
 	}
-	if fourEyes && !approved.covers(r.scope()) {
+	selfApproved := !notSuspended.covers(r.scope()) && who == reg.display(r.Metadata.Annotations[keyWidened]) &&
+		who != r.Status.RequestedBy // Objection has a clearer message for the requester
+	if fourEyes && (selfApproved || !approved.covers(r.scope())) {
 		return ""
 	}
 	return who
