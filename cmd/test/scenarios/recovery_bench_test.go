@@ -51,7 +51,7 @@ func TestBenchRecovery(t *testing.T) {
 }
 
 func (l recoveryLoad) measure(b *testbed.Bed) {
-	b.SetCPUWeights(l.podWeight)
+	b.SetPodWeight(l.podWeight)
 	db := b.Postgres("orders-0", testbed.Spec{CPU: fmt.Sprint(l.millicores, "m"), Args: "-c synchronous_commit=off"})
 	if l.scale > 0 {
 		require.NoError(b.T, b.Command(fmt.Sprintf("pgbench -i -q -s %d -h %s", l.scale, db.IP())).Run())
