@@ -114,6 +114,9 @@ func (a *Agent) incidentsReply(ctx context.Context, q history.Query) *agentpb.Di
 	case first.After(q.From):
 		r.Since = timeToPB(first)
 	}
+	if q.To.Sub(q.Last) > trend.MaxGap {
+		r.Notes = append(r.Notes, "no server has been seen on this node since "+q.Last.UTC().Format(time.RFC3339))
+	}
 	if len(all) > maxIncidents {
 		r.Notes = append(r.Notes, fmt.Sprintf("only the %d worst incidents are listed: choose a shorter window", maxIncidents))
 	}

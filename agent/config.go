@@ -74,7 +74,7 @@ type Config struct {
 	// Records is the destination of statement records: "stdout" or an absolute file path. If empty, only
 	// subscribers receive them.
 	Records string
-	// HistoryMiB limits the history in StateDir, and 0 turns it off. No history is written while less than
+	// HistoryMiB limits the history in StateDir, and 0 turns it off. It does not grow while less than
 	// HistoryMinFree percent of that disk is free.
 	HistoryMiB, HistoryMinFree int
 	// Statements holds the statement monitoring settings for instances whose policy has none.

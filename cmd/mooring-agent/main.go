@@ -111,7 +111,7 @@ func configFlags(f *pflag.FlagSet, c *agent.Config) {
 	f.StringVar(&c.SysRoot, "sys-root", c.SysRoot, "mount point of the host's sysfs")
 	f.StringVar(&c.CgroupRoot, "cgroup-root", c.CgroupRoot, "mount point of the host's cgroup file system")
 	f.IntVar(&c.HistoryMiB, "history-mib", c.HistoryMiB, "size limit of the history in the state directory; 0 stores none and removes what is stored")
-	f.IntVar(&c.HistoryMinFree, "history-min-free", c.HistoryMinFree, "percentage of free disk space and inodes below which no history is written")
+	f.IntVar(&c.HistoryMinFree, "history-min-free", c.HistoryMinFree, "percentage of free disk space and inodes below which the history stops growing")
 	f.StringVar(&c.Records, "records", c.Records, "destination for slow, failed and audited statements as JSON lines: stdout or an absolute file path (default: only mooringctl records shows them)")
 	f.IntVar(&c.Statements.Top, "digests", c.Statements.Top, "number of statement digests to report per instance, 0 to 500; a policy can override this")
 	f.BoolVar(&c.Statements.NoText, "no-digest-text", c.Statements.NoText, "omit normalized statement text from metrics and records; a policy can override this")

@@ -35,7 +35,7 @@ const (
 // Config holds the settings and the sources of an Archive.
 type Config struct {
 	StateDir string
-	// MaxBytes limits the files. With 0, there are none. Writing stops below MinFreePercent of the disk.
+	// MaxBytes limits the files. With 0, there are none. They stop growing below MinFreePercent of the disk.
 	MaxBytes       int64
 	MinFreePercent int
 	// NoText hides the texts of instances without a policy.

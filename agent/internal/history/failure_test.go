@@ -80,7 +80,7 @@ func TestWritesThatFailAreRepeated(t *testing.T) {
 
 func TestNothingIsWrittenBelowTheFreeSpace(t *testing.T) {
 	n := newNode(t, t.TempDir())
-	n.cfg.MinFreePercent = 101
+	n.cfg.MinFreePercent = 200
 	n.run(2 * time.Minute)
 	require.ErrorContains(t, n.Err(), "--history-min-free")
 	require.NoDirExists(t, n.disk.root)
@@ -138,4 +138,16 @@ func TestAHangingDiskBlocksNeitherTheTickNorReadersNorTheExit(t *testing.T) {
 	require.Eventually(t, func() bool { return n.busySince.Load() != nil }, time.Minute, time.Millisecond)
 	n.busySince.Store(new(time.Now().Add(-2 * slowRound)))
 	require.ErrorContains(t, n.Err(), "too slow")
+}
+
+func TestLowSpaceStopsTheGrowth(t *testing.T) {
+	r := &newNode(t, t.TempDir()).retention
+	for _, c := range []struct {
+		mib          int64
+		low, removes bool
+	}{{0, true, false}, {50, true, false}, {64, true, true}, {500, false, false}, {500, true, false}, {520, true, true}} {
+		r.disk.used.Store(c.mib << 20)
+		r.freeze(c.low)
+		require.Equal(t, c.removes, r.above(highPercent), c)
+	}
 }

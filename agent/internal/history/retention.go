@@ -20,6 +20,9 @@ const (
 	clockTrust = 30 * time.Minute
 	// Removal starts at highPercent of the size limit, which leaves space for the next write, and ends at lowPercent.
 	highPercent, lowPercent = 95, 90
+	// Below MinFreePercent, new data replaces old data, because the kubelet's image collection keeps many nodes
+	// just under 20% free. Writing stops at stopPercent of that setting.
+	stopPercent, minFrozen = 60, 64 << 20
 	// dirSize is the space for a directory and its identity file.
 	dirSize = 2 * blockSize
 )
@@ -29,6 +32,17 @@ type retention struct {
 	*Archive
 	// These are times of the wall clock.
 	scanned, previous, steadySince time.Time
+	// frozen replaces the size limit while the disk is low on space.
+	frozen int64
+}
+
+// freeze keeps the files at about their current size, or lets them grow again.
+func (r *retention) freeze(low bool) {
+	if !low {
+		r.frozen = 0
+	} else if r.frozen == 0 {
+		r.frozen = min(r.cfg.MaxBytes, max(minFrozen, r.disk.used.Load()*100/((highPercent+lowPercent)/2)))
+	}
 }
 
 // enforce scans the files if that is due, or if they near the size limit.
@@ -55,7 +69,9 @@ func (r *retention) enforce(now time.Time, mayWrite bool) error {
 	return err
 }
 
-func (r *retention) above(percent int64) bool { return r.disk.used.Load() > r.cfg.MaxBytes/100*percent }
+func (r *retention) above(percent int64) bool {
+	return r.disk.used.Load() > cmp.Or(r.frozen, r.cfg.MaxBytes)/100*percent
+}
 
 // scan updates the catalog and the used space, and returns all files, oldest first.
 func (r *retention) scan() (all []file, err error) {

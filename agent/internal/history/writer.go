@@ -42,8 +42,9 @@ func (w *writer) round(now time.Time, flush bool) {
 	w.busySince.Store(new(time.Now()))
 	defer w.busySince.Store(nil)
 
-	full := checkFree(w.cfg.StateDir, w.cfg.MinFreePercent)
+	full := checkFree(w.cfg.StateDir, w.cfg.MinFreePercent*stopPercent/100)
 	err := cmp.Or(full, w.retention.enforce(now, full == nil))
+	w.retention.freeze(checkFree(w.cfg.StateDir, w.cfg.MinFreePercent) != nil)
 	inMemory := map[string]bool{}
 	for _, x := range w.cfg.Book.Identities() {
 		inMemory[x.ID] = true
