@@ -954,7 +954,7 @@ spec:
           timeoutSeconds: 5
         resources:
           limits:
-            memory: 320Mi
+            memory: 512Mi
           requests:
             cpu: 100m
             memory: 160Mi

@@ -93,7 +93,7 @@ spec:
           # in docs/installation.md. No CPU limit: an agent that is
           # held back measures late and ends faults late.
           limits:
-            memory: 320Mi
+            memory: 512Mi
         securityContext:
           runAsUser: 0
           runAsGroup: 0

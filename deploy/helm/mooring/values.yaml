@@ -69,7 +69,7 @@ agent:
       cpu: 100m
       memory: 160Mi
     limits:
-      memory: 320Mi
+      memory: 512Mi
 
 controller:
   # If the name contains a "/", `registry` is not added to it.
