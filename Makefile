@@ -359,7 +359,7 @@ generate: ## regenerate BPF objects, gRPC code, CRDs, dashboards and the referen
 	@$(SETUP) build
 	@mkdir -p bin
 	go build -o bin/ google.golang.org/protobuf/cmd/protoc-gen-go google.golang.org/grpc/cmd/protoc-gen-go-grpc
-	PATH="$(CACHE)/generators/path:$$PATH" go generate -tags kernel ./bpf/... ./agent/agentpb
+	PATH="$(CACHE)/generators/path:$$PATH" go generate -tags kernel ./bpf/... ./agent/internal/runqueue ./agent/agentpb
 	go tool controller-gen object paths=./controller/v1alpha1
 	go tool controller-gen crd:maxDescLen=400 paths=./controller/v1alpha1 output:crd:dir=deploy/crds
 	cp deploy/crds/mooring.dev_*.yaml deploy/helm/mooring/crds/

@@ -77,7 +77,7 @@ func isolationToPB(s *state.Isolation) *agentpb.Isolation {
 		if n.Until.IsZero() || time.Since(n.Until) < time.Minute {
 			r.Neighbors = append(r.Neighbors, &agentpb.NoisyNeighbor{
 				Resource: string(n.Resource), Pod: n.Pod, Since: timeToPB(n.Since), Until: timeToPB(n.Until),
-				Evidence: n.Evidence, Action: n.Action, Capped: n.Capped,
+				Evidence: n.Evidence, Action: n.Action, Capped: n.Capped, Suspected: n.Suspected,
 			})
 		}
 	}

@@ -52,8 +52,9 @@ var arrows = map[string][]string{
 	"agent/internal/fault":           {"agent/active", "agent/cgroup", "agent/command", "agent/internal/format", "agent/internal/host", "agent/internal/reject", "agent/internal/snapshot", "agent/journal", "agent/keeper", "agent/load", "agent/machine", "agent/mapper", "agent/peek", "agent/pods", "agent/proc", "agent/request", "agent/service", "agent/trend", "bpf", "chaos", "numa", "agent/internal/safeopen", "agent/internal/pidfd"},
 	"agent/internal/resize":          {"agent/active", "agent/cgroup", "agent/cri", "agent/digest", "agent/internal/capacity", "agent/internal/format", "agent/internal/host", "agent/internal/kubelet", "agent/internal/reject", "agent/internal/snapshot", "agent/internal/writer", "agent/pages", "agent/peek", "agent/pods", "agent/servercache", "agent/service", "agent/soak", "numa"},
 	"agent/internal/placement":       {"agent/cgroup", "agent/cri", "agent/internal/capacity", "agent/internal/format", "agent/internal/host", "agent/internal/kubelet", "agent/internal/reject", "agent/internal/snapshot", "agent/internal/writer", "agent/pages", "agent/pods", "agent/pool", "agent/profile", "agent/trend", "numa"},
-	"agent/internal/isolation":       {"agent/cgroup", "agent/internal/format", "agent/internal/host", "agent/internal/neighbor", "agent/internal/writer", "agent/keeper", "agent/pods", "bpf", "numa"},
-	"agent/internal/neighbor":        {"numa"},
+	"agent/internal/isolation":       {"agent/cgroup", "agent/internal/format", "agent/internal/host", "agent/internal/kernfile", "agent/internal/neighbor", "agent/internal/runqueue", "agent/internal/writer", "agent/keeper", "agent/pods", "bpf", "numa"},
+	"agent/internal/neighbor":        {},
+	"agent/internal/runqueue":        {},
 	"agent/explain":                  {"agent/internal/waits", "agent/state", "agent/trend"},
 	"agent/tlsdir":                   {},
 	"agent/trend":                    {"agent/state"},
@@ -228,7 +229,8 @@ var contracts = []string{"agent/agentpb", "agent/change", "agent/state", "contro
 // owners says which packages may import an outside module, so that an upgrade
 // touches one directory. "" stands for test files only.
 var owners = map[string][]string{
-	"github.com/cilium/ebpf":                 {"bpf", "bpf/internal/kernel", "bpf/internal/probe", "bpf/kerneltest/fatal", "bpf/kerneltest/hits"},
+	"github.com/cilium/ebpf":                 {"agent/internal/runqueue", "bpf", "bpf/internal/kernel", "bpf/internal/probe", "bpf/kerneltest/fatal", "bpf/kerneltest/hits"},
+	"github.com/hanwen/go-fuse/v2":           {"cmd/test/internal/testbed"},
 	"github.com/vishvananda/netlink":         {"cmd/test/internal/testbed", "bpf", "agent/pods", "agent/resource", "cmd/test/e2e", "cmd/test/e2e/testbed"},
 	"github.com/containerd/cgroups/v3":       {"agent/cgroup"},
 	"github.com/opencontainers/runtime-spec": {"cmd/test/internal/testbed", "agent/cri"},

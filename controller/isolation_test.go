@@ -81,21 +81,36 @@ func TestOnlyThePoolsEventsNameANeighbor(t *testing.T) {
 	w := newWorld(t)
 	pooled(w)
 	for _, step := range []struct {
-		reason string
-		capped bool
-		until  *timestamppb.Timestamp
-	}{{"NoisyNeighbor", false, nil}, {"NeighborCapped", true, nil}, {"NeighborReleased", false, nil}, {"NeighborResolved", false, timestamppb.Now()}} {
+		reason            string
+		capped, suspected bool
+		until             *timestamppb.Timestamp
+	}{
+		{"NeighborSuspected", false, true, nil}, {"NeighborCapped", true, true, nil}, {"NoisyNeighbor", true, false, nil},
+		{"NeighborReleased", false, false, nil}, {"NeighborResolved", false, false, timestamppb.Now()},
+	} {
 		reply := w.agents.nodes["n0"].reply
 		reply.Instances[0].Isolation = &agentpb.Isolation{Neighbors: []*agentpb.NoisyNeighbor{
-			{Resource: "disk", Pod: "batch/export", Capped: step.capped, Until: step.until},
+			{Resource: "disk", Pod: "batch/export", Evidence: "usage", Action: "grade", Capped: step.capped, Suspected: step.suspected, Until: step.until},
 		}}
 		w.tellNodes()
 		w.tellNodes()
 		require.Len(t, w.events.Events, 2)
 		victim, pool := <-w.events.Events, <-w.events.Events
 		require.Contains(t, victim, step.reason+" another pod")
-		require.NotRegexp(t, "batch|export", victim)
+		require.NotRegexp(t, "batch|export|usage|grade", victim)
 		require.Contains(t, pool, step.reason+" pod batch/export")
+	}
+}
+
+func TestEventsNameEachNeighborWithoutAPool(t *testing.T) {
+	w := newWorld(t)
+	w.agents.nodes["n0"].reply.Instances[0].Isolation = &agentpb.Isolation{Neighbors: []*agentpb.NoisyNeighbor{
+		{Resource: "cpu", Pod: "batch/a"}, {Resource: "cpu", Pod: "batch/b"},
+	}}
+	w.tellNodes()
+	require.Len(t, w.events.Events, 4)
+	for _, want := range []string{"another pod", "pod batch/a", "another pod", "pod batch/b"} {
+		require.Contains(t, <-w.events.Events, "NoisyNeighbor "+want)
 	}
 }
 

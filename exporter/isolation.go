@@ -1,5 +1,7 @@
 package exporter
 
+import "github.com/mooring-dev/mooring/agent/state"
+
 // isolation exports limits and noisy neighbors. Tenants can read the series of their namespace, so none names a
 // neighbor.
 func isolation() family {
@@ -13,7 +15,7 @@ func isolation() family {
 			instanceLabels()...)
 		neighbor = gauge("mooring_instance_noisy_neighbor",
 			"1 while another pod competes with the instance for cpu, disk, page_cache or network. "+
-				"The action is capped or reported.",
+				"The action is capped, reported or suspected.",
 			instanceLabels("resource", "action")...)
 		capped = gauge("mooring_instance_capped",
 			"1 while the instance is itself capped as a noisy neighbor.", instanceLabels()...)
@@ -35,14 +37,26 @@ func isolation() family {
 						s.set(atLimit, l.AtLimit.Seconds(), labelValues(in, string(l.Name))...)
 					}
 				}
+				series := map[[2]string]bool{} // several neighbors share one
 				for _, n := range is.Neighbors {
-					if n.Capped {
-						s.set(neighbor, 1, labelValues(in, string(n.Resource), "capped")...)
-					} else if n.Until.IsZero() {
-						s.set(neighbor, 1, labelValues(in, string(n.Resource), "reported")...)
+					if n.Until.IsZero() {
+						series[[2]string{string(n.Resource), neighborAction(n)}] = true
 					}
+				}
+				for labels := range series {
+					s.set(neighbor, 1, labelValues(in, labels[:]...)...)
 				}
 			}
 		},
 	}
+}
+
+func neighborAction(n state.NoisyNeighbor) string {
+	switch {
+	case n.Capped:
+		return "capped"
+	case n.Suspected:
+		return "suspected"
+	}
+	return "reported"
 }

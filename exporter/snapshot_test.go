@@ -110,6 +110,7 @@ func postgres() state.InstanceStatus {
 				{Resource: state.SharedDisk, Pod: "batch/export", Capped: true},
 				{Resource: state.SharedCPU, Pod: "batch/export", Until: time.Unix(1, 0)},
 				{Resource: state.SharedNetwork, Pod: "batch/export"},
+				{Resource: state.SharedNetwork, Pod: "batch/backup"},
 			},
 		},
 		Operations: []state.Operation{

@@ -820,8 +820,10 @@ type NoisyNeighbor struct {
 	Until    *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=until,proto3" json:"until,omitempty"`
 	Evidence string                 `protobuf:"bytes,5,opt,name=evidence,proto3" json:"evidence,omitempty"`
 	// action describes the cap, or why there is none.
-	Action        string `protobuf:"bytes,6,opt,name=action,proto3" json:"action,omitempty"`
-	Capped        bool   `protobuf:"varint,7,opt,name=capped,proto3" json:"capped,omitempty"`
+	Action string `protobuf:"bytes,6,opt,name=action,proto3" json:"action,omitempty"`
+	Capped bool   `protobuf:"varint,7,opt,name=capped,proto3" json:"capped,omitempty"`
+	// suspected is true unless the wait behind the pod was measured directly, or a cap on it has helped.
+	Suspected     bool `protobuf:"varint,8,opt,name=suspected,proto3" json:"suspected,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -901,6 +903,13 @@ func (x *NoisyNeighbor) GetAction() string {
 func (x *NoisyNeighbor) GetCapped() bool {
 	if x != nil {
 		return x.Capped
+	}
+	return false
+}
+
+func (x *NoisyNeighbor) GetSuspected() bool {
+	if x != nil {
+		return x.Suspected
 	}
 	return false
 }
@@ -11263,7 +11272,7 @@ const file_agent_proto_rawDesc = "" +
 	"\n" +
 	"per_second\x18\x02 \x01(\x03R\tperSecond\x12\x18\n" +
 	"\aapplied\x18\x03 \x01(\bR\aapplied\x124\n" +
-	"\bat_limit\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\aatLimit\"\xed\x01\n" +
+	"\bat_limit\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\aatLimit\"\x8b\x02\n" +
 	"\rNoisyNeighbor\x12\x1a\n" +
 	"\bresource\x18\x01 \x01(\tR\bresource\x12\x10\n" +
 	"\x03pod\x18\x02 \x01(\tR\x03pod\x120\n" +
@@ -11271,7 +11280,8 @@ const file_agent_proto_rawDesc = "" +
 	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x1a\n" +
 	"\bevidence\x18\x05 \x01(\tR\bevidence\x12\x16\n" +
 	"\x06action\x18\x06 \x01(\tR\x06action\x12\x16\n" +
-	"\x06capped\x18\a \x01(\bR\x06capped\"\xa9\x01\n" +
+	"\x06capped\x18\a \x01(\bR\x06capped\x12\x1c\n" +
+	"\tsuspected\x18\b \x01(\bR\tsuspected\"\xa9\x01\n" +
 	"\x05Lines\x12\x1b\n" +
 	"\tnode_pool\x18\x01 \x01(\tR\bnodePool\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12%\n" +

@@ -10,6 +10,19 @@ import (
 // KindNeighbor is the kind of a finding that names a noisy neighbor.
 const KindNeighbor = "noisy-neighbor"
 
+const kindSuspect = "suspected-neighbor"
+
+var waitCauses = map[state.WaitCauseKind]struct{ title, next string }{
+	state.CauseHost: {
+		"work outside pods competes for the %s",
+		"ask an administrator to check the node's services; on cgroup v1, this includes disk requests that the kernel charges to no pod",
+	},
+	state.CauseOwnLoad:       {"the database waits behind its own work for the %s", "reduce its load, or give it more capacity"},
+	state.CauseSlowerStorage: {"the %s has become slower, without a queue", "check the storage system and the volume's limits"},
+	state.CauseMoreReads:     {"statements read more from the %s than usual", "check for a changed plan or a smaller cache"},
+	state.CauseUnknown:       {"it is unknown whether other pods compete for the %s", "see the limitations in docs/isolation.md"},
+}
+
 var neighborAdvice = map[state.SharedResource]string{
 	state.SharedCPU:       "Lower the neighbor's CPU limit, or protect or throttle CPU in the NodePool",
 	state.SharedDisk:      "Move the neighbor to another disk, or protect or throttle the disk in the NodePool",
@@ -22,7 +35,7 @@ var neighborAdvice = map[state.SharedResource]string{
 func (p Page) WithNeighbors(s *state.Isolation) Page {
 	return p.withNeighbors(s, func(n state.NoisyNeighbor) Finding {
 		return Finding{
-			Title:    fmt.Sprintf("Pod %s competes for the %s", n.Pod, n.Resource.Label()),
+			Title:    fmt.Sprintf("Pod %s %s", n.Pod, competes(n)),
 			Evidence: []string{n.Evidence, n.Action}, Next: neighborAdvice[n.Resource] + " (see docs/isolation.md).",
 		}
 	})
@@ -32,11 +45,18 @@ func (p Page) WithNeighbors(s *state.Isolation) Page {
 func (p Page) WithAnonymousNeighbors(s *state.Isolation) Page {
 	return p.withNeighbors(s, func(n state.NoisyNeighbor) Finding {
 		return Finding{
-			Title:    "another pod on the node competes for the " + n.Resource.Label(),
+			Title:    "another pod on the node " + competes(n),
 			Evidence: []string{"only the node's administrators can see the pod and its usage"},
 			Next:     "ask an administrator to limit or move that pod (see docs/isolation.md)",
 		}
 	})
+}
+
+func competes(n state.NoisyNeighbor) string {
+	if n.Suspected {
+		return "is suspected of competing for the " + n.Resource.Label()
+	}
+	return "competes for the " + n.Resource.Label()
 }
 
 func (p Page) withNeighbors(s *state.Isolation, describe func(state.NoisyNeighbor) Finding) Page {
@@ -56,7 +76,21 @@ func (p Page) withNeighbors(s *state.Isolation, describe func(state.NoisyNeighbo
 		}
 		f := describe(n)
 		f.Kind, f.Subject, f.Severity, f.Since, f.Until = KindNeighbor, string(n.Resource), Warning, n.Since, n.Until
-		p.Findings = slices.Insert(p.Findings, at, f)
+		if n.Suspected {
+			f.Kind, f.Severity, at = kindSuspect, Notice, len(p.Findings)
+		}
+		// Without their names, several neighbors look the same.
+		if !slices.ContainsFunc(p.Findings, func(o Finding) bool { return o.Title == f.Title && o.Until.Equal(f.Until) }) {
+			p.Findings = slices.Insert(p.Findings, at, f)
+		}
+	}
+	for _, c := range s.Causes {
+		if text := waitCauses[c.Kind]; !c.Since.After(p.To) {
+			p.Findings = append(p.Findings, Finding{
+				Kind: string(c.Kind), Severity: Notice, Since: c.Since, Title: fmt.Sprintf(text.title, c.Resource.Label()),
+				Subject: string(c.Resource), Evidence: []string{c.Evidence}, Next: text.next,
+			})
+		}
 	}
 	return p
 }

@@ -21,3 +21,16 @@ func TestANeighborPrecedesTheWarningsThatItExplains(t *testing.T) {
 	}
 	require.Equal(t, []string{"kill", "Pod a/active competes for the disk", "slow", "Pod a/ended competes for the CPU"}, titles)
 }
+
+func TestSuspicionsAndOtherCausesAreNotices(t *testing.T) {
+	findings := Page{}.WithAnonymousNeighbors(&state.Isolation{
+		Neighbors: []state.NoisyNeighbor{
+			{Pod: "a/one", Resource: state.SharedDisk, Suspected: true}, {Pod: "a/two", Resource: state.SharedDisk, Suspected: true},
+		},
+		Causes: []state.WaitCause{{Kind: state.CauseHost, Resource: state.SharedCPU}},
+	}).Findings
+	require.Len(t, findings, 2)
+	for i, title := range []string{"another pod on the node is suspected of competing for the disk", "work outside pods competes for the CPU"} {
+		require.Equal(t, []any{Notice, title}, []any{findings[i].Severity, findings[i].Title})
+	}
+}

@@ -1,6 +1,7 @@
 package pods
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -11,6 +12,8 @@ import (
 // Running is a running pod of this node, whether or not it is a database.
 type Running struct {
 	Namespace, Name, UID string
+	// Controller is the UID of the Job, ReplicaSet or other workload that owns the pod, or "".
+	Controller string
 	// System is true for a pod that the node or the cluster depends on.
 	System      bool
 	HostNetwork bool
@@ -29,8 +32,9 @@ func (k *Kubernetes) Running() []Running {
 		if !ok || pod.Status.Phase != corev1.PodRunning && pod.Status.Phase != corev1.PodPending {
 			continue
 		}
+		owner := cmp.Or(metav1.GetControllerOfNoCopy(pod), &metav1.OwnerReference{})
 		all = append(all, Running{
-			Namespace: pod.Namespace, Name: pod.Name, UID: string(pod.UID), System: isSystem(pod),
+			Namespace: pod.Namespace, Name: pod.Name, UID: string(pod.UID), Controller: string(owner.UID), System: isSystem(pod),
 			HostNetwork: pod.Spec.HostNetwork, Cgroups: func() []string { return k.podCgroups(pod) },
 			Container: func(cgroup string, pid int) string { return k.containerWith(pod, cgroup, pid) },
 		})

@@ -115,7 +115,29 @@ type NoisyNeighbor struct {
 	// Action describes the cap, or why there is none.
 	Action string `json:"action"`
 	Capped bool   `json:"capped"`
+	// Suspected is true unless the wait behind the pod was measured directly, or a cap on it has helped.
+	Suspected bool `json:"suspected,omitempty"`
 }
+
+// WaitCause is a reason other than a pod for which an instance waits for a shared resource. It identifies no pod.
+type WaitCause struct {
+	Kind     WaitCauseKind
+	Resource SharedResource
+	Since    time.Time
+	Evidence string
+}
+
+// WaitCauseKind is the kind of a WaitCause, and of its finding.
+type WaitCauseKind string
+
+// The kinds of causes.
+const (
+	CauseHost          WaitCauseKind = "host-contention"
+	CauseOwnLoad       WaitCauseKind = "own-load"
+	CauseSlowerStorage WaitCauseKind = "slower-storage"
+	CauseMoreReads     WaitCauseKind = "more-reads"
+	CauseUnknown       WaitCauseKind = "neighbor-unknown"
+)
 
 // Isolation is the state of an instance's limits, protection and neighbors.
 type Isolation struct {
@@ -126,6 +148,8 @@ type Isolation struct {
 	Unenforced []string `json:"unenforced,omitempty"`
 	// Neighbors lists the active findings and the latest ended ones.
 	Neighbors []NoisyNeighbor `json:"neighbors,omitempty"`
+	// Causes lists the current causes other than neighbors.
+	Causes []WaitCause `json:"-"`
 	// Capped is true while this instance is itself capped as a noisy neighbor.
 	Capped bool `json:"capped,omitempty"`
 }

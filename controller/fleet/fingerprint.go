@@ -67,7 +67,7 @@ func (s sum) isolation(is *agentpb.Isolation) {
 		s.number(l.GetPerSecond(), boolToInt(l.GetApplied()))
 	}
 	for _, n := range is.GetNeighbors() {
-		s.number(n.GetSince().GetSeconds(), n.GetUntil().GetSeconds(), boolToInt(n.GetCapped()))
+		s.number(n.GetSince().GetSeconds(), n.GetUntil().GetSeconds(), boolToInt(n.GetCapped()), boolToInt(n.GetSuspected()))
 	}
 }
 

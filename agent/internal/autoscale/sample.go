@@ -57,7 +57,7 @@ func isolationOf(was, is *state.Isolation) sizing.Isolation {
 		AtIOLimit: was != nil && timeAtLimits(is) > timeAtLimits(was),
 	}
 	for _, n := range is.Neighbors {
-		if n.Until.IsZero() {
+		if n.Until.IsZero() && !n.Suspected {
 			i.CPUNeighbor = i.CPUNeighbor || n.Resource == state.SharedCPU
 			i.NoisyNeighbor = i.NoisyNeighbor || n.Resource != state.SharedCPU
 		}

@@ -46,13 +46,23 @@ func (c *capper) markers() string { return filepath.Join(c.node.host.StateDir(),
 
 // sync makes want the active caps. It returns those that failed, and the errors of releases, which it will retry.
 func (c *capper) sync(want map[neighbor.Key]neighbor.Cap) (failed []neighbor.Key, err error) {
-	applied := map[neighbor.Key]bool{}
+	// Finding a target takes a while, and the trials of several neighbors must start together.
+	applied, targets := map[neighbor.Key]bool{}, map[neighbor.Key]chan string{}
 	for key, limit := range want {
-		apply := c.renew
 		if c.active[key] == nil {
-			apply = c.start
+			found := make(chan string, 1)
+			targets[key] = found
+			go func() { found <- c.target(key, limit.Meter) }()
 		}
-		if err := apply(key, limit); err != nil {
+	}
+	for key, limit := range want {
+		var err error
+		if target := targets[key]; target != nil {
+			err = c.start(key, <-target, limit)
+		} else {
+			err = c.renew(key, limit)
+		}
+		if err != nil {
 			c.log.Warn("cannot cap a noisy neighbor", "pod", key.Pod, "resource", key.Resource, "err", err)
 			failed = append(failed, key)
 		} else {
@@ -100,8 +110,8 @@ func (c *capper) plan(dir string, limit neighbor.Cap) (change.FileChange, error)
 }
 
 // start arms the watchdog and then applies the cap.
-func (c *capper) start(key neighbor.Key, limit neighbor.Cap) error {
-	h, dir := c.node.host, c.target(key, limit.Meter)
+func (c *capper) start(key neighbor.Key, dir string, limit neighbor.Cap) error {
+	h := c.node.host
 	if dir == "" {
 		return errors.New("none of its containers is busy")
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/internal/host"
+	"github.com/mooring-dev/mooring/agent/internal/neighbor"
 	"github.com/mooring-dev/mooring/agent/keeper"
 	"github.com/mooring-dev/mooring/agent/proc"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -188,6 +189,25 @@ func (f *fixture) tick(spent state.TimeSplit) {
 	f.Report(&f.snap)
 }
 
+// contended is a node on which the database always waits behind the pod "noisy", and every disk has a queue.
+type contended struct {
+	*node
+	steps float64
+}
+
+func (*contended) CPUWaits([]string) (map[string]map[string]float64, error) {
+	return map[string]map[string]float64{"db": {"noisy": 1}}, nil
+}
+
+func (c *contended) Disks() map[string]neighbor.DiskCounters {
+	c.steps++
+	all := c.node.Disks()
+	for device := range all {
+		all[device] = neighbor.DiskCounters{Reads: neighbor.Transfers{Requests: 10 * c.steps, Seconds: 10 * c.steps}}
+	}
+	return all
+}
+
 // testLoop caps a real neighbor in the given cgroup and file. The victim's waits are scripted, and a step lasts until
 // the neighbor has done a fixed amount of work, so that the machine's speed does not matter.
 func testLoop(t *testing.T, r state.SharedResource, dir, file string) {
@@ -212,11 +232,10 @@ func testLoop(t *testing.T, r state.SharedResource, dir, file string) {
 	}
 	original := f.read(dir, file)
 	capNeighbor := func() (stop func()) {
-		for range 12 {
-			f.tick(state.TimeSplit{})
-		}
+		f.detector = neighbor.NewDetector(&contended{node: f.capper.node})
+		f.tick(state.TimeSplit{})
 		_, stop = f.start(noisyPod, script)
-		for range 3 {
+		for step := 0; step < 4 && len(f.capper.active) == 0; step++ {
 			before := used()
 			require.Eventually(t, func() bool { return used()-before >= work }, generous, briefly)
 			f.tick(wait)

@@ -15,6 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/format"
 	"github.com/mooring-dev/mooring/agent/internal/host"
 	"github.com/mooring-dev/mooring/agent/internal/neighbor"
+	"github.com/mooring-dev/mooring/agent/internal/runqueue"
 	"github.com/mooring-dev/mooring/agent/internal/writer"
 	"github.com/mooring-dev/mooring/agent/pods"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -80,8 +81,9 @@ type Manager struct {
 
 // neighborsResult is the immutable result of one step.
 type neighborsResult struct {
-	byPod map[string][]state.NoisyNeighbor
-	err   error
+	byPod  map[string][]state.NoisyNeighbor
+	causes map[string][]state.WaitCause
+	err    error
 }
 
 // New loads the state file. Journal recovery, which ends the previous agent's caps, must have run.
@@ -95,9 +97,13 @@ func New(c Config) *Manager {
 		conflicts: map[string]*writer.Conflict{}, failures: map[string]failure{},
 	}
 	m := &Manager{cfg: c, loadErr: l.load()}
-	m.enforcer = &enforcer{Config: c, ledger: l, node: &node{host: c.Host, list: c.Pods}, capped: m.capped}
+	sampler := sync.OnceValues(runqueue.Open)
+	newNode := func() *node {
+		return &node{host: c.Host, list: c.Pods, sampler: sampler, clients: map[relation]verdict{}}
+	}
+	m.enforcer = &enforcer{Config: c, ledger: l, node: newNode(), capped: m.capped}
 	m.capper = &capper{
-		node: &node{host: c.Host, list: c.Pods}, files: c.Files, executor: executor(),
+		node: newNode(), files: c.Files, executor: executor(),
 		log: c.Log.With("component", "isolation"), active: map[neighbor.Key]*activeCap{},
 	}
 	m.detector = neighbor.NewDetector(m.capper.node)
@@ -116,6 +122,9 @@ func (m *Manager) Run(ctx context.Context, watch func(context.Context, func(cont
 	watch(ctx, m.step)
 	if err := m.Suspend(); err != nil {
 		m.capper.log.Error("a cap is left to its watchdog", "err", err)
+	}
+	if _, err := m.capper.node.CPUWaits(nil); err != nil {
+		m.capper.log.Warn("cannot stop the CPU sampler", "err", err)
 	}
 	wg.Wait()
 }
@@ -140,9 +149,9 @@ func (m *Manager) step(_ context.Context, snap *state.Snapshot) {
 	for _, key := range failed {
 		m.detector.Failed(key)
 	}
-	result := &neighborsResult{byPod: map[string][]state.NoisyNeighbor{}, err: err}
+	result := &neighborsResult{byPod: map[string][]state.NoisyNeighbor{}, causes: map[string][]state.WaitCause{}, err: err}
 	for uid := range m.capper.node.instances {
-		result.byPod[uid] = m.detector.Findings(uid)
+		result.byPod[uid], result.causes[uid] = m.detector.Findings(uid)
 	}
 	m.neighbors.Store(result)
 }
@@ -182,8 +191,8 @@ func (m *Manager) Report(next *state.Snapshot) {
 	for i := range next.Instances {
 		in := &next.Instances[i]
 		s := settings.byPod[in.PodUID]
-		s.Neighbors, s.Capped = neighbors.byPod[in.PodUID], m.capped(in.ID)
-		if s.Grade != "" || s.Capped || len(s.Limits)+len(s.Neighbors) > 0 {
+		s.Neighbors, s.Causes, s.Capped = neighbors.byPod[in.PodUID], neighbors.causes[in.PodUID], m.capped(in.ID)
+		if s.Grade != "" || s.Capped || len(s.Limits)+len(s.Neighbors)+len(s.Causes) > 0 {
 			in.Isolation = &s
 		}
 	}

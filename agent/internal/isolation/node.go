@@ -1,6 +1,7 @@
 package isolation
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -9,9 +10,9 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/internal/host"
+	"github.com/mooring-dev/mooring/agent/internal/runqueue"
 	"github.com/mooring-dev/mooring/agent/pods"
 	"github.com/mooring-dev/mooring/agent/state"
-	"github.com/mooring-dev/mooring/numa"
 )
 
 // deviceInterval is how long facts about block devices are cached.
@@ -21,6 +22,8 @@ const deviceInterval = 30 * time.Second
 type node struct {
 	host *host.Host
 	list func() []pods.Running
+	// sampler loads the program on its first call.
+	sampler func() (*runqueue.Sampler, error)
 
 	snap *state.Snapshot
 	pods []pods.Running
@@ -31,6 +34,11 @@ type node struct {
 	stacks  map[string][]string
 	mounted map[int][]string
 	cached  time.Time
+	// sampled has the pod UIDs of the cgroups that the sampler knows.
+	sampled map[uint64]string
+	clients map[relation]verdict
+	// tcp has the connections that were read for this snapshot, by network namespace.
+	tcp map[string][]connection
 }
 
 func (n *node) refresh(snap *state.Snapshot) {
@@ -41,6 +49,8 @@ func (n *node) refresh(snap *state.Snapshot) {
 			n.instances[in.PodUID] = in
 		}
 	}
+	n.tcp = map[string][]connection{}
+	maps.DeleteFunc(n.clients, func(_ relation, v verdict) bool { return snap.Time.After(v.expires) })
 	known := n.cgroups
 	n.cgroups = make(map[string]string, len(n.pods))
 	for _, p := range n.pods {
@@ -73,7 +83,11 @@ func (n *node) hasGuaranteed() bool {
 func (n *node) Stack(device string) []string {
 	stack, ok := n.stacks[device]
 	if !ok {
-		stack = stackAt(filepath.Join(n.host.SysRoot(), "dev/block", device))
+		link := "dev/block/" + device
+		if name, named := strings.CutPrefix(device, "/dev/"); named {
+			link = "class/block/" + name
+		}
+		stack = stackAt(filepath.Join(n.host.SysRoot(), link))
 		n.stacks[device] = stack
 	}
 	return stack
@@ -129,21 +143,6 @@ func (n *node) usesDevice(in *state.InstanceStatus, device string) bool {
 		}
 	}
 	return false
-}
-
-// CPUs implements neighbor.Node. It returns the smallest cpuset in the pod, because the sandbox has all CPUs.
-func (n *node) CPUs(podUID string) (smallest numa.CPUSet) {
-	file := "cpuset.cpus.effective"
-	if n.host.Cgroups().Version() == 1 {
-		file = "cpuset.cpus"
-	}
-	for _, leaf := range n.leaves(n.cgroups[podUID]) {
-		cpus, _ := numa.ParseCPUSet(strings.TrimSpace(readFile(n.host.Cgroups().Dir("cpuset", leaf), file)))
-		if smallest.Len() == 0 || cpus.Len() < smallest.Len() {
-			smallest = cpus
-		}
-	}
-	return smallest
 }
 
 // LinkRate implements neighbor.Node.

@@ -2,11 +2,11 @@ package isolation
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/internal/neighbor"
 	"github.com/mooring-dev/mooring/agent/state"
-	"github.com/mooring-dev/mooring/numa"
 )
 
 // recoveryTime is how long a pod is neither victim nor neighbor after a fault or a change of its size.
@@ -26,6 +26,7 @@ func (m *Manager) observe(
 	for _, p := range node.pods {
 		all[p.UID] = &neighbor.Pod{
 			UID: p.UID, Namespace: p.Namespace, Name: p.Name, System: p.System, Grade: gradeOf(rules, p.UID),
+			Workload: p.Controller,
 		}
 	}
 	for i := range declared {
@@ -48,8 +49,7 @@ func (m *Manager) observe(
 
 func describe(p *neighbor.Pod, in *state.InstanceStatus) {
 	r := &in.Resources
-	p.Database, p.DataDevice = true, in.DataDevice.String()
-	p.CPUs, _ = numa.ParseCPUSet(r.CPUs) // empty if unknown
+	p.Database, p.Devices = true, devicesInUse(in)
 	p.AtMemoryLimit = r.MemoryLimitBytes > 0 && r.MemoryUsageBytes >= r.MemoryLimitBytes/10*9
 	p.Interval = in.Interval
 	var total state.Peer
@@ -58,4 +58,18 @@ func describe(p *neighbor.Pod, in *state.InstanceStatus) {
 		total.Samples += peer.Samples
 	}
 	p.RoundTrip = total.RoundTrip()
+}
+
+// devicesInUse returns the data volume, and the devices with recent requests, such as a volume for the log.
+func devicesInUse(in *state.InstanceStatus) []string {
+	devices := []string{in.DataDevice.String()}
+	if in.Usage == nil || in.Usage.Group == nil || in.UsageBefore == nil || in.UsageBefore.Group == nil {
+		return devices
+	}
+	for _, disk := range in.Usage.Group.Disks {
+		if !slices.Contains(in.UsageBefore.Group.Disks, disk) {
+			devices = append(devices, disk.Device)
+		}
+	}
+	return devices
 }

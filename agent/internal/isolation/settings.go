@@ -106,7 +106,8 @@ func (e *enforcer) inspect(
 				t.status.Grade = t.grade
 			}
 			if e.locate(t, snap); rules.Throttle {
-				t.report("throttling", false, e.blindSpot(t))
+				_, err := e.node.sampler()
+				t.report("throttling", false, e.blindSpot(t), format.OneLine(err))
 			}
 		}
 		if t.uid != "" {
@@ -125,7 +126,7 @@ func (e *enforcer) blindSpot(t *tenant) string {
 		return "the kernel has counted no disk requests of pods, so only CPU is covered"
 	case e.Host.Cgroups().Version() == 1:
 		return "cgroup v1 does not attribute buffered writes to a neighbor, " +
-			"and on Linux 6.1 it counts only the requests of containers with a disk limit"
+			"and on Linux 6.1 and 6.12 it may count no requests without a disk limit"
 	}
 	return ""
 }

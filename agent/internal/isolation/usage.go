@@ -1,11 +1,14 @@
 package isolation
 
 import (
+	"cmp"
 	"math"
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
+	"github.com/mooring-dev/mooring/agent/internal/kernfile"
 	"github.com/mooring-dev/mooring/agent/internal/neighbor"
 	"github.com/mooring-dev/mooring/agent/state"
 )
@@ -28,41 +31,48 @@ func (n *node) Usage(r state.SharedResource) map[string]neighbor.Usage {
 			all[p.UID] = usage
 		}
 	}
-	switch r {
-	case state.SharedDisk:
-		all[neighbor.WholeNode] = n.deviceTotals(all)
-	case state.SharedPageCache:
-		if vmstat := readFile(n.host.ProcRoot(), "vmstat"); strings.Contains(vmstat, "pgsteal_file ") {
-			all[neighbor.WholeNode] = neighbor.Usage{{}: keyed(vmstat, "pgsteal_file") * float64(syscall.Getpagesize())}
-		}
-	}
 	return all
 }
 
-// deviceTotals reads the counters of the physical disks that pods use (Documentation/block/stat.rst).
-func (n *node) deviceTotals(byPod map[string]neighbor.Usage) neighbor.Usage {
-	disks, totals := map[string]bool{}, neighbor.Usage{}
-	for _, usage := range byPod {
-		for m := range usage {
-			for _, device := range n.Stack(m.Device) {
-				disks[device] = true
-			}
+// Memory implements neighbor.Node.
+func (n *node) Memory() neighbor.Memory {
+	vmstat := readFile(n.host.ProcRoot(), "vmstat")
+	m := neighbor.Memory{
+		Used: map[string]float64{}, Cached: map[string]float64{}, HasReclaimed: strings.Contains(vmstat, "pgsteal_file "),
+		Reclaimed: keyed(vmstat, "pgsteal_file") * float64(syscall.Getpagesize()),
+	}
+	heap, files, shared := "anon", "file", "shmem"
+	if n.host.Cgroups().Version() == 1 {
+		heap, files, shared = "total_rss", "total_cache", "total_shmem"
+	}
+	for uid, dir := range n.cgroups {
+		if text := readFile(n.host.Cgroups().Dir("memory", dir), "memory.stat"); text != "" {
+			m.Used[uid], m.Cached[uid] = keyed(text, heap)+keyed(text, files), keyed(text, files)-keyed(text, shared)
 		}
 	}
-	for device := range disks {
-		if len(n.Stack(device)) > 1 {
+	return m
+}
+
+// Disks implements neighbor.Node. See Documentation/admin-guide/iostats.rst.
+func (n *node) Disks() map[string]neighbor.DiskCounters {
+	const sectorBytes = 512
+	transfers := func(f []string) neighbor.Transfers {
+		return neighbor.Transfers{Requests: number(f[0]), Bytes: sectorBytes * number(f[2]), Seconds: number(f[3]) / 1e3}
+	}
+	all := map[string]neighbor.DiskCounters{}
+	for line := range strings.Lines(readFile(n.host.ProcRoot(), "diskstats")) {
+		f := strings.Fields(line)
+		if len(f) < 14 {
 			continue
 		}
-		if f := strings.Fields(readFile(n.host.SysRoot(), "dev/block/"+device+"/stat")); len(f) > 6 {
-			for limit, count := range map[state.Limit]float64{
-				state.ReadIOPS: number(f[0]), state.ReadBandwidth: 512 * number(f[2]),
-				state.WriteIOPS: number(f[4]), state.WriteBandwidth: 512 * number(f[6]),
-			} {
-				totals[neighbor.Meter{Device: device, Limit: limit}] = count
+		device := f[0] + ":" + f[1]
+		if stack := n.Stack(device); len(stack) == 1 && stack[0] == device {
+			all[device] = neighbor.DiskCounters{
+				Reads: transfers(f[3:]), Writes: transfers(f[7:]), Busy: time.Duration(number(f[12])) * time.Millisecond,
 			}
 		}
 	}
-	return totals
+	return all
 }
 
 // usageOf reads one resource of a cgroup. It returns nil if that is unknown.
@@ -74,19 +84,13 @@ func (n *node) usageOf(r state.SharedResource, dir string) neighbor.Usage {
 	case r == state.SharedDisk:
 		return n.disk(dir)
 	case r == state.SharedNetwork:
-		return n.sent(n.anyProcess(dir))
-	case r == state.SharedCPU && v1:
+		return n.sent(cmp.Or(n.processes(dir)...))
+	case v1:
 		text = readFile(tree.Dir("cpuacct", dir), "cpuacct.usage")
 		value = number(text) / 1e6
-	case r == state.SharedCPU:
+	default:
 		text = readFile(tree.Dir("cpu", dir), "cpu.stat")
 		value = keyed(text, "usage_usec") / 1e3
-	case v1:
-		text = readFile(tree.Dir("memory", dir), "memory.stat")
-		value = keyed(text, "total_cache") - keyed(text, "total_shmem")
-	default:
-		text = readFile(tree.Dir("memory", dir), "memory.stat")
-		value = keyed(text, "file") - keyed(text, "shmem")
 	}
 	if text == "" {
 		return nil
@@ -123,14 +127,15 @@ func (n *node) disk(dir string) neighbor.Usage {
 	return usage
 }
 
-// anyProcess returns the PID of a process at or below a cgroup, or "".
-func (n *node) anyProcess(dir string) string {
-	for _, leaf := range n.leaves(dir) {
-		if pid, _, _ := strings.Cut(readFile(n.host.Cgroups().Dir("cpu", leaf), "cgroup.procs"), "\n"); pid != "" {
-			return pid
-		}
+// processes returns the PIDs in the cgroup of a pod, which is "" if unknown.
+func (n *node) processes(dir string) (pids []string) {
+	if dir == "" {
+		return nil
 	}
-	return ""
+	for _, leaf := range n.leaves(dir) {
+		pids = append(pids, strings.Fields(readFile(n.host.Cgroups().Dir("cpu", leaf), "cgroup.procs"))...)
+	}
+	return pids
 }
 
 // sent reads the bytes that the network namespace of a process has sent, except through loopback and the queues of
@@ -149,25 +154,10 @@ func (n *node) sent(pid string) neighbor.Usage {
 	return usage
 }
 
-// readFile returns "" for a file that cannot be read, which is normal while pods start and stop. os.ReadFile
-// would also register each control file with the poller, which doubles the system calls.
+// readFile returns "" for a file that cannot be read, which is normal while pods start and stop.
 func readFile(dir, name string) string {
-	fd, err := syscall.Open(dir+"/"+name, syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
-	if err != nil {
-		return ""
-	}
-	defer syscall.Close(fd)
-	var buffer [4096]byte
-	for text := ""; ; {
-		n, err := syscall.Read(fd, buffer[:])
-		if err != nil {
-			return ""
-		}
-		if n == 0 {
-			return text
-		}
-		text += string(buffer[:n])
-	}
+	text, _ := kernfile.Read(dir + "/" + name)
+	return string(text)
 }
 
 // number returns 0 for a text that is neither a number nor "max".

@@ -1,163 +1,128 @@
 package neighbor
 
 import (
-	"cmp"
+	"math"
 	"time"
-
-	"github.com/mooring-dev/mooring/agent/state"
 )
 
 const (
-	// These are fractions of the neighbor's rate before the first cap.
-	firstCap, lowestCap, highestCap = 0.75, 0.25, 1.25
+	// These are fractions of the neighbor's rate before the cap.
+	firstCap, trialCut, lowestCap, highestCap = 0.75, 0.25, 0.25, 1.25
+	fastRaise, slowRaise                      = 0.03, 0.004
+	// A trial is judged after trialFor by its last verdictSamples. Latency must have fallen to improvedTo.
+	trialFor, verdictSamples, improvedTo = 8 * time.Second, 4, 0.85
 	// settleSamples is how many samples a queue gets to drain after a cut.
-	settleSamples = 3
-	// floorSamples is how long a cap stays at its lowest without a recovery. It must then be justified again.
+	settleSamples = 2
+	// floorSamples is how long a cap stays at its lowest without a recovery. It then needs a new trial.
 	floorSamples = 300
 	// unusedFor releases a cap that the neighbor does not reach.
 	unusedFor = 6 * time.Second
-	// remember is how long a released cap determines the floor of the next, and how long an ineffective one is
-	// not tried again. A cap that could not be applied is tried again after retryAfter.
-	remember   = 10 * time.Minute
+	// clearedFor is how long a pod is left alone after a failed trial. It doubles with each further one.
+	clearedFor, maxDoublings = 10 * time.Minute, 7
+	// retryAfter follows a cap that could not be applied.
 	retryAfter = time.Minute
 )
 
-// Cap is a temporary limit, in millicores, or in requests or bytes per second.
-type Cap struct {
-	Meter Meter
-	Rate  int64
-}
+// Reasons why a neighbor is not capped.
+const (
+	notNeeded    = "a cap is not needed at present"
+	notConfirmed = "it was not confirmed, because a trial cap did not make the database faster"
+	rechecking   = "the cap was released to check that it still helps"
+)
 
-// control is the feedback loop of one cap.
+// control is the state of the caps on one resource of one neighbor.
 type control struct {
-	meter Meter
-	// before is the neighbor's rate before the first cap. harmful is the last rate at which the victim suffered.
-	before, harmful float64
-	// limit is 0 after the release.
-	limit float64
-	// worst is the victim's wait without the cap, and previous its last sample.
-	worst, previous time.Duration
-	// samples counts since the last cut. helped is set once the victim has recovered.
-	samples int
-	helped  bool
-	// used is when the neighbor last came near the limit.
-	used, released time.Time
+	loop
+	failedTrials int
 	// No new cap starts before blockedUntil, for the reason in blocked.
 	blockedUntil time.Time
 	blocked      string
 }
 
+// loop is the feedback loop of one cap. It is zero after the release.
+type loop struct {
+	meter Meter
+	// before is the neighbor's rate without the cap. harmful is the last limit at which the victim suffered.
+	limit, before, harmful float64
+	// victim judges the cap. exposed is how it did without the cap, and capped how it has done since.
+	victim  *victim
+	exposed sample
+	capped  window
+	// used is when the neighbor last came near the limit.
+	started, used time.Time
+	confirmed     bool
+	// samples counts since the last cut.
+	samples int
+}
+
 func (c *control) active() bool { return c != nil && c.limit > 0 }
 
 func (c *control) release(now time.Time, block time.Duration, why string) {
-	c.limit, c.released, c.blockedUntil, c.blocked = 0, now, now.Add(block), why
+	c.victim.window = nil // the next trial must not be compared with this cap
+	c.loop, c.blockedUntil, c.blocked = loop{}, now.Add(block), why
 }
 
-// adjust cuts the limit quickly while the victim suffers, and raises it slowly otherwise.
-func (c *control) adjust(now time.Time, s *signal) {
-	draining, floor := s.wait < c.previous*7/10, lowestCap*c.before
-	c.samples, c.previous = c.samples+1, s.wait
-	c.helped = c.helped || s.good >= 2
-	switch {
-	case s.good >= 2 && c.limit < 0.8*c.harmful:
-		c.limit += 0.03 * c.before
-	case s.good >= 2:
-		c.limit += 0.004 * c.before
-	case s.bad < 2 || c.samples < settleSamples || draining:
-	case c.limit > floor:
-		cut := 0.75
-		if c.helped && s.wait < c.worst/2 {
-			cut = 0.9
-		}
-		c.harmful, c.limit, c.samples = c.limit, max(floor, cut*c.limit), 0
-	case min(c.samples, s.bad) >= 2*settleSamples && s.wait > c.worst*7/10:
-		c.release(now, remember, "a cap did not help and was released, so the wait may have another cause")
-	case c.samples >= floorSamples:
-		c.release(now, 2*unusedFor, "the cap was released to check that it is still needed")
-	}
-}
-
-// throttle advances all caps, and records in each finding what is done about it.
-func (d *Detector) throttle(rules *state.IsolationRules) map[Key]Cap {
-	caps := map[Key]Cap{}
-	for key, victims := range d.named {
-		var worst *victim
-		exempt := make([]string, len(victims))
-		for i, v := range victims {
-			exempt[i] = whyExempt(rules, key.Resource, d.pods[v.pod], d.pods[key.Pod])
-			if exempt[i] == "" && (worst == nil || v.bad > worst.bad) {
-				worst = v
-			}
-		}
-		why := ""
-		if worst != nil {
-			if why = d.advance(key, worst); why == "" {
-				caps[key] = Cap{d.caps[key].meter, int64(d.caps[key].limit) + 1}
-			}
-		}
-		for i, v := range victims {
-			v.setAction(cmp.Or(exempt[i], why))
-		}
-	}
-	for key, c := range d.caps {
-		if _, wanted := caps[key]; c.active() && !wanted {
-			c.release(d.now, 0, "")
-		} else if !wanted && d.now.Sub(c.released) > remember {
-			delete(d.caps, key)
-		}
-	}
-	return caps
-}
-
-func (v *victim) setAction(whyNoCap string) {
-	v.finding.Action, v.finding.Capped = "the neighbor was capped", whyNoCap == ""
-	if whyNoCap != "" {
-		v.finding.Action = "the neighbor is not capped: " + whyNoCap
-	}
-}
-
-// advance starts, adjusts or releases the cap on a neighbor. It returns why there is none, or "".
-func (d *Detector) advance(key Key, v *victim) string {
-	const notNeeded = "a cap is no longer needed"
-	c, meter := d.caps[key], v.cause.meter
-	if c.active() {
-		meter = c.meter
-	}
-	rate := d.rates[key.Resource].current[key.Pod][meter]
-	switch {
-	case meter.Writes() && d.node.SharesFileSystem(key.Pod, meter.Device):
-		return "it writes to a file system that a database shares, where a cap can stall the journal"
-	case c != nil && d.now.Before(c.blockedUntil):
-		return c.blocked
-	case !c.active() && (!v.suffers() || meter.cost(rate) < minRise[key.Resource]):
-		return notNeeded
-	case !c.active():
-		next := &control{meter: meter, before: rate, harmful: rate, worst: v.wait, previous: v.wait, used: d.now}
-		if c != nil && c.meter == meter {
-			next.before = max(rate, c.before)
-		}
-		next.limit, d.caps[key] = max(firstCap*rate, lowestCap*next.before), next
-		return ""
-	}
+// advance takes the neighbor's rate, the victim's latest sample, and whether any victim still suffers.
+func (c *control) advance(now time.Time, rate float64, s sample, suffers bool) {
+	s.bad, s.behind = suffers, nil
+	c.capped, c.samples = append(c.capped.last(2*verdictSamples-1), s), c.samples+1
 	if rate >= c.limit/2 {
-		c.used = d.now
+		c.used = now
 	}
-	if d.now.Sub(c.used) >= unusedFor || c.limit > highestCap*c.before {
-		return notNeeded
+	switch {
+	case now.Sub(c.used) >= unusedFor || c.limit > highestCap*c.before:
+		c.release(now, 0, notNeeded)
+	case c.confirmed:
+		c.adjust(now)
+	default:
+		c.try(now)
 	}
-	if v.sampled.Equal(d.now) {
-		c.adjust(d.now, &v.signal)
-	}
-	return c.blocked
 }
 
-// Failed records that a cap of the last step could not be applied or kept.
-func (d *Detector) Failed(key Key) {
-	const why = "the cap failed or was overwritten; see the agent's log"
-	d.caps[key].release(d.now, retryAfter, why)
-	for _, v := range d.named[key] {
-		if v.finding.Capped {
-			v.setAction(why)
+// try lowers the cap until its effect is clear, and then keeps or releases it.
+func (c *control) try(now time.Time) {
+	switch after := c.capped.last(verdictSamples).sum(); {
+	case now.Sub(c.started) < trialFor:
+		if c.samples >= settleSamples && c.capped.last(1).sum().latency() > c.exposed.latency()/2 {
+			c.cut(c.limit - trialCut*c.before)
 		}
+	case c.faster(after) && c.keepsThroughput(after):
+		c.confirmed, c.failedTrials, c.victim.window = true, 0, nil
+	default:
+		c.release(now, clearedFor<<min(c.failedTrials, maxDoublings), notConfirmed)
+		c.failedTrials++
+	}
+}
+
+func (c *control) faster(s sample) bool {
+	return s.calls > 0 && s.latency() <= improvedTo*c.exposed.latency()
+}
+
+// keepsThroughput detects a cap that lowers latency by slowing down a client. It allows for random arrivals.
+func (c *control) keepsThroughput(s sample) bool {
+	expected := c.exposed.calls / c.exposed.length * s.length
+	return s.calls >= 0.9*expected-3*math.Sqrt(expected)
+}
+
+func (c *control) cut(limit float64) {
+	if floor := lowestCap * c.before; c.limit > floor {
+		c.harmful, c.limit, c.samples = c.limit, max(floor, limit), 0
+	}
+}
+
+// adjust cuts the limit quickly while a victim suffers, and raises it slowly otherwise.
+func (c *control) adjust(now time.Time) {
+	switch bad, lately := c.capped.last(minBadSamples).countBad(), c.capped.sum(); {
+	case lately.calls == 0:
+		c.release(now, 0, notNeeded)
+	case lately.latency() > c.exposed.latency() && c.capped.last(verdictSamples).sum().latency() > c.exposed.latency(),
+		bad > 0 && c.samples >= floorSamples:
+		c.release(now, unusedFor, rechecking)
+	case bad == 0 && c.limit < 0.8*c.harmful:
+		c.limit += fastRaise * c.before
+	case bad == 0:
+		c.limit += slowRaise * c.before
+	case bad > 1 && c.samples > settleSamples:
+		c.cut(0.85 * c.limit)
 	}
 }

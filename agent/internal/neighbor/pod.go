@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/state"
-	"github.com/mooring-dev/mooring/numa"
 )
 
 // Pod is one pod at one moment.
@@ -15,15 +14,15 @@ type Pod struct {
 	// Database is true if the pod has an instance or a policy. Declared is true if it has a policy.
 	Database, Declared bool
 	Grade              state.Grade
-	// Cluster and CPUs are empty if unknown.
-	Cluster string
-	CPUs    numa.CPUSet
+	// Cluster and Workload, which identifies the pod's controller, are empty if unknown.
+	Cluster, Workload string
 	// Disturbed is true during and shortly after a fault, a resize or a change of limits.
 	Disturbed bool
 
 	Limits        state.IOLimits
 	AtMemoryLimit bool
-	DataDevice    string
+	// Devices has the data volume, and the other block devices that the database is using.
+	Devices []string
 	// Interval is that of the latest tick.
 	Interval state.Interval
 	// RoundTrip is 0 unless it was measured since the previous step.
@@ -42,25 +41,57 @@ func (m Meter) Writes() bool { return m.Limit == state.WriteIOPS || m.Limit == s
 // Usage is a pod's use of one resource, in CPU milliseconds, requests or bytes.
 type Usage map[Meter]float64
 
-// WholeNode is the key under which Node.Usage returns the totals of disks, which include processes outside pods,
-// and the reclaimed bytes of page cache.
-const WholeNode = ""
+// Host takes the place of a pod's UID for everything outside pods.
+const Host = ""
 
-// Node supplies the measurements that are too expensive for every step.
+// DiskCounters are cumulative. Busy is the time with any request in flight.
+type DiskCounters struct {
+	Reads, Writes Transfers
+	Busy          time.Duration
+}
+
+// Transfers counts the requests of one direction, and the sum of their durations.
+type Transfers struct {
+	Requests, Bytes, Seconds float64
+}
+
+func (t Transfers) minus(o Transfers) Transfers {
+	return Transfers{t.Requests - o.Requests, t.Bytes - o.Bytes, max(0, t.Seconds-o.Seconds)} // the time wraps around
+}
+
+// cost is in the unit of Meter.cost.
+func (t Transfers) cost() float64 { return max(t.Requests, t.Bytes/requestBytes) }
+
+// Memory is one reading of all pods, in bytes.
+type Memory struct {
+	// Used includes Cached. Both are indexed by pod UID.
+	Used, Cached map[string]float64
+	// Reclaimed counts the page cache that the node has evicted. It is known from Linux 5.8.
+	Reclaimed    float64
+	HasReclaimed bool
+}
+
+// Node supplies the measurements that are not in a snapshot.
 type Node interface {
-	// Usage returns cumulative counters by pod UID, or sizes for the page cache. It omits what is unknown.
+	// CPUWaits returns the seconds since the previous call for which each database has waited behind each pod.
+	// It samples the given databases until the next call.
+	CPUWaits(waiting []string) (map[string]map[string]float64, error)
+	// Usage returns cumulative counters by pod UID. It omits what is unknown.
 	Usage(state.SharedResource) map[string]Usage
+	// Disks returns the physical disks by device number.
+	Disks() map[string]DiskCounters
+	Memory() Memory
 	// Stack returns the disk of a block device and all disks below it.
 	Stack(device string) []string
 	// SharesFileSystem reports whether a database other than the pod may have a file system on the device.
 	SharesFileSystem(podUID, device string) bool
-	// CPUs returns the CPUs of a pod that is not a database. It is empty if unknown.
-	CPUs(podUID string) numa.CPUSet
+	// IsClient reports whether a pod is connected to a database, directly or through a gateway.
+	IsClient(podUID, databaseUID string) bool
 	// LinkRate returns the bytes per second of the slowest physical interface, or 0 if unknown.
 	LinkRate() float64
 }
 
-// whyExempt explains why a neighbor must not be capped for a victim, or returns "". The victim's owner sees the text.
+// whyExempt explains why a neighbor must not be capped for a victim, or returns "".
 func whyExempt(rules *state.IsolationRules, r state.SharedResource, victim, neighbor *Pod) string {
 	sameCluster := victim.Cluster == "" || neighbor.Cluster == "" || victim.Cluster == neighbor.Cluster
 	switch {

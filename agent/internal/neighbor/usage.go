@@ -1,59 +1,71 @@
 package neighbor
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// usualPeriod is the time constant of a pod's usual rate.
-const usualPeriod = 5 * time.Minute
+const (
+	// maxRateAge is the longest time between two readings that gives a current rate.
+	maxRateAge = 5 * time.Second
+	// writebackPeriod is how slowly a write rate falls. Writes are counted when they are queued, in bursts.
+	writebackPeriod = 5 * time.Second
+	// requestBytes is the transfer that occupies a disk about as long as one small request.
+	requestBytes = 64 << 10
+)
 
-// writebackPeriod is how slowly a write rate falls. Writes are counted when they are queued, which happens in bursts.
-const writebackPeriod = 5 * time.Second
-
-// rates tracks the usage of one resource, by pod UID.
-type rates struct {
-	read     time.Time
+// reading is the usage of one resource, by pod UID.
+type reading struct {
+	time     time.Time
 	counters map[string]Usage
-	// current covers the time between the last two readings. usual is a moving average of the time before.
-	current, usual map[string]Usage
-	interval       time.Duration
+	// rates is nil after a pause. previous has the rates of the reading before.
+	rates, previous map[string]Usage
 }
 
-// update takes a reading. The usual rate of a named neighbor is frozen, and that of a new pod starts at zero.
-func (r *rates) update(now time.Time, counters map[string]Usage, sizes bool, named func(uid string) bool) {
-	elapsed, first := now.Sub(r.read), len(r.current) == 0
-	current, usual := make(map[string]Usage, len(counters)), make(map[string]Usage, len(counters))
-	for uid, is := range counters {
-		was, known := r.counters[uid]
-		if !known && !sizes {
-			continue
-		}
-		weight := min(1, r.interval.Seconds()/usualPeriod.Seconds())
-		if named(uid) {
-			weight = 0
-		}
-		current[uid], usual[uid] = Usage{}, Usage{}
-		for m, n := range is {
-			if !sizes {
-				n = max(0, n-was[m]) / elapsed.Seconds()
-			}
-			if m.Writes() {
-				n = max(n, r.current[uid][m]*(1-elapsed.Seconds()/writebackPeriod.Seconds()))
-			}
-			current[uid][m], usual[uid][m] = n, n
-			if !first {
-				usual[uid][m] = (1-weight)*r.usual[uid][m] + weight*r.current[uid][m]
+// ratesOf reads all pods at most once per step.
+func (d *Detector) ratesOf(r state.SharedResource) map[string]Usage {
+	was := d.readings[r]
+	elapsed := d.now.Sub(was.time)
+	if elapsed == 0 {
+		return was.rates
+	}
+	is := reading{time: d.now, counters: d.node.Usage(r)}
+	if elapsed <= maxRateAge {
+		is.rates, is.previous = map[string]Usage{}, was.rates
+		for uid := range was.counters {
+			is.rates[uid] = Usage{}
+			for m, n := range is.counters[uid] {
+				rate := max(0, n-was.counters[uid][m]) / elapsed.Seconds()
+				if m.Writes() {
+					rate = max(rate, was.rates[uid][m]*(1-elapsed.Seconds()/writebackPeriod.Seconds()))
+				}
+				is.rates[uid][m] = rate
 			}
 		}
 	}
-	*r = rates{read: now, counters: counters, current: current, usual: usual, interval: elapsed}
+	d.readings[r] = is
+	return is.rates
 }
 
-// requestBytes is the transfer that occupies a disk about as long as one small request.
-const requestBytes = 64 << 10
+// heaviest returns the meter on which to cap a pod, and its rate. device is empty for the CPU.
+func (d *Detector) heaviest(key Key, device string) (meter Meter, rate float64) {
+	best := 0.0
+	for m, n := range d.ratesOf(key.Resource)[key.Pod] {
+		n = max(n, d.readings[key.Resource].previous[key.Pod][m]) // a burst can end within a step
+		// The kernel counts a request on a logical volume and again on its disk. A cap on the volume is narrower.
+		stack := d.node.Stack(m.Device)
+		score := m.cost(n) * (1 + float64(len(stack))/4)
+		order := cmp.Or(cmp.Compare(score, best), cmp.Compare(m.Device, meter.Device), cmp.Compare(m.Limit, meter.Limit))
+		if order > 0 && (device == "" || slices.Contains(stack, device)) {
+			meter, rate, best = m, n, score
+		}
+	}
+	return meter, rate
+}
 
 // cost makes the meters of a disk comparable.
 func (m Meter) cost(rate float64) float64 {
@@ -63,22 +75,19 @@ func (m Meter) cost(rate float64) float64 {
 	return rate
 }
 
-// formatRate formats a rate with its unit.
-func formatRate(r state.SharedResource, m Meter, rate float64) string {
-	bytes := state.FormatBytes(rate, func(n float64) string { return fmt.Sprintf("%.1f", n) })
-	switch {
-	case r == state.SharedCPU:
-		return fmt.Sprintf("%.2f CPUs", rate/1000)
-	case r == state.SharedPageCache:
-		return bytes + " cached"
-	case r == state.SharedNetwork:
-		return bytes + "/s sent"
-	case m.Limit == state.ReadIOPS:
-		return fmt.Sprintf("%.0f reads/s", rate)
-	case m.Limit == state.WriteIOPS:
-		return fmt.Sprintf("%.0f writes/s", rate)
-	case m.Writes():
-		return bytes + "/s written"
+// atOwnLimit reports whether a pod's own disk or egress limit can explain its wait.
+func atOwnLimit(p *Pod, r state.SharedResource, usage Usage) bool {
+	for _, limit := range p.Limits.List() {
+		for m, rate := range usage {
+			applies := m.Limit == limit.Name || r == state.SharedNetwork && limit.Name == state.Egress
+			if applies && rate >= 0.8*float64(limit.PerSecond) {
+				return true
+			}
+		}
 	}
-	return bytes + "/s read"
+	return false
+}
+
+func formatBytes(n float64) string {
+	return state.FormatBytes(n, func(n float64) string { return fmt.Sprintf("%.1f", n) })
 }

@@ -54,7 +54,6 @@ func (d *suite) surviveCap(ctx context.Context) error {
 		return err
 	}
 	defer client.Stop()
-	time.Sleep(20 * time.Second) // the agent learns the baseline
 	stop, err := burner.Run(exec.Command("/bin/sh", "-c", "while :; do :; done"))
 	if err != nil {
 		return err

@@ -142,7 +142,7 @@ func (c *isolationCase) startWorkload(ctx context.Context) error {
 }
 
 func (c *isolationCase) nameNeighbor(ctx context.Context) error {
-	time.Sleep(30 * time.Second) // the agent learns the baseline
+	time.Sleep(30 * time.Second)
 	alone, err := c.workload.Median(time.Now().Add(-20 * time.Second))
 	if err != nil {
 		return err

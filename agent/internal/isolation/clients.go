@@ -1,0 +1,127 @@
+package isolation
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/state"
+)
+
+// A pod stays a client for clientFor, because it may connect only now and then. Others are checked after strangerFor.
+const clientFor, strangerFor = 10 * time.Minute, 5 * time.Second
+
+type relation struct{ pod, database string }
+
+type verdict struct {
+	client  bool
+	expires time.Time
+}
+
+// endpoint is in the hexadecimal notation of /proc/net/tcp.
+type endpoint struct{ address, port string }
+
+func parseEndpoint(text string) endpoint {
+	const mappedIPv4 = "0000000000000000FFFF0000"
+	address, port, _ := strings.Cut(strings.TrimPrefix(text, mappedIPv4), ":")
+	return endpoint{address, port}
+}
+
+func (e endpoint) loopback() bool {
+	return len(e.address) == 8 && strings.HasSuffix(e.address, "7F") || e.address == "00000000000000000000000001000000"
+}
+
+type connection struct {
+	local, remote endpoint
+	inode         string
+}
+
+// IsClient implements neighbor.Node.
+func (n *node) IsClient(podUID, databaseUID string) bool {
+	key := relation{podUID, databaseUID}
+	v, known := n.clients[key]
+	if !known {
+		v = verdict{false, n.snap.Time.Add(strangerFor)}
+		if n.reaches(podUID, databaseUID, map[string]bool{}) {
+			v = verdict{true, n.snap.Time.Add(clientFor)}
+		}
+		n.clients[key] = v
+	}
+	return v.client
+}
+
+// reaches reports whether a pod is connected to a server in another, directly or through the node's gateways.
+func (n *node) reaches(from, to string, visited map[string]bool) bool {
+	visited[from] = true
+	for i := range n.snap.Instances {
+		in := &n.snap.Instances[i].Instance
+		if in.PodUID != to && (!in.Engine.Gateway() || visited[in.PodUID]) {
+			continue
+		}
+		if n.connected(from, in) && (in.PodUID == to || n.reaches(in.PodUID, to, visited)) {
+			return true
+		}
+	}
+	return false
+}
+
+// connected compares both ends, because a Service rewrites the destination and masquerading rewrites the source.
+func (n *node) connected(podUID string, server *state.Instance) bool {
+	pids, serverPID := n.processes(n.cgroups[podUID]), strconv.Itoa(server.MainPID)
+	if len(pids) == 0 {
+		return false
+	}
+	together := n.netns(pids[0]) == n.netns(serverPID)
+	private := !together && n.netns(pids[0]) != n.netns("1")
+	ends, addresses := map[endpoint]bool{}, map[string]bool{}
+	for _, c := range n.connections(serverPID) {
+		port, _ := strconv.ParseUint(c.local.port, 16, 16) // no server has port 0
+		if slices.Contains(server.Ports, uint16(port)) && (together || !c.remote.loopback()) {
+			ends[c.local], ends[c.remote], addresses[c.remote.address] = true, true, true
+		}
+	}
+	sockets := map[string]bool{}
+	for _, c := range n.connections(pids[0]) {
+		if ends[c.local] || ends[c.remote] || private && addresses[c.local.address] {
+			sockets["socket:["+c.inode+"]"] = true
+		}
+	}
+	return len(sockets) > 0 && (private || slices.ContainsFunc(pids, func(pid string) bool { return n.holds(pid, sockets) }))
+}
+
+// holds reports whether a process has one of the files open.
+func (n *node) holds(pid string, files map[string]bool) bool {
+	links, _ := filepath.Glob(filepath.Join(n.host.ProcRoot(), pid, "fd/*")) // the pattern is valid
+	return slices.ContainsFunc(links, func(link string) bool {
+		target, err := os.Readlink(link)
+		return err == nil && files[target]
+	})
+}
+
+func (n *node) netns(pid string) string {
+	name, _ := os.Readlink(filepath.Join(n.host.ProcRoot(), pid, "ns/net")) // empty after its exit
+	return name
+}
+
+// connections lists the TCP connections in the namespace of a process, including recently closed ones.
+func (n *node) connections(pid string) []connection {
+	const listening = "0A"
+	namespace := n.netns(pid)
+	all, read := n.tcp[namespace]
+	if read {
+		return all
+	}
+	for _, table := range []string{"net/tcp", "net/tcp6"} {
+		text, _ := os.ReadFile(filepath.Join(n.host.ProcRoot(), pid, table)) // IPv6 can be disabled
+		for line := range strings.Lines(string(text)) {
+			if f := strings.Fields(line); len(f) > 9 && f[3] != listening {
+				all = append(all, connection{parseEndpoint(f[1]), parseEndpoint(f[2]), f[9]})
+			}
+		}
+	}
+	n.tcp[namespace] = all
+	return all
+}

@@ -1,0 +1,54 @@
+package neighbor
+
+import (
+	"fmt"
+	"time"
+)
+
+const (
+	minAddedRoundTrip = 5 * time.Millisecond
+	// maxDelayedACK is what a quiet client adds to the round-trip time (TCP_DELACK_MIN in include/net/tcp.h).
+	maxDelayedACK = 45 * time.Millisecond
+	// Suspects together send at least minSent bytes per second, and minLinkShare of the link's speed.
+	minSent, minLinkShare = 1 << 20, 0.2
+)
+
+// judgeNetwork suspects the largest senders after two high round-trip times in a row.
+func (d *Detector) judgeNetwork(v *victim) {
+	p := d.pods[v.Pod]
+	v.window = append(v.window.last(windowSamples/2), sampleOf(p.Interval))
+	if p.RoundTrip > 0 {
+		v.addRoundTrip(d.now, p.RoundTrip)
+	}
+	if v.slowTrips < 2 || d.now.Sub(v.waited) > maxRateAge {
+		return
+	}
+	rates, sent := d.ratesOf(v.Resource), shares{}
+	for uid, usage := range rates {
+		sent[uid] = usage[Meter{}]
+	}
+	uids, sum := d.major(v.Pod, sent)
+	if sum < max(minSent, minLinkShare*d.node.LinkRate()) || atOwnLimit(p, v.Resource, rates[v.Pod]) {
+		return
+	}
+	for _, uid := range uids {
+		d.accuse(v, uid, fmt.Sprintf("the round-trip time is %.1f ms, usually %.1f ms, and the neighbor sends %s/s",
+			1e3*v.roundTrip.Seconds(), 1e3*v.latency.value, formatBytes(sent[uid])))
+	}
+}
+
+func (v *victim) addRoundTrip(now time.Time, roundTrip time.Duration) {
+	sum := v.window.sum()
+	callRate, margin := sum.calls/max(sum.length, 1), minAddedRoundTrip
+	if callRate < v.callRate/2 {
+		margin = maxDelayedACK
+	}
+	if v.latency.samples > 0 && (roundTrip-margin).Seconds() > highFactor*v.latency.value {
+		v.slowTrips, v.roundTrip, v.waited = v.slowTrips+1, roundTrip, now
+		return
+	}
+	v.latency.add(roundTrip.Seconds())
+	if v.slowTrips = 0; margin == minAddedRoundTrip {
+		v.callRate = max(callRate, 0.99*v.callRate) // it must not follow a client that gets quieter
+	}
+}
