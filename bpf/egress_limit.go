@@ -3,6 +3,7 @@ package bpf
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/vishvananda/netlink"
 
@@ -55,6 +56,29 @@ func tokenBucket(l netlink.Link, rate uint64) *netlink.Tbf {
 		QdiscAttrs: netlink.QdiscAttrs{LinkIndex: l.Attrs().Index, Handle: egressLimitHandle, Parent: netlink.HANDLE_ROOT},
 		Rate:       rate, Buffer: netlink.Xmittime(rate, burst), Limit: uint32(min(max(rate/50, 256<<10), 1<<30)),
 	}
+}
+
+// QueueEgressFairly lets short replies pass the bulk flows that wait at the limit of LimitEgress. It is idempotent.
+// If it fails, the limit stays.
+func QueueEgressFairly(procRoot string, id change.NetNamespace) error {
+	const class = egressLimitHandle | 1
+	ns, err := enterInstance(procRoot, &change.NetRule{Namespace: &id})
+	if err != nil {
+		return err
+	}
+	defer ns.close()
+	all, err := ns.qdiscs(0)
+	for _, q := range all {
+		link := q.Attrs().LinkIndex
+		fair := func(o netlink.Qdisc) bool { return o.Attrs().LinkIndex == link && o.Type() == "fq_codel" }
+		if q.Attrs().Handle != egressLimitHandle || slices.ContainsFunc(all, fair) {
+			continue
+		}
+		if err := ns.handle.QdiscReplace(netlink.NewFqCodel(netlink.QdiscAttrs{LinkIndex: link, Parent: class})); err != nil {
+			return fmt.Errorf("short replies wait behind large ones; load the kernel module sch_fq_codel: %w", err)
+		}
+	}
+	return err
 }
 
 // UnlimitEgress removes the limit of LimitEgress. It succeeds if the namespace no longer exists.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -168,6 +169,8 @@ func testEgress(t *testing.T) {
 	require.NoError(t, err)
 	require.Greater(t, time.Since(started), 900*time.Millisecond)
 	require.Contains(t, qdiscs(), "rate 8Mbit")
+	require.Regexp(t, "fq_codel .* parent 6d6c:1 ", qdiscs())
+	requireShortRepliesPass(t, f, l, conn)
 	for _, sent := range f.enforcer.node.Usage(state.SharedNetwork)["db"] {
 		require.Greater(t, sent, 1e6)
 	}
@@ -177,6 +180,30 @@ func testEgress(t *testing.T) {
 	require.Equal(t, original, qdiscs())
 	kerneltest.Run(t, "tc", "-n", "db", "qdisc", "add", "dev", "eth0", "root", "pfifo")
 	require.Contains(t, f.apply(), "pfifo qdisc of other software")
+}
+
+// requireShortRepliesPass measures a round trip by the bulk bytes that arrive meanwhile. A slow machine delays some
+// round trips, so the best one counts. In a single queue, each would wait behind all that is queued.
+func requireShortRepliesPass(t *testing.T, f *fixture, l net.Listener, bulk net.Conn) {
+	var received atomic.Int64
+	go func() {
+		for chunk := make([]byte, 1<<16); ; {
+			n, err := bulk.Read(chunk)
+			if received.Add(int64(n)); err != nil {
+				return
+			}
+		}
+	}()
+	f.start(dbPod, `exec nsenter --net=/run/netns/db bash -c 'exec 3<>/dev/tcp/10.79.0.1/5001; cat <&3 >&3'`)
+	echo, err := l.Accept()
+	require.NoError(t, err)
+	defer echo.Close()
+	require.Eventually(t, func() bool {
+		before := received.Load()
+		fmt.Fprintln(echo)
+		_, err := echo.Read(make([]byte, 1))
+		return err == nil && received.Load()-before < 8<<10
+	}, generous, briefly)
 }
 
 // tick runs one step in which the database has spent this time. The clock of the snapshots advances by a second.

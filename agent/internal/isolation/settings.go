@@ -206,17 +206,25 @@ func (e *enforcer) applyEgress(paused map[string]bool) error {
 	for uid, t := range e.tenants {
 		if limited(uid) && !paused[uid] {
 			err := e.limitEgress(&t.in.Instance, t.limits.Egress)
-			t.report(string(state.Egress), err == nil, format.OneLine(err))
+			applied := err == nil
+			if applied {
+				err = bpf.QueueEgressFairly(e.Host.ProcRoot(), netnsOf(&t.in.Instance))
+			}
+			t.report(string(state.Egress), applied, format.OneLine(err))
 		}
 	}
 	return err
+}
+
+func netnsOf(in *state.Instance) change.NetNamespace {
+	return change.NetNamespace{Inode: in.NetNS, PID: in.MainPID, Started: in.MainStarted}
 }
 
 func (e *enforcer) limitEgress(in *state.Instance, rate int64) error {
 	if in.HostNetwork {
 		return errors.New("the pod uses hostNetwork, where a limit would apply to the whole node")
 	}
-	id := change.NetNamespace{Inode: in.NetNS, PID: in.MainPID, Started: in.MainStarted}
+	id := netnsOf(in)
 	if e.ledger.Egress[in.PodUID].Inode != id.Inode {
 		e.ledger.Egress[in.PodUID] = id
 		if err := e.ledger.save(); err != nil {
