@@ -23,6 +23,8 @@ func TestProtection(t *testing.T) {
 	f := onKernel(t)
 	f.onVolume()
 	f.rules.Protect, f.rules.DiskIOPS, f.rules.DiskBandwidth = []string{"CPU", "Memory", "Disk"}, 1000, 1e8
+	require.Contains(t, f.apply(), "nothing else on the node uses its disk")
+	f.users[f.db.DataDevice] = "the node's logs"
 	require.Empty(t, f.apply())
 	disk := f.enforcer.node.Stack(f.db.DataDevice.String())[1]
 	values := func() []string {

@@ -29,15 +29,18 @@ var ioMaxKeys = map[state.Limit]string{
 
 // database holds the facts from which the settings of one instance are derived.
 type database struct {
-	uid         string
-	grade       state.Grade
-	limits      state.IOLimits
-	memoryBytes int64
+	uid    string
+	grade  state.Grade
+	limits state.IOLimits
+	// memoryBytes is the limit, and peakBytes the highest usage or 0.
+	memoryBytes, peakBytes int64
 	// container is the server's cgroup. noCgroup explains why it or the pod's cgroup cannot be changed.
 	container, noCgroup string
 	// volume is the device for limits, and disks are the physical disks. noVolume explains why limits are unsafe.
 	volume, noVolume string
 	disks            []string
+	// noWeights explains why disk protection cannot work.
+	noWeights string
 }
 
 // setting is the desired value of one control.
@@ -75,10 +78,10 @@ func (p planner) plan(all []database) (goals []goal) {
 	for _, db := range all {
 		// iocost costs a disk throughput, so only a grade that needs the pool's permission enables it.
 		for _, disk := range db.disks {
-			weighted[disk] = weighted[disk] || db.grade.Rank() > state.GradeNormal.Rank()
+			weighted[disk] = weighted[disk] || db.grade.Rank() > state.GradeNormal.Rank() && db.noWeights == ""
 		}
 		for dir := db.container; dir != "/" && db.noCgroup == ""; dir = path.Dir(dir) {
-			protected[dir] += db.protectedBytes()
+			protected[dir] += db.protectedIn(dir)
 		}
 	}
 	for _, db := range all {
@@ -100,7 +103,9 @@ func (p planner) plan(all []database) (goals []goal) {
 		if t.memoryPercent > 0 && slices.Contains(p.rules.Protect, state.ProtectMemory) {
 			add("memory protection", p.memory(db, protected))
 		}
-		db.disks = slices.DeleteFunc(slices.Clone(db.disks), func(disk string) bool { return !weighted[disk] })
+		if db.grade == state.GradeLongTail {
+			db.disks = slices.DeleteFunc(slices.Clone(db.disks), func(disk string) bool { return !weighted[disk] })
+		}
 		competes := db.grade != state.GradeLongTail || len(db.disks) > 0
 		if graded && competes && slices.Contains(p.rules.Protect, state.ProtectDisk) {
 			add("disk protection", p.diskWeight(db, t))
@@ -109,9 +114,15 @@ func (p planner) plan(all []database) (goals []goal) {
 	return goals
 }
 
-// protectedBytes is in whole mebibytes, so that sums are whole pages.
-func (db database) protectedBytes() int64 {
-	return (db.memoryBytes >> 20) * treatments[db.grade].memoryPercent / 100 << 20
+// protectedIn returns the database's part of a cgroup's memory.low, in whole mebibytes so that sums are whole pages.
+// Above the pod it follows the usage in coarse steps, because memory_recursiveprot gives any surplus to other pods.
+func (db database) protectedIn(dir string) int64 {
+	const steps = 8
+	mebibytes := (db.memoryBytes >> 20) * treatments[db.grade].memoryPercent / 100
+	if step := mebibytes / steps; len(dir) < len(cgroup.PodPath(db.container)) && db.peakBytes > 0 && step > 0 {
+		mebibytes = min(mebibytes, (db.peakBytes>>20/step+1)*step)
+	}
+	return mebibytes << 20
 }
 
 // diskLimit limits the pod, which leaves the container's file to faults. On cgroup v1, limits are not inherited.
@@ -169,6 +180,8 @@ func (p planner) diskWeight(db database, t treatment) (g goal) {
 		return goal{problem: "it requires cgroup v2"}
 	case len(db.disks) == 0:
 		return goal{problem: notOnDisk}
+	case db.noWeights != "":
+		return goal{problem: db.noWeights}
 	case db.grade != state.GradeLongTail && !cgroup.Guaranteed(db.container):
 		g.problem = "the weight counts only within the pod's QoS class: set the pod's requests to its limits"
 	}

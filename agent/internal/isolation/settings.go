@@ -6,6 +6,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/cgroup"
@@ -44,6 +45,7 @@ type tenant struct {
 	// configured identifies the configuration that was last applied.
 	configured    string
 	volumeChecked time.Time
+	sharesDisk    bool
 	status        state.Isolation
 	counters      map[state.Limit]float64
 	atLimit       map[state.Limit]time.Duration
@@ -83,7 +85,7 @@ func (e *enforcer) enforce(snap *state.Snapshot) *settingsResult {
 func (e *enforcer) inspect(
 	snap *state.Snapshot, rules *state.IsolationRules, declared []state.Declared,
 ) (all []database, paused map[string]bool) {
-	paused, known := map[string]bool{}, e.tenants
+	paused, known, users := map[string]bool{}, e.tenants, sync.OnceValue(e.diskUsers)
 	for uid, in := range e.node.instances {
 		_, faulted := e.Faults.ActiveOn(in.ID)
 		paused[uid] = in.Err != "" || faulted || e.Resizing(in.ID) || e.StaleUnit(in.ID) || e.capped(in.ID)
@@ -108,6 +110,9 @@ func (e *enforcer) inspect(
 			if e.locate(t, snap); rules.Throttle {
 				_, err := e.node.sampler()
 				t.report("throttling", false, e.blindSpot(t), format.OneLine(err))
+			}
+			if t.grade != state.GradeNormal && slices.Contains(rules.Protect, state.ProtectDisk) {
+				t.noWeights = e.whyNoWeights(t, users)
 			}
 		}
 		if t.uid != "" {
@@ -135,6 +140,7 @@ func (e *enforcer) blindSpot(t *tenant) string {
 func (e *enforcer) locate(t *tenant, snap *state.Snapshot) {
 	in := &t.in.Instance
 	t.container, t.noCgroup, t.memoryBytes = in.Cgroup.Path, in.Cgroup.Shared, t.in.Resources.MemoryLimitBytes
+	t.peakBytes = max(t.peakBytes, t.in.Resources.MemoryUsageBytes)
 	if host.OutsidePodCgroup(in) {
 		t.noCgroup = "the container is outside its pod's cgroup: give the kubelet and the runtime the same cgroup driver"
 	}

@@ -145,6 +145,33 @@ func TestAPolicysNameDoesNotIdentifyACluster(t *testing.T) {
 	require.Empty(t, f.observe(&f.snap, &f.rules, f.declared)["db"].Cluster)
 }
 
+func TestDiskProtectionReportsWhereItCannotWork(t *testing.T) {
+	for problem, files := range map[string][]string{
+		"bio-based": nil, "RAID 4, 5 and 6": {"mq/0", "md/level"}, "nothing else on the node": {"mq/0"},
+	} {
+		f := onFakeNode(t, t.TempDir(), "Disk")
+		for _, file := range files {
+			nodetest.Write(t, f.host.SysRoot()+"/dev/block/8:0/"+file, "raid5\n")
+		}
+		require.Contains(t, f.apply(), problem)
+		require.Empty(t, f.enforcer.ledger.Entries)
+
+		f.addPod("job", "/kubepods/podjob")
+		f.write("/kubepods/podjob", "io.stat", "8:0 rios=5")
+		require.NotContains(t, f.apply(), "nothing else on the node")
+	}
+}
+
+func TestAncestorsProtectOnlyUsedMemory(t *testing.T) {
+	f := onFakeNode(t, t.TempDir(), "Memory")
+	for _, c := range []struct{ used, protected int64 }{{10, 16}, {3, 16}, {64, 64}} {
+		f.db.Resources.MemoryUsageBytes = c.used << 20
+		require.Empty(t, f.apply())
+		require.EqualValues(t, c.protected<<20, number(f.read("/kubepods", "memory.low")))
+		require.EqualValues(t, 64<<20, number(f.read(fakePod, "memory.low")))
+	}
+}
+
 func TestTimeAtALimit(t *testing.T) {
 	f := onFakeNode(t, t.TempDir())
 	f.declared[0].Limits.ReadIOPS = 100
