@@ -341,6 +341,7 @@ bench-scale: build ## the controller with 100 and 1,000 simulated nodes
 
 bench-isolation: vm programs-isolation ## PostgreSQL with noisy neighbors (ISOLATIONFLAGS="-only reads -phase 15s" is quick)
 	go test -tags $(TAGS),kernel -run '^$$' -bench '^BenchmarkHundredPods$$' -benchtime 300x ./agent/internal/isolation
+	go test -tags $(TAGS),kernel -run '^$$' -bench '^BenchmarkSampler$$' -benchtime 5x ./agent/internal/runqueue
 	bin/vmtest -memory 1G -slow-disk -timeout 3h -kernel $(KERNEL) -out $(CURDIR)/bin -- \
 	  bin/isolation -chart $(CURDIR)/bin/isolation.svg $(ISOLATIONFLAGS)
 
