@@ -112,7 +112,7 @@ func TestCPUNeighbors(t *testing.T) {
 		})
 		situation(b, "own-client", func(n neighborhood) {
 			n.job("app", "1", "taskset -pc 1 $$; echo 'SELECT count(*) FROM generate_series(1, 50000)' | "+
-				"pgbench -n -f - -T 9999 -c 6 -U postgres -h "+db.IP()+" & "+burnCPU)
+				"PGUSER=postgres pgbench -n -f - -T 9999 -c 6 -h "+db.IP()+" & "+burnCPU)
 			n.awaitExplanation("orders-0", "behind its own work for the CPU")
 			n.requireInnocent("app")
 		})
