@@ -31,10 +31,10 @@ func spin(t testing.TB, name string, cpu int) (id uint64, dir string) {
 		require.Error(t, cmd.Wait())
 		require.Eventually(t, func() bool { return os.RemoveAll(dir) == nil }, time.Minute, 10*time.Millisecond)
 	})
+	write(t, dir+"/main/cgroup.procs", fmt.Sprint(cmd.Process.Pid)) // this can reset the affinity
 	var only unix.CPUSet
 	only.Set(cpu)
 	require.NoError(t, unix.SchedSetaffinity(cmd.Process.Pid, &only))
-	write(t, dir+"/main/cgroup.procs", fmt.Sprint(cmd.Process.Pid))
 	var stat unix.Stat_t
 	require.NoError(t, unix.Stat(dir, &stat))
 	return stat.Ino, dir
