@@ -318,6 +318,10 @@ bench: vm build ## overhead and accuracy of the statement probe on this machine
 
 BASELINE = bin/mooring-agent-$(RELEASED)
 
+bench-instructions: vm ## instructions that the probe and the servers' own statistics add to a point select (KERNEL=6.12)
+	go test -tags $(TAGS),kernel -timeout 30m -run '^$$' -bench '^BenchmarkInstructions$$' -benchtime 1x \
+	  -exec "$(CURDIR)/bin/vmtest -icount -cpus 1 -hang 5m -timeout 30m -kernel $(KERNEL)" ./bpf/internal/probe
+
 bench-cost: vm build $(BASELINE) ## BPF time per statement against the last release; memory (BENCHFLAGS="-pairs 2 -seconds 1" is quick)
 	$(BUILD) ./cmd/test/bench
 	bin/bench -only cost,growth -baseline $(BASELINE) $(BENCHFLAGS)
