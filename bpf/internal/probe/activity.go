@@ -68,7 +68,7 @@ func (pr *programs) socketName(key uint64, c *queryCoreConnection) uint64 {
 	case pr.syscalls:
 		return key
 	case pr.mode == ModeFentry:
-		return uint64(uint32(c.Cookie)) // see cookie_of
+		return uint64(uint32(c.Cookie)) // see inode_cookie
 	}
 	return c.Socket
 }

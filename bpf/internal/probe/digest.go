@@ -157,9 +157,10 @@ func (dt *digestTable) digest(server *watchedServer, digest uint32) (DigestCount
 }
 
 func (dt *digestTable) digestCounts(digest uint32, v *queryCoreDigestValue) DigestCounts {
+	duration := queryCoreDistribution{Coarse: v.Coarse, Sum: v.Cpu + v.Spent.offCPU()}
 	return DigestCounts{
 		Digest: digest, Errors: v.Errors, Rows: v.Rows, Abandoned: v.Abandoned, Batched: v.Batched,
-		Time: dt.split(v.Duration.Sum, 0, v.Cpu, &v.Spent), Distribution: distribution(&v.Duration),
+		Time: dt.split(duration.Sum, 0, v.Cpu, &v.Spent), Distribution: distribution(&duration),
 	}
 }
 

@@ -10,8 +10,9 @@
 //
 // One state machine (headers/flow.h) is built three times:
 //
-//   - query_core.bpf.c (ModeFentry) hooks the socket functions. It needs Linux 5.10 with BTF, or 6.4 on arm64.
-//   - query_socket.bpf.c (ModeTracepoint) uses the socket tracepoints of Linux 6.3 and later.
+//   - query_core.bpf.c (ModeFentry on Linux 5.10 to 6.2 with BTF) hooks the socket functions.
+//   - query_socket.bpf.c uses the socket tracepoints of Linux 6.3 and later. ModeFentry adds hooks on the functions in
+//     which a socket blocks or closes. It does not see 32-bit servers.
 //   - query_legacy.bpf.c (ModeTracepoint on older kernels, called system call mode below) uses the raw tracepoint
 //     for system call exit and needs no BTF. It is also built within the verifier limits of Linux 4.19, but is
 //     tested only on 5.10 and later.
@@ -170,7 +171,8 @@
 // times fsync. In tracepoint mode, a kprobe also runs for every send that waits.
 //
 // Cache misses dominate the cost of a statement. A program should look up its connection once per call, read user
-// memory once, and skip additions of zero. BenchmarkStatement and BenchmarkSystemCall measure the programs.
+// memory once, and skip additions of zero. BenchmarkStatement, BenchmarkSystemCall and BenchmarkInstructions
+// measure the programs.
 //
 // # Maps
 //

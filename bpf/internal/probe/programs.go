@@ -43,7 +43,17 @@ func (pr *programs) unload() error {
 	return errors.Join(errs...)
 }
 
+// hasSocketTracepoints reports whether the kernel has the hooks of openSockets.
+func hasSocketTracepoints() bool {
+	var tracepoint *btf.Typedef
+	types, err := kernel.Types().Kernel()
+	return err == nil && types.TypeByName("btf_trace_sock_recv_length", &tracepoint) == nil
+}
+
 func (pr *programs) openFentry() error {
+	if hasSocketTracepoints() {
+		return pr.openSockets()
+	}
 	spec, err := loadQueryCore()
 	if err != nil {
 		return fmt.Errorf("read core program: %w", err)

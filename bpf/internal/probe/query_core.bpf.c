@@ -4,7 +4,7 @@
 /*
  * query_core: the statement probe on fentry and fexit of the socket functions.
  *
- * It needs Linux 5.10 with BTF, and runs only for socket calls. A connection is identified by its
+ * It needs Linux 5.10 with BTF, and is used up to 6.2. A connection is identified by its
  * struct sock, so descriptors, threads and inheritance do not matter. It does not see receives by
  * splice, or transports that bypass these functions: RDMA, MPTCP and user-space TCP.
  */
@@ -27,10 +27,7 @@ static __always_inline long query_read_string(void *dst, __u32 size, __u64 at)
 	return bpf_probe_read_user_str(dst, size, (const void *)at);
 }
 
-#include "socket.h"
-
-/* BPF_PROG names every argument up to the last one that is read. */
-#pragma clang diagnostic ignored "-Wunused-parameter"
+#include "hooks.h"
 
 char query_license[] SEC("license") = "Dual BSD/GPL";
 
@@ -51,7 +48,7 @@ static __always_inline int is_iovec(struct iov_iter *it)
 	struct iov_iter___v5_10 *then = (void *)it;
 
 	if (bpf_core_field_exists(now->iter_type))
-		return BPF_CORE_READ(now, iter_type) == iovec;
+		return now->iter_type == iovec;
 	/* The lowest bit was the direction of the transfer. */
 	return (BPF_CORE_READ(then, type) & ~1U) == iovec;
 }
@@ -62,7 +59,7 @@ static __always_inline int is_ubuf(struct iov_iter *it)
 
 	return bpf_core_enum_value_exists(enum iter_type___any, ITER_UBUF) &&
 	       bpf_core_field_exists(now->iter_type) &&
-	       BPF_CORE_READ(now, iter_type) ==
+	       now->iter_type ==
 		       bpf_core_enum_value(enum iter_type___any, ITER_UBUF);
 }
 
@@ -73,14 +70,14 @@ static __always_inline void save_buffer(struct msghdr *msg, __u64 *at, __u32 *ex
 	struct iov_iter___ubuf *ubuf = (void *)it;
 	struct iov_iter___iov *old = (void *)it;
 	struct iov_iter___v6_4 *new = (void *)it;
-	__u64 offset = BPF_CORE_READ(it, iov_offset);
+	__u64 offset = it->iov_offset;
 	const struct iovec *iov;
 
 	*at = 0;
 	*extent = 0;
 	if (is_ubuf(it)) {
 		*at = (__u64)BPF_CORE_READ(ubuf, ubuf) + offset;
-		*extent = BPF_CORE_READ(it, count);
+		*extent = it->count;
 		return;
 	}
 	if (!is_iovec(it))
@@ -93,28 +90,10 @@ static __always_inline void save_buffer(struct msghdr *msg, __u64 *at, __u32 *ex
 	*extent = BPF_CORE_READ(iov, iov_len) - offset;
 }
 
-/*
- * cookie_of identifies a socket by its inode number and, because those wrap after four billion files,
- * the client's port. The kernel's own cookies are not available before Linux 5.12.
- */
-static __always_inline __u64 cookie_of(struct sock *sk, const struct connection *c)
-{
-	return (__u64)c->port << 32 | (__u32)BPF_CORE_READ(sk, sk_socket, file, f_inode, i_ino);
-}
-
-/* connection_on finds the connection of a socket that may be a watched server's. */
-static __always_inline struct connection *connection_on(struct sock *sk)
-{
-	__u64 key = (__u64)sk;
-
-	return settings_for(sk) ? bpf_map_lookup_elem(&connections, &key) : NULL;
-}
-
 /* connection_of finds or adds the connection on which a watched server receives, or rejects a client. */
 static __always_inline struct connection *connection_of(struct sock *sk, const struct server *server)
 {
-	__u64 key = (__u64)sk;
-	struct connection *c = bpf_map_lookup_elem(&connections, &key);
+	struct connection *c = connection_at(sk);
 
 	if (c && c->slot == server->slot)
 		return c;
@@ -122,16 +101,20 @@ static __always_inline struct connection *connection_of(struct sock *sk, const s
 		return NULL;
 	c = new_connection(sk, server);
 	if (c)
-		c->cookie = cookie_of(sk, c);
+		c->cookie = inode_cookie(sk, c);
 	return c;
 }
 
 static __always_inline int enter_receive(struct sock *sk, struct msghdr *msg, __u32 flags)
 {
 	struct query_settings *set = settings_for(sk);
-	struct server *server = set ? server_by(set) : NULL;
-	struct connection *c = server ? connection_of(sk, server) : NULL;
+	struct connection *c = set ? connection_at(sk) : NULL;
+	struct server *server;
 
+	if (set && !(c && still_watched(c->slot))) {
+		server = server_by(set);
+		c = server ? connection_of(sk, server) : NULL;
+	}
 	if (!c)
 		return 0;
 	/* A busy server may peek to check that its client is still connected. */
@@ -145,11 +128,6 @@ static __always_inline int enter_receive(struct sock *sk, struct msghdr *msg, __
 	return 0;
 }
 
-static __always_inline int is_tcp(struct sock *sk)
-{
-	return sk->__sk_common.skc_family != AF_UNIX;
-}
-
 /* server_on returns the watched server that has accepted a socket, or NULL. */
 static __always_inline struct server *server_on(struct sock *sk)
 {
@@ -161,7 +139,7 @@ static __always_inline struct server *server_on(struct sock *sk)
 
 static __always_inline int exit_receive(struct sock *sk, int n)
 {
-	struct connection *c = connection_on(sk);
+	struct connection *c = n > 0 ? connection_on(sk) : NULL;
 	struct tcp_sock *tcp = (void *)sk;
 	struct server *server;
 	__u64 at, size;
@@ -173,7 +151,7 @@ static __always_inline int exit_receive(struct sock *sk, int n)
 			count_missed_receive(server->slot, n);
 		return 0;
 	}
-	if (n <= 0 || !c->hook.fentry.buffer)
+	if (!c->hook.fentry.buffer)
 		return 0;
 	at = c->hook.fentry.buffer;
 	size = (__u32)n < c->hook.fentry.extent ? (__u32)n : c->hook.fentry.extent;
@@ -188,7 +166,7 @@ static __always_inline int exit_receive(struct sock *sk, int n)
 static __always_inline int enter_send(struct sock *sk, struct msghdr *msg)
 {
 	struct query_settings *set = settings_for(sk);
-	struct connection *c = connection_on(sk);
+	struct connection *c = set ? connection_at(sk) : NULL;
 	struct server *server = set && !c ? server_by(set) : NULL;
 	__u32 extent;
 	__u64 at;
@@ -224,18 +202,6 @@ static __always_inline int exit_send(struct sock *sk, int n)
 		socket_sent(c, c->hook.fentry.reply, c->hook.fentry.reply_extent, (__u32)n);
 	} else {
 		send_failed(c, n);
-	}
-	return 0;
-}
-
-static __always_inline int remove_connection(struct sock *sk)
-{
-	__u64 key = (__u64)sk;
-	struct connection *c = bpf_map_lookup_elem(&connections, &key);
-
-	if (c) {
-		close_connection(c, is_tcp(sk) && client_closed(sk) ? bpf_ktime_get_ns() : 0);
-		bpf_map_delete_elem(&connections, &key);
 	}
 	return 0;
 }
@@ -307,44 +273,4 @@ SEC("fexit/unix_stream_sendmsg")
 int BPF_PROG(on_unix_sent, struct socket *sock, struct msghdr *msg, __u64 size, int n)
 {
 	return exit_send(sock->sk, n);
-}
-
-/* A send waits for the client to read (net/core/stream.c). */
-SEC("fentry/sk_stream_wait_memory")
-int BPF_PROG(on_wait, struct sock *sk)
-{
-	struct connection *c = connection_on(sk);
-
-	if (c)
-		record_stall(c);
-	return 0;
-}
-
-/* The last descriptor of a socket is closed, and its address may be reused. */
-SEC("fentry/tcp_close")
-int BPF_PROG(on_tcp_close, struct sock *sk)
-{
-	return remove_connection(sk);
-}
-
-SEC("fentry/unix_release")
-int BPF_PROG(on_unix_close, struct socket *sock)
-{
-	return remove_connection(sock->sk);
-}
-
-SEC("tp_btf/sched_process_fork")
-int BPF_PROG(on_fork, struct task_struct *parent, struct task_struct *child)
-{
-	if (child->pid == child->tgid)
-		track_child(child->pid);
-	return 0;
-}
-
-/* Remove the PID before it is reused. */
-SEC("tp_btf/sched_process_exit")
-int BPF_PROG(on_exit, struct task_struct *task)
-{
-	forget_process(task->pid);
-	return 0;
 }

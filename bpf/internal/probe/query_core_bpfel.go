@@ -131,7 +131,7 @@ type queryCoreDigestKey struct {
 
 type queryCoreDigestValue struct {
 	_         structs.HostLayout
-	Duration  queryCoreDistribution
+	Coarse    [56]uint64
 	Cpu       uint64
 	Rows      uint64
 	Errors    uint64
@@ -174,14 +174,18 @@ type queryCoreOperationValue struct {
 	Whole    [234]uint64
 	Parts    [234]uint64
 	First    [56]uint64
-	WholeSum uint64
 	PartsSum uint64
 	FirstSum uint64
 	Blocked  uint64
-	In       uint64
-	Out      uint64
-	Rows     uint64
 	More     uint64
+	Stripes  [8]struct {
+		_        structs.HostLayout
+		WholeSum uint64
+		In       uint64
+		Out      uint64
+		Rows     uint64
+		Pad      [4]uint64
+	}
 }
 
 type queryCorePortKey struct {
@@ -442,6 +446,7 @@ const (
 	queryCoreMapWaits            = "waits"
 	queryCoreProgOnExit          = "on_exit"
 	queryCoreProgOnFork          = "on_fork"
+	queryCoreProgOnStall         = "on_stall"
 	queryCoreProgOnTcpClose      = "on_tcp_close"
 	queryCoreProgOnTcpRecv       = "on_tcp_recv"
 	queryCoreProgOnTcpRecvd      = "on_tcp_recvd"
@@ -452,7 +457,6 @@ const (
 	queryCoreProgOnUnixRecvd     = "on_unix_recvd"
 	queryCoreProgOnUnixSend      = "on_unix_send"
 	queryCoreProgOnUnixSent      = "on_unix_sent"
-	queryCoreProgOnWait          = "on_wait"
 	queryCoreVarRecordEventType  = "record_event_type"
 	queryCoreVarRecvArgs         = "recv_args"
 	queryCoreVarSessionEventType = "session_event_type"
@@ -502,6 +506,7 @@ type queryCoreSpecs struct {
 type queryCoreProgramSpecs struct {
 	OnExit      *ebpf.ProgramSpec `ebpf:"on_exit"`
 	OnFork      *ebpf.ProgramSpec `ebpf:"on_fork"`
+	OnStall     *ebpf.ProgramSpec `ebpf:"on_stall"`
 	OnTcpClose  *ebpf.ProgramSpec `ebpf:"on_tcp_close"`
 	OnTcpRecv   *ebpf.ProgramSpec `ebpf:"on_tcp_recv"`
 	OnTcpRecvd  *ebpf.ProgramSpec `ebpf:"on_tcp_recvd"`
@@ -512,7 +517,6 @@ type queryCoreProgramSpecs struct {
 	OnUnixRecvd *ebpf.ProgramSpec `ebpf:"on_unix_recvd"`
 	OnUnixSend  *ebpf.ProgramSpec `ebpf:"on_unix_send"`
 	OnUnixSent  *ebpf.ProgramSpec `ebpf:"on_unix_sent"`
-	OnWait      *ebpf.ProgramSpec `ebpf:"on_wait"`
 }
 
 // queryCoreMapSpecs contains maps before they are loaded into the kernel.
@@ -656,6 +660,7 @@ type queryCoreVariables struct {
 type queryCorePrograms struct {
 	OnExit      *ebpf.Program `ebpf:"on_exit"`
 	OnFork      *ebpf.Program `ebpf:"on_fork"`
+	OnStall     *ebpf.Program `ebpf:"on_stall"`
 	OnTcpClose  *ebpf.Program `ebpf:"on_tcp_close"`
 	OnTcpRecv   *ebpf.Program `ebpf:"on_tcp_recv"`
 	OnTcpRecvd  *ebpf.Program `ebpf:"on_tcp_recvd"`
@@ -666,13 +671,13 @@ type queryCorePrograms struct {
 	OnUnixRecvd *ebpf.Program `ebpf:"on_unix_recvd"`
 	OnUnixSend  *ebpf.Program `ebpf:"on_unix_send"`
 	OnUnixSent  *ebpf.Program `ebpf:"on_unix_sent"`
-	OnWait      *ebpf.Program `ebpf:"on_wait"`
 }
 
 func (p *queryCorePrograms) Close() error {
 	return _QueryCoreClose(
 		p.OnExit,
 		p.OnFork,
+		p.OnStall,
 		p.OnTcpClose,
 		p.OnTcpRecv,
 		p.OnTcpRecvd,
@@ -683,7 +688,6 @@ func (p *queryCorePrograms) Close() error {
 		p.OnUnixRecvd,
 		p.OnUnixSend,
 		p.OnUnixSent,
-		p.OnWait,
 	)
 }
 

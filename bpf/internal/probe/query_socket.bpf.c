@@ -5,7 +5,7 @@
  * query_socket: the statement probe on the socket tracepoints, which fire when a receive or send
  * returns.
  *
- * It needs Linux 6.3 with BTF, is used if fentry is unavailable, and runs only for socket calls. A
+ * It needs Linux 6.3 with BTF, and runs only for socket calls. A
  * connection is identified by its struct sock, and the socket cookie detects a reused
  * address. The socket shows which side the process is on. The user address comes from the registers
  * that the kernel saved at the system call.
@@ -31,13 +31,16 @@ static __always_inline long query_read_string(void *dst, __u32 size, __u64 at)
 
 #define QUERY_POINTERS
 
+#include "hooks.h"
 #include "kernel_syscall.h"
-#include "socket.h"
-
-/* BPF_PROG names every argument up to the last one that is read. */
-#pragma clang diagnostic ignored "-Wunused-parameter"
 
 char query_license[] SEC("license") = "Dual BSD/GPL";
+
+/*
+ * With fentry, the programs also see a socket block and close, and the agent loads neither on_wait,
+ * on_gone nor on_state. The results are then those of query_core, with half as many program runs.
+ */
+const volatile __u8 with_fentry = 0;
 
 /* io_call is the buffer of the system call in progress. */
 struct io_call {
@@ -97,7 +100,7 @@ static __always_inline struct connection *known_connection(struct sock *sk)
 	__u64 key = (__u64)sk;
 	struct connection *c = bpf_map_lookup_elem(&connections, &key);
 
-	return c && c->cookie == cookie_of(sk) ? c : NULL;
+	return c && (with_fentry || c->cookie == cookie_of(sk)) ? c : NULL;
 }
 
 /* connection_of finds or adds the connection on which a watched server receives n bytes, or rejects a client. */
@@ -110,7 +113,7 @@ static __always_inline struct connection *connection_of(struct sock *sk, const s
 	if (c)
 		prefetch_connection(c);
 	/* The previous connection at this address was closed unnoticed. */
-	if (unlikely(c && c->cookie != cookie_of(sk))) {
+	if (unlikely(!with_fentry && c && c->cookie != cookie_of(sk))) {
 		close_connection(c, c->hook.socket.closed_at);
 		bpf_map_delete_elem(&connections, &key);
 		c = NULL;
@@ -127,6 +130,8 @@ static __always_inline struct connection *connection_of(struct sock *sk, const s
 		return NULL;
 	}
 	c->cookie = bpf_get_socket_cookie(sk);
+	if (with_fentry)
+		c->cookie = inode_cookie(sk, c); /* as in the handover of query_core */
 	c->socket = sk->sk_socket->file->f_inode->i_ino;
 	c->closing = client_closed(sk);
 	return c;
@@ -181,7 +186,8 @@ int BPF_PROG(on_received, struct sock *sk, int n, int flags)
 	}
 	c = connection_of(sk, set, n);
 	if (c) {
-		save_descriptor(c);
+		if (!with_fentry)
+			save_descriptor(c);
 		if (tcp)
 			save_arrival(c, tcp, tcp->inet_conn.icsk_ack.lrcvtime);
 		count_received(c, tcp ? tcp->copied_seq : 0, (__u32)n);
@@ -260,14 +266,6 @@ int on_gone(__u64 *ctx)
 	return 0;
 }
 
-SEC("tp_btf/sched_process_fork")
-int BPF_PROG(on_fork, struct task_struct *parent, struct task_struct *child)
-{
-	if (child->pid == child->tgid)
-		track_child(child->pid);
-	return 0;
-}
-
 /*
  * A TCP connection starts to close. If the server closes it after its client, it may have canceled a
  * statement for that reason, without a reply. close_connection counts that statement up to this time.
@@ -285,10 +283,26 @@ int BPF_PROG(on_state, struct sock *sk, int before, int after)
 	return 0;
 }
 
-/* Remove the PID before it is reused. */
-SEC("tp_btf/sched_process_exit")
-int BPF_PROG(on_exit, struct task_struct *task)
+/* before_receive ends the previous reply of a server that may now block, and so not return for long. */
+static __always_inline int before_receive(struct sock *sk)
 {
-	forget_process(task->pid);
+	struct connection *c = connection_on(sk);
+
+	if (c && !is_tls_shutdown(c, sk))
+		server_polled(c);
 	return 0;
+}
+
+/* Only a TCP receive that blocks gets here (net/core/sock.c). */
+SEC("fentry/sk_wait_data")
+int BPF_PROG(on_tcp_block, struct sock *sk)
+{
+	return before_receive(sk);
+}
+
+/* Compilers inline the function in which a Unix socket blocks. */
+SEC("fentry/unix_stream_recvmsg")
+int BPF_PROG(on_unix_recv, struct socket *sock, struct msghdr *msg, __u64 size, int flags)
+{
+	return flags & MSG_PEEK ? 0 : before_receive(sock->sk);
 }

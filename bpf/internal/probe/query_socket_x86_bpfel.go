@@ -50,8 +50,14 @@ const (
 	querySocketProgOnGone      = "on_gone"
 	querySocketProgOnReceived  = "on_received"
 	querySocketProgOnSent      = "on_sent"
+	querySocketProgOnStall     = "on_stall"
 	querySocketProgOnState     = "on_state"
+	querySocketProgOnTcpBlock  = "on_tcp_block"
+	querySocketProgOnTcpClose  = "on_tcp_close"
+	querySocketProgOnUnixClose = "on_unix_close"
+	querySocketProgOnUnixRecv  = "on_unix_recv"
 	querySocketProgOnWait      = "on_wait"
+	querySocketVarWithFentry   = "with_fentry"
 )
 
 // loadQuerySocket returns the embedded CollectionSpec for querySocket.
@@ -96,13 +102,18 @@ type querySocketSpecs struct {
 //
 // It can be passed ebpf.CollectionSpec.Assign.
 type querySocketProgramSpecs struct {
-	OnExit     *ebpf.ProgramSpec `ebpf:"on_exit"`
-	OnFork     *ebpf.ProgramSpec `ebpf:"on_fork"`
-	OnGone     *ebpf.ProgramSpec `ebpf:"on_gone"`
-	OnReceived *ebpf.ProgramSpec `ebpf:"on_received"`
-	OnSent     *ebpf.ProgramSpec `ebpf:"on_sent"`
-	OnState    *ebpf.ProgramSpec `ebpf:"on_state"`
-	OnWait     *ebpf.ProgramSpec `ebpf:"on_wait"`
+	OnExit      *ebpf.ProgramSpec `ebpf:"on_exit"`
+	OnFork      *ebpf.ProgramSpec `ebpf:"on_fork"`
+	OnGone      *ebpf.ProgramSpec `ebpf:"on_gone"`
+	OnReceived  *ebpf.ProgramSpec `ebpf:"on_received"`
+	OnSent      *ebpf.ProgramSpec `ebpf:"on_sent"`
+	OnStall     *ebpf.ProgramSpec `ebpf:"on_stall"`
+	OnState     *ebpf.ProgramSpec `ebpf:"on_state"`
+	OnTcpBlock  *ebpf.ProgramSpec `ebpf:"on_tcp_block"`
+	OnTcpClose  *ebpf.ProgramSpec `ebpf:"on_tcp_close"`
+	OnUnixClose *ebpf.ProgramSpec `ebpf:"on_unix_close"`
+	OnUnixRecv  *ebpf.ProgramSpec `ebpf:"on_unix_recv"`
+	OnWait      *ebpf.ProgramSpec `ebpf:"on_wait"`
 }
 
 // querySocketMapSpecs contains maps before they are loaded into the kernel.
@@ -144,6 +155,7 @@ type querySocketMapSpecs struct {
 //
 // It can be passed ebpf.CollectionSpec.Assign.
 type querySocketVariableSpecs struct {
+	WithFentry *ebpf.VariableSpec `ebpf:"with_fentry"`
 }
 
 // querySocketObjects contains all objects after they have been loaded into the kernel.
@@ -235,19 +247,25 @@ func (m *querySocketMaps) Close() error {
 //
 // It can be passed to loadQuerySocketObjects or ebpf.CollectionSpec.LoadAndAssign.
 type querySocketVariables struct {
+	WithFentry *ebpf.Variable `ebpf:"with_fentry"`
 }
 
 // querySocketPrograms contains all programs after they have been loaded into the kernel.
 //
 // It can be passed to loadQuerySocketObjects or ebpf.CollectionSpec.LoadAndAssign.
 type querySocketPrograms struct {
-	OnExit     *ebpf.Program `ebpf:"on_exit"`
-	OnFork     *ebpf.Program `ebpf:"on_fork"`
-	OnGone     *ebpf.Program `ebpf:"on_gone"`
-	OnReceived *ebpf.Program `ebpf:"on_received"`
-	OnSent     *ebpf.Program `ebpf:"on_sent"`
-	OnState    *ebpf.Program `ebpf:"on_state"`
-	OnWait     *ebpf.Program `ebpf:"on_wait"`
+	OnExit      *ebpf.Program `ebpf:"on_exit"`
+	OnFork      *ebpf.Program `ebpf:"on_fork"`
+	OnGone      *ebpf.Program `ebpf:"on_gone"`
+	OnReceived  *ebpf.Program `ebpf:"on_received"`
+	OnSent      *ebpf.Program `ebpf:"on_sent"`
+	OnStall     *ebpf.Program `ebpf:"on_stall"`
+	OnState     *ebpf.Program `ebpf:"on_state"`
+	OnTcpBlock  *ebpf.Program `ebpf:"on_tcp_block"`
+	OnTcpClose  *ebpf.Program `ebpf:"on_tcp_close"`
+	OnUnixClose *ebpf.Program `ebpf:"on_unix_close"`
+	OnUnixRecv  *ebpf.Program `ebpf:"on_unix_recv"`
+	OnWait      *ebpf.Program `ebpf:"on_wait"`
 }
 
 func (p *querySocketPrograms) Close() error {
@@ -257,7 +275,12 @@ func (p *querySocketPrograms) Close() error {
 		p.OnGone,
 		p.OnReceived,
 		p.OnSent,
+		p.OnStall,
 		p.OnState,
+		p.OnTcpBlock,
+		p.OnTcpClose,
+		p.OnUnixClose,
+		p.OnUnixRecv,
 		p.OnWait,
 	)
 }

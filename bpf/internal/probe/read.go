@@ -127,14 +127,18 @@ func (co *counters) Read(id string) ([]Operation, error) {
 // operation turns the counters of the kernel into histograms of Prometheus.
 func operation(v *queryCoreOperationValue) Operation {
 	op := Operation{
-		SumNanoseconds:     v.WholeSum + v.PartsSum,
+		SumNanoseconds:     v.PartsSum,
 		Classic:            make([]uint64, len(ClassicBounds())+1),
 		Native:             map[int]uint64{},
 		FirstByte:          distribution(&queryCoreDistribution{Coarse: v.First, Sum: v.FirstSum}),
 		BlockedNanoseconds: v.Blocked,
-		RequestBytes:       v.In,
-		ResponseBytes:      v.Out,
-		Rows:               v.Rows,
+	}
+	for _, stripe := range v.Stripes {
+		op.SumNanoseconds += stripe.WholeSum
+		op.FirstByte.SumNanoseconds += stripe.WholeSum
+		op.RequestBytes += stripe.In
+		op.ResponseBytes += stripe.Out
+		op.Rows += stripe.Rows
 	}
 	for place, at := range places() {
 		whole, n := v.Whole[place], v.Whole[place]+v.Parts[place]
@@ -149,7 +153,6 @@ func operation(v *queryCoreOperationValue) Operation {
 			op.FirstByte.Native[(at.native+3)/4+coarseLowest] += whole // coarse_bucket
 		}
 	}
-	op.FirstByte.SumNanoseconds += v.WholeSum
 	op.Statements = op.Count + v.More
 	return op
 }

@@ -22,7 +22,8 @@ type Mode string
 
 const (
 	// ModeFentry uses fentry and fexit on the kernel's socket functions, so it runs only for socket calls. It
-	// needs Linux 5.10 with BTF, or 6.4 on arm64.
+	// needs Linux 5.10 with BTF, or 6.4 on arm64. From Linux 6.3, it reads receives and sends at the socket
+	// tracepoints, which cost less.
 	ModeFentry Mode = "fentry"
 	// ModeTracepoint works without fentry. It uses the socket tracepoints of Linux 6.3 with BTF, or else the
 	// tracepoint for system call exit, which slightly slows every system call on the node.

@@ -109,8 +109,9 @@ func TestClassicBoundsRise(t *testing.T) {
 }
 
 func TestOperation(t *testing.T) {
-	v := queryCoreOperationValue{Blocked: 5, In: 6, Out: 7, Rows: 8, More: 9}
-	v.WholeSum, v.PartsSum, v.FirstSum = 7_000_000, 11, 10
+	v := queryCoreOperationValue{Blocked: 5, More: 9}
+	v.Stripes[0].In, v.Stripes[7].In, v.Stripes[1].Out, v.Stripes[2].Rows = 2, 4, 7, 8
+	v.Stripes[3].WholeSum, v.PartsSum, v.FirstSum = 7_000_000, 11, 10
 	v.Whole[0], v.Whole[len(v.Whole)-1], v.Parts[0] = 1, 1, 1
 	v.First[0], v.First[40], v.First[55] = 1, 2, 3
 	op := operation(&v)

@@ -3,6 +3,7 @@ package probe
 import (
 	"errors"
 	"fmt"
+	"maps"
 
 	"github.com/cilium/ebpf"
 	"github.com/cilium/ebpf/link"
@@ -74,6 +75,16 @@ func (pr *programs) openSockets() error {
 	spec, err := loadQuerySocket()
 	if err != nil {
 		return fmt.Errorf("read socket program: %w", err)
+	}
+	fentry := pr.mode == ModeFentry
+	maps.DeleteFunc(spec.Programs, func(name string, p *ebpf.ProgramSpec) bool {
+		if fentry {
+			return name == waitHook || name == goneProgram || name == "on_state"
+		}
+		return p.AttachType == ebpf.AttachTraceFEntry
+	})
+	if err := spec.Variables["with_fentry"].Set(uint8(boolean(fentry))); err != nil {
+		return fmt.Errorf("set with_fentry: %w", err)
 	}
 	if pr.coll, err = newTimerCollection(spec, pr.capacity); err != nil {
 		return fmt.Errorf("load socket program: %w", err)

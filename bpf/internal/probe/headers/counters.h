@@ -14,28 +14,18 @@ static __always_inline __u64 coarse_bucket(__u64 native)
 	return (native + 3) >> 2;
 }
 
-static __always_inline void distribute_at(struct distribution *d, __u64 ns, __u64 native)
+static __always_inline void count_coarse(__u64 *coarse, __u64 native, __u64 calls)
 {
 	__u64 i = coarse_bucket(native);
 
-	__sync_fetch_and_add(&d->sum, ns);
 	if (i < COARSE_BUCKETS)
-		__sync_fetch_and_add(&d->coarse[i], 1);
+		__sync_fetch_and_add(&coarse[i], calls);
 }
 
 static __always_inline void distribute(struct distribution *d, __u64 ns)
 {
-	distribute_at(d, ns, native_bucket(ns));
-}
-
-/* distribute_calls counts any number of calls that took ns together, each at their mean. */
-static __always_inline void distribute_calls(struct distribution *d, __u64 ns, __u64 calls)
-{
-	__u64 i = coarse_bucket(native_bucket(calls ? ns / calls : ns));
-
 	__sync_fetch_and_add(&d->sum, ns);
-	if (i < COARSE_BUCKETS)
-		__sync_fetch_and_add(&d->coarse[i], calls);
+	count_coarse(d->coarse, native_bucket(ns), 1);
 }
 
 /* classic_bucket is classic_index, with less work for the durations that most statements have. */
@@ -84,29 +74,31 @@ static __always_inline struct operation_value *histogram_of(const struct connect
 
 /*
  * count_operation adds a finished request to its operation. All CPUs contend for these cache lines, so
- * zeros are not added and the sums are adjacent.
+ * zeros are not added and the usual sums are striped.
  */
 static __always_inline void count_operation(const struct connection *c, __u8 operation, __u64 ns,
 					    __u64 native)
 {
 	struct operation_value *v = histogram_of(c, operation);
 	__u64 i = native + classic_bucket(ns);
+	struct stripe *own;
 
 	if (!v)
 		return;
+	own = &v->stripes[bpf_get_smp_processor_id() % STRIPES];
 	if (c->blocked)
 		__sync_fetch_and_add(&v->blocked, c->blocked);
 	if (c->rows)
-		__sync_fetch_and_add(&v->rows, c->rows);
+		__sync_fetch_and_add(&own->rows, c->rows);
 	if (c->statements > 1)
 		__sync_fetch_and_add(&v->more, c->statements - 1);
-	__sync_fetch_and_add(&v->in, c->in);
-	__sync_fetch_and_add(&v->out, c->out);
+	__sync_fetch_and_add(&own->in, c->in);
+	__sync_fetch_and_add(&own->out, c->out);
 	if (unlikely(c->first != c->sent)) {
 		count_parts(v, c, ns, i);
 		return;
 	}
-	__sync_fetch_and_add(&v->whole_sum, ns);
+	__sync_fetch_and_add(&own->whole_sum, ns);
 	if (i < BUCKETS)
 		__sync_fetch_and_add(&v->whole[i], 1);
 }

@@ -77,11 +77,14 @@ static __always_inline int count_digest(struct connection *c, __u32 digest, __u6
 		__sync_fetch_and_add(&v->cpu, ns);
 	}
 	if (unlikely(c->calls > 1 || (c->notes & NOTE_REST))) {
-		distribute_calls(&v->duration, ns, c->calls);
+		/* Each call counts at their mean. */
+		count_coarse(v->coarse, native_bucket(c->calls ? ns / c->calls : ns), c->calls);
 		return 1;
 	}
+#else
+	__sync_fetch_and_add(&v->cpu, ns);
 #endif
-	distribute_at(&v->duration, ns, native);
+	count_coarse(v->coarse, native, 1);
 	return 1;
 }
 

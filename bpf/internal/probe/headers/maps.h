@@ -84,6 +84,17 @@ struct distribution {
 	__u64 sum; /* ns */
 };
 
+#define STRIPES 8
+
+/* stripe has the sums that every request adds to, for the CPUs with one remainder of STRIPES. */
+struct stripe {
+	__u64 whole_sum; /* ns */
+	__u64 in;
+	__u64 out;
+	__u64 rows;
+	__u64 _pad[4]; /* to the size of a cache line */
+};
+
 /*
  * operation_value combines a classic and a native histogram. A duration counts at the sum of its two
  * bucket indexes, which is unique. For a reply of one send, the time to the first byte equals the
@@ -93,21 +104,18 @@ struct operation_value {
 	__u64 whole[BUCKETS]; /* replies of one send */
 	__u64 parts[BUCKETS]; /* replies of several sends */
 	__u64 first[COARSE_BUCKETS]; /* the latter, to the first byte */
-	__u64 whole_sum; /* ns, like the next three */
-	__u64 parts_sum;
+	__u64 parts_sum; /* ns, like the next two */
 	__u64 first_sum;
 	__u64 blocked;
-	__u64 in;
-	__u64 out;
-	__u64 rows;
 	__u64 more; /* statements in addition to one per request */
+	struct stripe stripes[STRIPES];
 };
-_Static_assert(sizeof(struct operation_value) == 8 * (2 * BUCKETS + COARSE_BUCKETS + 8),
+_Static_assert(sizeof(struct operation_value) == 8 * (8 * STRIPES + 2 * BUCKETS + COARSE_BUCKETS + 4),
 	       "operation_value is shared with Go");
 
 struct digest_value {
-	struct distribution duration;
-	__u64 cpu; /* ns: the duration minus spent */
+	__u64 coarse[COARSE_BUCKETS]; /* as in distribution */
+	__u64 cpu; /* ns: the duration minus spent, which system call mode leaves 0 */
 	__u64 rows;
 	__u64 errors;
 	__u64 batched; /* calls whose time is that of a batch */
