@@ -112,7 +112,7 @@ func costOfTurn(ctx context.Context, builds []*bench, workloads []workload) (all
 		defer func() { err = errors.Join(err, build.programs.Stop()) }()
 		agent, err := build.startAgent(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", build.agent, err)
+			return nil, fmt.Errorf("%s: %w", build.agent.Program, err)
 		}
 		agents = append(agents, agent)
 	}
@@ -139,7 +139,7 @@ func costOfTurn(ctx context.Context, builds []*bench, workloads []workload) (all
 	for _, build := range builds {
 		for server, statements := range sent {
 			if err := build.awaitCounted(ctx, server, statements); err != nil {
-				return nil, fmt.Errorf("%s: %w", build.agent, err)
+				return nil, fmt.Errorf("%s: %w", build.agent.Program, err)
 			}
 		}
 	}
