@@ -338,6 +338,9 @@ bench-autoscale: ## autoscaling against VPA on generated traces or TRACES=DIR; t
 bench-history: ## size, CPU, heap and read time of the stored history, with 100 instances and 14 generated days
 	@go test -run '^$$' -bench '^BenchmarkHistory$$' -benchtime 1x ./agent/internal/history
 
+bench-node: testbed ## the agent beside 10 and 100 real servers (NODE_WARMUP=10s is quick; 310m fills the history)
+	$(SCENARIO_TEST) -v -timeout 0 -run '^TestBenchNode$$'
+
 bench-scale: build ## the controller with 100 and 1,000 simulated nodes
 	@$(SETUP) kube
 	$(BUILD) ./cmd/test/scale
