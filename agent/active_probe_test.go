@@ -16,11 +16,14 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// TestNothingActsUponActiveProbes holds that what a database says of itself is
-// read only where it is shown: in the agent by what fills the snapshot and by
-// what sends it on, and nowhere in what places, resizes, breaks or controls.
-func TestNothingActsUponActiveProbes(t *testing.T) {
-	may := map[string]bool{"agent/internal/collect/probes.go": true, "agent/convert.go": true, "agent/history.go": true}
+// What a database reports about itself is shown, and is evidence for its own size. Placement, faults and caps ignore it.
+func TestOnlySizingActsOnActiveProbes(t *testing.T) {
+	may := map[string]bool{
+		"agent/internal/collect/probes.go": true, "agent/convert.go": true, "agent/history.go": true,
+		"agent/internal/autoscale/lag.go": true, "agent/internal/autoscale/monitor.go": true,
+		"agent/internal/autoscale/sample.go": true, "agent/internal/sizing/rules.go": true,
+		"agent/archive.go": true, // a digest's method of the same name
+	}
 	seen := map[string]bool{}
 	components, err := filepath.Glob("../agent/internal/*")
 	require.NoError(t, err)
