@@ -54,11 +54,3 @@ func readColumns(file, prefix string, into map[string]*int64) error {
 	}
 	return nil
 }
-
-// count converts a procfs value to an integer. It returns 0 if the kernel lacks the counter.
-func count(f *float64) int64 {
-	if f == nil {
-		return 0
-	}
-	return int64(*f)
-}
