@@ -76,6 +76,9 @@ func (s *stage) endCrashLoop(ctx context.Context) error {
 
 // growOnFullNode leaves 80m of the node unrequested, and asks for more CPU than that, and then for memory.
 func (s *stage) growOnFullNode(ctx context.Context) error {
+	if err := s.endCrashLoop(ctx); err != nil {
+		return err
+	}
 	capacity, errNode := s.sumMillicores(ctx, "nodes", "{.items[*].status.allocatable.cpu}")
 	requested, errPods := s.sumMillicores(ctx, "pods", `{.items[?(@.status.phase=="Running")].spec.containers[*].resources.requests.cpu}`)
 	if err := errors.Join(errNode, errPods); err != nil {
