@@ -69,7 +69,7 @@ func (s *APIServer) testRejections(t *testing.T) {
 		{asUser("stranger"), request(nil), "you lack these permissions, so nothing was changed: list daemonsets"},
 		{asUser("reader"), request(nil), "create/update namespaces"},
 		{asUser("writer"), request(nil), "attempting to grant RBAC permissions not currently held"},
-		{func(c *rest.Config) { c.BearerToken = "expired" }, request(nil), "rejected your credentials"},
+		{func(c *rest.Config) { c.BearerToken, c.CertData, c.KeyData = "expired", nil, nil }, request(nil), "rejected your credentials"},
 		{admin, Request{Namespace: defaultNamespace, Version: "v1.0.0"}, "--registry is required"},
 		{admin, request(map[string]string{optMonitoring: Enabled}), "install the Prometheus Operator"},
 		{admin, request(map[string]string{optCertManager: Enabled}), "install cert-manager"},
