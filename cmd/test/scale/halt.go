@@ -88,7 +88,7 @@ func (m *measurement) inForce() int {
 
 func (m *measurement) noneInForce(context.Context) error {
 	if n := m.inForce(); n > 0 {
-		return errors.Join(fmt.Errorf("%d faults are in force still", n), m.api.Died())
+		return errors.Join(fmt.Errorf("%d faults are still active", n), m.api.Died())
 	}
 	return nil
 }

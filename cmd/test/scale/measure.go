@@ -252,7 +252,7 @@ func (m *measurement) experiment(ctx context.Context, leader *instance) error {
 			}
 		}
 		if inForce < len(targets) {
-			return errors.Join(fmt.Errorf("the fault is in force on %d of %d targets", inForce, len(targets)), m.stands(ctx, e, v1alpha1.ExperimentActive), m.api.Died())
+			return errors.Join(fmt.Errorf("the fault is active on %d of %d targets", inForce, len(targets)), m.stands(ctx, e, v1alpha1.ExperimentActive), m.api.Died())
 		}
 		return nil
 	}); err != nil {

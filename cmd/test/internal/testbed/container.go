@@ -26,14 +26,14 @@ const backoff = 10 * time.Second
 
 // container runs under runc. Every image is the Debian tree, with Mooring's programs in /usr/local/bin.
 type container struct {
-	// spec has the allocated resources, and status those that are in force.
+	// spec has the allocated resources, and status the applied ones.
 	spec      corev1.Container
 	status    corev1.ContainerStatus
 	cgroup    cgroup
 	process   *rig.Process // nil unless it runs
 	starts    int32
 	nextStart time.Time
-	oomKills  int64 // of earlier runs
+	oomKills  int64 // before the last restart
 }
 
 func (c *container) id() string { return path.Base(string(c.cgroup)) }

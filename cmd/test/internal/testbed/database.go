@@ -98,7 +98,7 @@ func (d *Database) Query(statements string) string {
 }
 
 // Session sends statements, which must end with a semicolon in SQL, on a connection that stays open until Close.
-// It does not wait for the answers. PostgreSQL is told the application's name.
+// It does not wait for the answers. Only PostgreSQL uses the application name.
 func (d *Database) Session(application, statements string) io.WriteCloser {
 	cmd := d.bed.Command(d.client + " -h " + d.IP())
 	cmd.Env = append(cmd.Env, "PGAPPNAME="+application)

@@ -46,7 +46,7 @@ type runningPod struct {
 	netns, ip  string
 	containers []*container
 	mounted    []string
-	// resizing means that the allocated resources are not in force yet.
+	// resizing means that the allocated resources are not applied yet.
 	resizing bool
 	// down keeps the containers from running.
 	down        bool

@@ -47,7 +47,7 @@ func (b *Bed) SlowDisk() *Disk {
 	return d
 }
 
-// Set makes the disk serve so many reads at once, in their order of arrival.
+// Set makes the disk serve that many concurrent reads, in their order of arrival.
 func (d *Disk) Set(channels int, each time.Duration) {
 	d.image.mu.Lock()
 	defer d.image.mu.Unlock()
