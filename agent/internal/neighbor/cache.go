@@ -37,7 +37,7 @@ func (d *Detector) judgeCache(v *victim) {
 	}
 	grown[v.Pod] = max(0, d.memory.Used[v.Pod]-v.peak.Used[v.Pod]+lost) // its own heap
 	grown[Host] = max(0, lost-grown.total())
-	uids, _ := d.major(v.Pod, grown)
+	uids, _ := d.major(v, grown)
 	for _, uid := range uids {
 		d.accuse(v, uid, fmt.Sprintf("the database waits for the disk, and its page cache shrank from %s to %s while the "+
 			"neighbor's memory grew by %s", formatBytes(before), formatBytes(now), formatBytes(grown[uid])))

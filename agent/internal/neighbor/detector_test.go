@@ -239,6 +239,22 @@ func TestPodsOfOneWorkloadCountTogether(t *testing.T) {
 	require.ElementsMatch(t, []string{"batch/a", "batch/c", "batch/d", "batch/e", "batch/f"}, s.reported())
 }
 
+// The steady pod may not be capped, so the database recovers only if the smaller one is named too.
+func TestPodThatTakesTheLastCPUsIsNamed(t *testing.T) {
+	const perCPU = 1000.0 / 64
+	for _, cpus := range []float64{16, 12} {
+		s := simulate(state.SharedCPU, 1, func(s *simulation) {
+			s.all["b"].Namespace = "shop"
+			s.demand = shares{"db": perCPU, "b": (64 - cpus) * perCPU, "c": 4 * perCPU}
+		})
+		require.Empty(t, s.reported())
+		s.demand["a"] = cpus * perCPU
+		s.run(15)
+		require.ElementsMatch(t, []string{"batch/a", "shop/b"}, s.reported(), "%v CPUs", cpus)
+		require.Contains(t, s.active, Key{"a", state.SharedCPU})
+	}
+}
+
 func TestCausesOtherThanPods(t *testing.T) {
 	for _, c := range []struct {
 		want     state.WaitCauseKind

@@ -27,7 +27,7 @@ func (d *Detector) judgeNetwork(v *victim) {
 	for uid, usage := range rates {
 		sent[uid] = usage[Meter{}]
 	}
-	uids, sum := d.major(v.Pod, sent)
+	uids, sum := d.major(v, sent)
 	if sum < max(minSent, minLinkShare*d.node.LinkRate()) || atOwnLimit(p, v.Resource, rates[v.Pod]) {
 		return
 	}

@@ -15,6 +15,8 @@ const (
 	minWait = 150 * time.Millisecond
 	// A workload counts if it has majorPart of the largest share, and its pod if it has minShare of the wait.
 	majorPart, minShare = 1.0 / 3, 0.02
+	// sampledPart replaces majorPart for CPUs, whose shares are measured waits, not inferred from usage.
+	sampledPart = 1.0 / 5
 	// jointShare is how much of the wait the named pods must have together. It must be leadOverHost times the host's.
 	jointShare, leadOverHost = 0.45, 1.25
 )
@@ -98,9 +100,13 @@ func (w window) episode() window {
 }
 
 // major returns the other pods with a large share, and its sum. The pods of one workload count together.
-func (d *Detector) major(victim string, s shares) (uids []string, sum float64) {
+func (d *Detector) major(v *victim, s shares) (uids []string, sum float64) {
+	part := majorPart
+	if v.Resource == state.SharedCPU {
+		part = sampledPart
+	}
 	workload := func(uid string) string {
-		if p := d.pods[uid]; p != nil && uid != victim {
+		if p := d.pods[uid]; p != nil && uid != v.Pod {
 			return cmp.Or(p.Workload, uid)
 		}
 		return uid
@@ -112,7 +118,7 @@ func (d *Detector) major(victim string, s shares) (uids []string, sum float64) {
 	}
 	for uid, n := range s {
 		p := d.pods[uid]
-		if p != nil && uid != victim && !p.Disturbed && n > minShare*total && workloads[workload(uid)] >= majorPart*top {
+		if p != nil && uid != v.Pod && !p.Disturbed && n > minShare*total && workloads[workload(uid)] >= part*top {
 			uids, sum = append(uids, uid), sum+n
 		}
 	}
@@ -142,7 +148,7 @@ func (d *Detector) attribute(v *victim, s sample, describe func(sum sample, perc
 			v.explain(d.now, kind, describe(sum, 100*wait/total))
 		}
 	}
-	uids, wait := d.major(v.Pod, sum.behind)
+	uids, wait := d.major(v, sum.behind)
 	if !s.bad || v.window.countBad() < minBadSamples || !sum.material(wait) {
 		return
 	}
