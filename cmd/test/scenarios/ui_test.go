@@ -3,7 +3,6 @@
 package scenarios
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -66,7 +65,7 @@ func TestUILeadsToAPastBlocker(t *testing.T) {
 		tab.Click(".fleet a", "orders-0")
 		tab.Await(`one(".answer.critical", "pg_terminate_backend(` + pid + `)")`)
 		tab.Resize(1440, 1400)
-		tab.Screenshot(filepath.Join(cmp.Or(os.Getenv("MOORING_TEST_LOGS"), b.Dir), "instance.png"))
+		tab.Screenshot(filepath.Join(b.Dir, "logs", "instance.png"))
 		_, err := io.WriteString(holder, "COMMIT;\n")
 		require.NoError(t, err)
 		tab.Await(`one(".events li", "lock").textContent.includes(", for ")`)
