@@ -3,10 +3,11 @@ package install
 import (
 	_ "embed"
 	"fmt"
-	"maps"
 	"strings"
 	"sync"
 
+	corev1 "k8s.io/api/core/v1"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"sigs.k8s.io/yaml"
 )
 
@@ -28,20 +29,46 @@ var releaseObjects = sync.OnceValues(func() ([]*object, error) {
 	return objects, nil
 })
 
-// adoptedManifest returns the manifest from which Kustomize created an object, given this version's manifest for it.
-// Only RBAC rules have changed since the first release. Without the old rules, a permission that this version adds
-// would look like one that the user removed.
-func adoptedManifest(current *object) (map[string]any, error) {
-	if current.Object["rules"] == nil {
-		return current.Object, nil
+// previousManifest returns the manifest that live was last made from, without the user's changes.
+func previousManifest(live, current *object) (map[string]any, error) {
+	var rendered map[string]any
+	if utiljson.Unmarshal([]byte(live.GetAnnotations()[renderedAnnotation]), &rendered) != nil || isReapplied(live) {
+		return adoptedManifest(current)
 	}
+	return rendered, nil
+}
+
+// isReapplied reports whether kubectl apply has overwritten an object, as in a downgrade, which leaves an outdated
+// renderedAnnotation. An applied file with that annotation is the user's edit of the live object.
+func isReapplied(live *object) bool {
+	var applied map[string]any
+	return utiljson.Unmarshal([]byte(live.GetAnnotations()[corev1.LastAppliedConfigAnnotation]), &applied) == nil &&
+		child(applied, "metadata", "annotations")[renderedAnnotation] == nil &&
+		len(differences("", applied, live.Object)) == 0
+}
+
+// adoptedManifest returns the manifest from which Kustomize created an object, given this version's manifest for it.
+// It reverts the fields that have changed between releases, whose old values would look like the user's changes.
+func adoptedManifest(current *object) (map[string]any, error) {
 	released, err := releaseObjects()
-	previous := maps.Clone(current.Object)
-	previous["rules"] = []any{} // for a role of a later release
+	first := map[string]any{"rules": []any{}} // for an object of a later release
 	for _, o := range released {
 		if o.GetKind() == current.GetKind() && o.GetName() == current.GetName() {
-			previous["rules"] = o.Object["rules"]
+			first = o.Object
 		}
 	}
+	previous := current.DeepCopy().Object
+	switch {
+	case previous["rules"] != nil:
+		previous["rules"] = first["rules"]
+	case current.GetKind() == "DaemonSet" && first["spec"] != nil:
+		firstContainer(previous)["resources"] = firstContainer(first)["resources"]
+	case current.GetKind() == "ValidatingWebhookConfiguration" && current.GetName() == "mooring-users":
+		children(children(previous, "webhooks")[0], "rules")[0]["operations"] = []any{"CREATE", "UPDATE", "DELETE"}
+	}
 	return previous, err
+}
+
+func firstContainer(workload map[string]any) map[string]any {
+	return children(child(workload, "spec", "template", "spec"), "containers")[0]
 }

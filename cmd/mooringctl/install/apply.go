@@ -11,7 +11,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -76,12 +75,9 @@ func (ch change) mergeInto(live *object) (*object, error) {
 	merged := live.Object
 	if ch.current != nil {
 		current = ch.current.Object
-		var previous map[string]any
-		if utiljson.Unmarshal([]byte(live.GetAnnotations()[renderedAnnotation]), &previous) != nil {
-			var err error
-			if previous, err = adoptedManifest(ch.current); err != nil {
-				return nil, err
-			}
+		previous, err := previousManifest(live, ch.current)
+		if err != nil {
+			return nil, err
 		}
 		merged = keepLive.mergeMaps(previous, current, merged)
 	}

@@ -954,7 +954,7 @@ spec:
           timeoutSeconds: 5
         resources:
           limits:
-            memory: 512Mi
+            memory: 320Mi
           requests:
             cpu: 100m
             memory: 160Mi

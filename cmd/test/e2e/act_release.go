@@ -206,5 +206,9 @@ func (s *stage) endUpgraded(ctx context.Context) error {
 	if err := s.checkInstallation(ctx, 2); err != nil {
 		return err
 	}
+	account := "--as=system:serviceaccount:" + system + ":mooring-controller"
+	if _, err := s.Kubectl(ctx, "get", "namespace", system, account); err != nil {
+		return fmt.Errorf("the controller lacks a permission that the downgrade removed: %w", err)
+	}
 	return s.takeOff(ctx)
 }

@@ -1,0 +1,62 @@
+package install
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// upgraded returns live after an upgrade to the default manifests.
+func upgraded(t *testing.T, live *object) *object {
+	objects, err := Render(request(nil))
+	require.NoError(t, err)
+	got, err := change{current: find(objects, live), desired: find(objects, live)}.applyTo(live)
+	require.NoError(t, err)
+	return got
+}
+
+func fromRelease(t *testing.T, o *object) *object {
+	release, err := releaseObjects()
+	require.NoError(t, err)
+	return find(release, o).DeepCopy()
+}
+
+func markApplied(t *testing.T, o *object) {
+	data, err := o.MarshalJSON()
+	require.NoError(t, err)
+	setAnnotation(o, corev1.LastAppliedConfigAnnotation, string(data))
+}
+
+func TestAdoptionRaisesOnlyTheDefaultMemoryLimit(t *testing.T) {
+	limits := func(o *object) map[string]any { return child(firstContainer(o.Object), "resources", "limits") }
+	for before, after := range map[string]string{"320Mi": "512Mi", "512Mi": "512Mi", "400Mi": "400Mi"} {
+		live := fromRelease(t, reference("apps/v1", "DaemonSet", defaultNamespace, agentName))
+		limits(live)["memory"] = before
+		require.Equal(t, after, limits(upgraded(t, live))["memory"])
+	}
+}
+
+func TestAdoptionLeavesOnlyDeletionsToTheValidatingWebhook(t *testing.T) {
+	objects, err := Render(request(nil))
+	require.NoError(t, err)
+	want := find(objects, reference("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", "", "mooring-users"))
+	live := want.DeepCopy()
+	rule := children(children(live.Object, "webhooks")[0], "rules")[0]
+	rule["operations"], rule["scope"] = []any{"CREATE", "UPDATE", "DELETE"}, "*"
+	require.Equal(t, want.Object["webhooks"], upgraded(t, live).Object["webhooks"])
+}
+
+func TestUpgradeAfterADowngradeGrantsNewPermissionsAgain(t *testing.T) {
+	old := fromRelease(t, reference(rbacV1, "ClusterRole", "", controllerName))
+	markApplied(t, old)
+	live := upgraded(t, old)
+	want := live.Object["rules"]
+	require.NotEqual(t, old.Object["rules"], want)
+
+	live.Object["rules"] = old.Object["rules"]
+	require.Equal(t, want, upgraded(t, live).Object["rules"])
+
+	markApplied(t, live)
+	require.Equal(t, old.Object["rules"], upgraded(t, live).Object["rules"], "the user's edit stays")
+}
