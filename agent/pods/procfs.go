@@ -195,6 +195,15 @@ func inodeIn(link, prefix string) (uint64, bool) {
 	return id, err == nil
 }
 
+// interfaces returns the names of a process's network interfaces as one string, or "" if they are unknown.
+func (p procFS) interfaces(pid int) (names string) {
+	data, _ := kernfile.Read(p.path(pid, "net/dev"))
+	for line := range strings.Lines(string(data)) {
+		names += line[:strings.IndexByte(line, ':')+1]
+	}
+	return names
+}
+
 // fdTableSize returns the size of a process's file descriptor table.
 func (p procFS) fdTableSize(pid int) (int, error) {
 	data, err := kernfile.Read(p.path(pid, "status"))

@@ -207,16 +207,16 @@ func (v *view) link(srv server) int {
 	if srv.netns == v.hostNetNS {
 		return 0
 	}
-	known := v.known[srv.pid]
-	if known.link != nil {
-		return *known.link
+	known, interfaces := v.known[srv.pid], v.proc.interfaces(srv.pid)
+	if interfaces != "" && interfaces == known.interfaces {
+		return known.link
 	}
 	index, ok := v.links[srv.netns]
 	if !ok {
 		var err error
 		index, err = v.opts.PeerLink(srv.pid)
 		if err == nil {
-			known.link = &index
+			known.link, known.interfaces = index, interfaces
 			v.known[srv.pid] = known
 		} else if !vanished(err) {
 			v.problemf("process %d (%s): find its network link: %v", srv.pid, srv.executable, err)

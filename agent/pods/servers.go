@@ -35,8 +35,9 @@ type socketCache struct {
 	truncated bool
 	// inspection is the sequence number of the last inspection, or 0.
 	inspection int
-	// link is the HostLink, or nil if it was not read yet.
-	link *int
+	// link is the HostLink. Finding it needs a new thread, so it is kept while the interfaces are the same.
+	link       int
+	interfaces string
 }
 
 func (k *socketCache) listens() bool { return len(k.sockets) > 0 || k.local }
