@@ -185,7 +185,8 @@ func (p planner) diskWeight(db database, t treatment) (g goal) {
 	case db.grade != state.GradeLongTail && !cgroup.Guaranteed(db.container):
 		g.problem = "the weight counts only within the pod's QoS class: set the pod's requests to its limits"
 	}
-	const qos = " enable=1 ctrl=user rpct=95.00 rlat=10000 wpct=95.00 wlat=10000 min=75.00 max=75.00"
+	// The kernel plans in periods of twice the latency. With shorter ones, large writes exceed the 75% and form a queue.
+	const qos = " enable=1 ctrl=user rpct=95.00 rlat=25000 wpct=95.00 wlat=25000 min=75.00 max=75.00"
 	model := fmt.Sprintf(" ctrl=user model=linear rbps=%[1]d rseqiops=%[2]d rrandiops=%[2]d"+
 		" wbps=%[1]d wseqiops=%[2]d wrandiops=%[2]d", p.rules.DiskBandwidth, p.rules.DiskIOPS)
 	for _, disk := range db.disks {
