@@ -64,7 +64,7 @@ func (p Page) withNeighbors(s *state.Isolation, describe func(state.NoisyNeighbo
 		return p
 	}
 	p.Findings = slices.Clone(p.Findings)
-	for _, n := range s.Neighbors {
+	for _, n := range slices.SortedStableFunc(slices.Values(s.Neighbors), lastEndFirst) {
 		if !n.Until.IsZero() && n.Until.Before(p.From) || n.Since.After(p.To) {
 			continue
 		}
@@ -81,8 +81,11 @@ func (p Page) withNeighbors(s *state.Isolation, describe func(state.NoisyNeighbo
 			f.Kind, f.Severity, at = kindSuspect, Notice, len(p.Findings)
 		}
 		// Without their names, several neighbors look the same.
-		if !slices.ContainsFunc(p.Findings, func(o Finding) bool { return o.Title == f.Title && o.Until.Equal(f.Until) }) {
+		overlaps := func(o Finding) bool { return o.Title == f.Title && (f.Until.IsZero() || !f.Until.Before(o.Since)) }
+		if i := slices.IndexFunc(p.Findings, overlaps); i < 0 {
 			p.Findings = insertCause(p.Findings, at, f, neighborEffects[n.Resource])
+		} else if f.Since.Before(p.Findings[i].Since) {
+			p.Findings[i].Since = f.Since
 		}
 	}
 	for _, c := range s.Causes {
@@ -94,6 +97,14 @@ func (p Page) withNeighbors(s *state.Isolation, describe func(state.NoisyNeighbo
 		}
 	}
 	return p
+}
+
+// lastEndFirst puts the active neighbors before all others.
+func lastEndFirst(a, b state.NoisyNeighbor) int {
+	if a.Until.IsZero() || b.Until.IsZero() {
+		return a.Until.Compare(b.Until)
+	}
+	return b.Until.Compare(a.Until)
 }
 
 // ownWork ranks above a neighbor, because it is why the instance needs more of the resource.

@@ -34,3 +34,16 @@ func TestSuspicionsAndOtherCausesAreNotices(t *testing.T) {
 		require.Equal(t, []any{Notice, title}, []any{findings[i].Severity, findings[i].Title})
 	}
 }
+
+func TestOverlappingAnonymousNeighborsAreOneFinding(t *testing.T) {
+	at := func(second int64) time.Time { return time.Unix(second, 0) }
+	findings := Page{To: at(100)}.WithAnonymousNeighbors(&state.Isolation{Neighbors: []state.NoisyNeighbor{
+		{Pod: "a/earlier", Resource: state.SharedCPU, Since: at(10), Until: at(20)},
+		{Pod: "a/first", Resource: state.SharedCPU, Since: at(40), Until: at(60)},
+		{Pod: "a/second", Resource: state.SharedCPU, Since: at(50), Until: at(80)},
+		{Pod: "a/active", Resource: state.SharedCPU, Since: at(70)},
+	}}).Findings
+	require.Len(t, findings, 2)
+	require.Equal(t, []time.Time{at(40), {}, at(10), at(20)},
+		[]time.Time{findings[0].Since, findings[0].Until, findings[1].Since, findings[1].Until})
+}
