@@ -15,8 +15,8 @@ const (
 	minWait = 150 * time.Millisecond
 	// A workload counts if it has majorPart of the largest share, and its pod if it has minShare of the wait.
 	majorPart, minShare = 1.0 / 3, 0.02
-	// sampledPart replaces majorPart for CPUs, whose shares are measured waits, not inferred from usage.
-	sampledPart = 1.0 / 5
+	// sampledShare of a CPU wait counts beside any larger share, because it is measured, not inferred from usage.
+	sampledShare = 0.15
 	// jointShare is how much of the wait the named pods must have together. It must be leadOverHost times the host's.
 	jointShare, leadOverHost = 0.45, 1.25
 )
@@ -101,10 +101,6 @@ func (w window) episode() window {
 
 // major returns the other pods with a large share, and its sum. The pods of one workload count together.
 func (d *Detector) major(v *victim, s shares) (uids []string, sum float64) {
-	part := majorPart
-	if v.Resource == state.SharedCPU {
-		part = sampledPart
-	}
 	workload := func(uid string) string {
 		if p := d.pods[uid]; p != nil && uid != v.Pod {
 			return cmp.Or(p.Workload, uid)
@@ -116,9 +112,13 @@ func (d *Detector) major(v *victim, s shares) (uids []string, sum float64) {
 		workloads[workload(uid)] += n
 		top = max(top, workloads[workload(uid)])
 	}
+	large := majorPart * top
+	if v.Resource == state.SharedCPU {
+		large = min(large, sampledShare*total)
+	}
 	for uid, n := range s {
 		p := d.pods[uid]
-		if p != nil && uid != v.Pod && !p.Disturbed && n > minShare*total && workloads[workload(uid)] >= part*top {
+		if p != nil && uid != v.Pod && !p.Disturbed && n > minShare*total && workloads[workload(uid)] >= large {
 			uids, sum = append(uids, uid), sum+n
 		}
 	}
