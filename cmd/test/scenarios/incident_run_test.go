@@ -114,6 +114,13 @@ func (in incident) play(k *ledger, before experience, dba testbed.User) string {
 	return verdict
 }
 
+// incidentGroup has the servers that run at the same time. All together would saturate two CPUs, and a control on such a
+// node is not healthy.
+type incidentGroup struct {
+	cases  map[string]func(*testbed.Bed)
+	filled sync.WaitGroup
+}
+
 // playIncidents returns the verdicts by name. All servers first get a calm history.
 func playIncidents(b *testbed.Bed, login bool) map[string]string {
 	b.SetPodWeight(4)
@@ -122,18 +129,23 @@ func playIncidents(b *testbed.Bed, login bool) map[string]string {
 	if login {
 		probes["root"], probes["postgres"] = b.Probe("root"), b.Probe("postgres")
 	}
-	var filled sync.WaitGroup
 	var mu sync.Mutex
-	verdicts, cases := map[string]string{}, map[string]func(*testbed.Bed){}
+	verdicts := map[string]string{}
+	light := &incidentGroup{cases: map[string]func(*testbed.Bed){}}
+	heavy := &incidentGroup{cases: map[string]func(*testbed.Bed){}}
 	all := maps.Clone(incidents)
 	maps.Copy(all, reportedIncidents)
 	for name, in := range all {
 		if !regexp.MustCompile(os.Getenv("MOORING_TEST_CASES")).MatchString(name) {
 			continue
 		}
-		filled.Add(1)
-		cases[name] = func(b *testbed.Bed) {
-			ready := sync.OnceFunc(filled.Done)
+		group := light
+		if in.millicores > 0 {
+			group = heavy
+		}
+		group.filled.Add(1)
+		group.cases[name] = func(b *testbed.Bed) {
+			ready := sync.OnceFunc(group.filled.Done)
 			defer ready()
 			ctx, stop := context.WithCancel(b.T.Context())
 			defer stop()
@@ -141,14 +153,13 @@ func playIncidents(b *testbed.Bed, login bool) map[string]string {
 			b.Policy(name, "engine: "+k.engine+", "+probes[k.open(name+"-0", in)])
 			defer k.Crash()
 			ready()
-			if filled.Wait(); in.setup != nil {
+			if group.filled.Wait(); in.setup != nil {
 				in.setup(k)
 			}
 			k.startTellers()
 			before := k.measure(incidentBaseline)
-			if in.millicores > 0 { // the light incidents and the controls come first, on a calm node
-				time.Sleep(incidentLength + 8*time.Second + time.Duration(in.millicores)*time.Millisecond)
-				before = k.measure(12 * time.Second) // the servers of those have stopped, so the node is faster
+			if in.millicores > 0 {
+				time.Sleep(time.Duration(in.millicores) * time.Millisecond) // the smallest first
 				require.NoError(b.T, cpus.Acquire(ctx, in.millicores))
 				defer cpus.Release(in.millicores)
 			}
@@ -161,7 +172,8 @@ func playIncidents(b *testbed.Bed, login bool) map[string]string {
 			verdicts[name] = verdict
 		}
 	}
-	b.Together(cases)
+	b.Together(light.cases)
+	b.Together(heavy.cases)
 	return verdicts
 }
 
