@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -22,7 +23,10 @@ func TestCacheGrowthIsJudgedByItsEffect(t *testing.T) {
 		b.Together(map[string]func(*testbed.Bed){
 			"useful": afterCacheGrowth("ledger", 48, func(b *testbed.Bed, db *testbed.Database) {
 				awaitGrowthStatus(b, db.Name, "checking whether")
-				awaitGrowthStatus(b, db.Name, "AtMaximum")
+				b.Never("the growth is undone during its trial", 3*time.Minute, func() bool { return db.MemoryMiB() < 384 })
+				// Whether the remaining reads call for more memory depends on the machine's disk.
+				awaitGrowthStatus(b, db.Name, "AtMaximum|usage fits the limit")
+				b.T.Log(growthStatus(b, db.Name))
 				requireInnoDBSize(b, db, 384, 72)
 			}),
 			"useless": afterCacheGrowth("archive", 8, func(b *testbed.Bed, db *testbed.Database) {
