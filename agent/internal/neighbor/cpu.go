@@ -27,8 +27,11 @@ func cpuSample(v state.Interval, delay float64) sample {
 		// A short statement mostly waits before the server wakes up to read it.
 		wakeUps := min(max(0, delay-s.wait), s.calls*maxWakeUp.Seconds())
 		s.spent += wakeUps
-		if !s.material(s.wait) && wakeUps >= s.calls*minWakeUp.Seconds() {
-			s.wait, s.base = s.wait+wakeUps, max(s.base+wakeUps, delay+v.CPU.Seconds())
+		whole := s
+		whole.wait, whole.base = s.wait+wakeUps, max(s.base+wakeUps, delay+v.CPU.Seconds())
+		// Its base includes background work, which must not hide a wait that the statements show.
+		if wakeUps >= s.calls*minWakeUp.Seconds() && (whole.material(whole.wait) || !s.material(s.wait)) {
+			return whole
 		}
 	case v.Running > 0 || !v.HasStatements:
 		s.wait, s.base = v.RunDelay.Seconds(), max((v.RunDelay+v.CPU).Seconds(), float64(v.Running)*s.length)

@@ -358,3 +358,14 @@ func TestWaitsBeforeShortStatements(t *testing.T) {
 		}
 	}
 }
+
+// The statements show a small part of the wait. It is large relative to their time, but too short to sample.
+func TestPartlyVisibleWaitsBeforeShortStatements(t *testing.T) {
+	const delay = 0.11
+	s := cpuSample(state.Interval{
+		Length: time.Second, HasCgroup: true, CPU: 30 * time.Millisecond, HasStatements: true, Calls: 280,
+		Time: state.TimeSplit{CPU: 8 * time.Millisecond, Queued: 10 * time.Millisecond},
+	}, delay)
+	require.InDelta(t, delay, s.wait, 1e-6)
+	require.True(t, s.material(s.wait))
+}
