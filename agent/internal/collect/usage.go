@@ -211,7 +211,7 @@ func (u *Usage) readInstances(next *state.Snapshot) error {
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", in.ID, err))
 		}
-		in.Usage.Time = next.Time
+		in.Usage.Time = u.lastRead // the snapshot gets its time only after all collectors
 		if in.Usage.IO, err = u.readLatency(in); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", in.ID, err))
 		}
