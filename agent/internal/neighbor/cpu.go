@@ -2,6 +2,8 @@ package neighbor
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/state"
@@ -14,6 +16,8 @@ const (
 	sampleFor = 10 * time.Second
 	// Queued time counts whole kernel ticks, so statements miss about maxWakeUp. Clients notice it from minWakeUp.
 	minWakeUp, maxWakeUp = 100 * time.Microsecond, 4 * time.Millisecond
+	// If no workload dominates a wait, each named one uses at least minMillicores, and all of them jointMillicores.
+	minMillicores, jointMillicores = 80, 500
 )
 
 // cpuSample has the most time that the database can have lost to busy CPUs. delay is the wait of all its threads.
@@ -67,4 +71,18 @@ func (d *Detector) judgeCPU(victims []*victim, elapsed time.Duration) {
 				100*total/sum.base, percent, 100*sum.behind[v.Pod]/total, 100*sum.behind[Host]/total)
 		})
 	}
+}
+
+// busyTogether returns those of the pods that together keep a CPU busy. On a packed node, a database also waits behind
+// many light pods, and chance decides which of them the samples show.
+func (d *Detector) busyTogether(v *victim, uids []string) []string {
+	rates, used := d.ratesOf(state.SharedCPU), shares{}
+	for _, uid := range uids {
+		used[d.workloadOf(v, uid)] += rates[uid][Meter{}]
+	}
+	maps.DeleteFunc(used, func(_ string, millicores float64) bool { return millicores < minMillicores })
+	if used.total() < jointMillicores {
+		return nil
+	}
+	return slices.DeleteFunc(uids, func(uid string) bool { return used[d.workloadOf(v, uid)] == 0 })
 }

@@ -255,6 +255,18 @@ func TestPodThatTakesTheLastCPUsIsNamed(t *testing.T) {
 	}
 }
 
+func TestLightPodsOfAPackedNodeAreNotNamed(t *testing.T) {
+	s := simulate(state.SharedCPU, 1)
+	s.service = 5 * time.Millisecond
+	s.demand = shares{"db": 40, Host: 150, "a": 150, "b": 120, "c": 100, "d": 60, "e": 60, "f": 60}
+	s.run(60)
+	require.Empty(t, s.reported())
+
+	s.demand = shares{"db": 40, "a": 400}
+	s.run(20)
+	require.Equal(t, []string{"batch/a"}, s.reported(), "one pod needs no minimum usage")
+}
+
 func TestCausesOtherThanPods(t *testing.T) {
 	for _, c := range []struct {
 		want     state.WaitCauseKind

@@ -99,14 +99,17 @@ func (w window) episode() window {
 	return w[max(0, slices.IndexFunc(w, func(s sample) bool { return s.bad })):]
 }
 
+// workloadOf keeps the victim apart from the other pods of its workload.
+func (d *Detector) workloadOf(v *victim, uid string) string {
+	if p := d.pods[uid]; p != nil && uid != v.Pod {
+		return cmp.Or(p.Workload, uid)
+	}
+	return uid
+}
+
 // major returns the other pods with a large share, and its sum. The pods of one workload count together.
 func (d *Detector) major(v *victim, s shares) (uids []string, sum float64) {
-	workload := func(uid string) string {
-		if p := d.pods[uid]; p != nil && uid != v.Pod {
-			return cmp.Or(p.Workload, uid)
-		}
-		return uid
-	}
+	workload := func(uid string) string { return d.workloadOf(v, uid) }
 	workloads, top, total := shares{}, 0.0, s.total()
 	for uid, n := range s {
 		workloads[workload(uid)] += n
@@ -119,8 +122,14 @@ func (d *Detector) major(v *victim, s shares) (uids []string, sum float64) {
 	for uid, n := range s {
 		p := d.pods[uid]
 		if p != nil && uid != v.Pod && !p.Disturbed && n > minShare*total && workloads[workload(uid)] >= large {
-			uids, sum = append(uids, uid), sum+n
+			uids = append(uids, uid)
 		}
+	}
+	if v.Resource == state.SharedCPU && top < jointShare*total {
+		uids = d.busyTogether(v, uids)
+	}
+	for _, uid := range uids {
+		sum += s[uid]
 	}
 	if sum < max(jointShare*total, leadOverHost*s[Host]) {
 		return nil, 0
