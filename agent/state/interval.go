@@ -159,10 +159,15 @@ func (v Interval) Waits() TimeSplit {
 	if !v.Estimated() {
 		return t
 	}
+	// IOTime adds up parallel requests, also those for which no statement waits.
+	maxDisk := max(v.Length, t.Unattributed)
+	if v.HasPressure {
+		maxDisk = time.Duration(v.Load(v.IOStall) * float64(maxDisk))
+	}
 	counted := TimeSplit{
 		CPU:      max(0, v.CPU-t.CPU),
 		RunQueue: max(0, max(v.RunDelay, v.ThrottledTime)-t.RunQueue),
-		Disk:     max(0, max(v.IOStall, v.IOTime)-t.Disk),
+		Disk:     max(0, max(v.IOStall, min(v.IOTime, maxDisk))-t.Disk),
 	}
 	if counted.Total() > t.Unattributed {
 		counted = counted.Scaled(t.Unattributed)

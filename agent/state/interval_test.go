@@ -32,6 +32,13 @@ func TestCountersExplainNoMoreThanTheUnattributedTime(t *testing.T) {
 	require.Equal(t, TimeSplit{CPU: 2, RunQueue: 4, Disk: 2}, v.Waits())
 }
 
+func TestBackgroundRequestsDoNotDisplaceEstimatedCPUTime(t *testing.T) {
+	v := Interval{Length: 100, HasCgroup: true, CPU: 100, IOTime: 1600, Time: TimeSplit{Unattributed: 100}}
+	require.Equal(t, TimeSplit{CPU: 50, Disk: 50}, v.Waits())
+	v.HasPressure = true
+	require.Equal(t, TimeSplit{CPU: 100}, v.Waits())
+}
+
 func TestAnUnmeasuredIntervalHasNoJudgment(t *testing.T) {
 	var v Interval
 	require.False(t, v.Measured() || v.Idle() || v.Throttled() || v.WaitsForCPU() || v.WaitsForDisk() || v.Estimated())

@@ -80,6 +80,10 @@ func setSampledWaits(v *state.Interval, in *state.InstanceStatus) {
 	if v.Throttled() || !lately.Throttled() { // otherwise the delay is from throttling that has ended
 		v.RunDelay = extend(lately.RunDelay)
 	}
+	// The small share of a busy period must not become the large share of a quiet tick.
+	if v.HasCgroup && lately.CPU > 0 && lately.ContendedShare() < state.ContendedAbove {
+		v.RunDelay = min(v.RunDelay, time.Duration(float64(v.CPU)*lately.RunDelay.Seconds()/lately.CPU.Seconds()))
+	}
 }
 
 // Interval returns the summary in the form that has the shared judgments.

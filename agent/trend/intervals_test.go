@@ -55,6 +55,17 @@ func TestRunDelayOfEndedThrottlingIsNotContention(t *testing.T) {
 	}
 }
 
+func TestRunDelayOfEndedLoadIsNotContention(t *testing.T) {
+	all, _ := ticks(1, func(_ int, _ *state.Snapshot, in *state.InstanceStatus) {
+		in.UsageBefore = &state.Usage{Time: begin.Add(-5 * time.Second), Tasks: state.TaskUsage{Threads: 1}, Group: &state.GroupUsage{}}
+		in.Usage = &state.Usage{
+			Time: begin, Tasks: state.TaskUsage{Threads: 1, RunDelay: 4 * time.Second},
+			Group: &state.GroupUsage{CPU: state.CPUUsage{Usage: 40 * time.Second}},
+		}
+	})
+	require.False(t, all[1].WaitsForCPU())
+}
+
 func TestStepsRecordChanges(t *testing.T) {
 	all, sum := ticks(20, func(second int, s *state.Snapshot, in *state.InstanceStatus) {
 		in.Resources.CPUMillicores, in.Active = 1000, &state.Active{Role: state.RoleReplica}

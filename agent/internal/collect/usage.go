@@ -50,7 +50,8 @@ func (u *Usage) WatchPeers(id string) { u.peers.Watch(id, time.Now()) }
 // Report adds usage to the next snapshot. This is the most expensive collector, so between intervals it copies the
 // values from the snapshot before, which is nil at first.
 func (u *Usage) Report(before, next *state.Snapshot) {
-	if before != nil && time.Since(u.lastRead) < u.interval {
+	// The margin keeps jitter from postponing a reading by a whole tick.
+	if before != nil && time.Since(u.lastRead) < u.interval-u.interval/20 {
 		next.Machine = before.Machine
 		forEachUnchanged(before, next, func(old, in *state.InstanceStatus) { in.Usage, in.UsageBefore = old.Usage, old.UsageBefore })
 		next.Collectors = append(next.Collectors, u.runs...)
