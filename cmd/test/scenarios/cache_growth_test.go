@@ -24,9 +24,7 @@ func TestCacheGrowthIsJudgedByItsEffect(t *testing.T) {
 			"useful": afterCacheGrowth("ledger", 48, func(b *testbed.Bed, db *testbed.Database) {
 				awaitGrowthStatus(b, db.Name, "checking whether")
 				b.Never("the growth is undone during its trial", 3*time.Minute, func() bool { return db.MemoryMiB() < 384 })
-				// Whether the remaining reads call for more memory depends on the machine's disk.
-				awaitGrowthStatus(b, db.Name, "AtMaximum|usage fits the limit")
-				b.T.Log(growthStatus(b, db.Name))
+				awaitGrowthStatus(b, db.Name, "AtMaximum")
 				requireInnoDBSize(b, db, 384, 72)
 			}),
 			"useless": afterCacheGrowth("archive", 8, func(b *testbed.Bed, db *testbed.Database) {
