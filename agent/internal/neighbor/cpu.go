@@ -2,7 +2,6 @@ package neighbor
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -16,8 +15,9 @@ const (
 	sampleFor = 10 * time.Second
 	// Queued time counts whole kernel ticks, so statements miss about maxWakeUp. Clients notice it from minWakeUp.
 	minWakeUp, maxWakeUp = 100 * time.Microsecond, 4 * time.Millisecond
-	// If no workload dominates a wait, each named one uses at least minMillicores, and all of them jointMillicores.
-	minMillicores, jointMillicores = 80, 500
+	// If no workload dominates a wait, each named one uses at least minMillicores. With the victim, they use
+	// groupMillicores and have groupShare of the wait.
+	minMillicores, groupMillicores, groupShare = 80, 750, 2.0 / 3
 )
 
 // cpuSample has the most time that the database can have lost to busy CPUs. delay is the wait of all its threads.
@@ -75,14 +75,18 @@ func (d *Detector) judgeCPU(victims []*victim, elapsed time.Duration) {
 
 // busyTogether returns those of the pods that together keep a CPU busy. On a packed node, a database also waits behind
 // many light pods, and chance decides which of them the samples show.
-func (d *Detector) busyTogether(v *victim, uids []string) []string {
+func (d *Detector) busyTogether(v *victim, uids []string, behind shares) []string {
 	rates, used := d.ratesOf(state.SharedCPU), shares{}
 	for _, uid := range uids {
 		used[d.workloadOf(v, uid)] += rates[uid][Meter{}]
 	}
-	maps.DeleteFunc(used, func(_ string, millicores float64) bool { return millicores < minMillicores })
-	if used.total() < jointMillicores {
+	uids = slices.DeleteFunc(uids, func(uid string) bool { return used[d.workloadOf(v, uid)] < minMillicores })
+	millicores, wait := rates[v.Pod][Meter{}], behind[v.Pod]
+	for _, uid := range uids {
+		millicores, wait = millicores+rates[uid][Meter{}], wait+behind[uid]
+	}
+	if millicores < groupMillicores || wait < groupShare*behind.total() {
 		return nil
 	}
-	return slices.DeleteFunc(uids, func(uid string) bool { return used[d.workloadOf(v, uid)] == 0 })
+	return uids
 }

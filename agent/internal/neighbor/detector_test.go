@@ -258,12 +258,17 @@ func TestPodThatTakesTheLastCPUsIsNamed(t *testing.T) {
 func TestLightPodsOfAPackedNodeAreNotNamed(t *testing.T) {
 	s := simulate(state.SharedCPU, 1)
 	s.service = 5 * time.Millisecond
-	s.demand = shares{"db": 40, Host: 150, "a": 150, "b": 120, "c": 100, "d": 60, "e": 60, "f": 60}
-	s.run(60)
-	require.Empty(t, s.reported())
+	for _, s.demand = range []shares{
+		{"db": 40, Host: 50, "a": 220, "b": 180, "c": 150},
+		{"db": 40, Host: 400, "a": 300, "b": 280, "c": 250, "d": 70, "e": 70, "f": 70},
+	} {
+		s.Detector = NewDetector(s, nil)
+		s.run(60)
+		require.Empty(t, s.reported())
+	}
 
 	s.demand = shares{"db": 40, "a": 400}
-	s.run(20)
+	s.run(30)
 	require.Equal(t, []string{"batch/a"}, s.reported(), "one pod needs no minimum usage")
 }
 

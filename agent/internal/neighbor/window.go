@@ -126,7 +126,7 @@ func (d *Detector) major(v *victim, s shares) (uids []string, sum float64) {
 		}
 	}
 	if v.Resource == state.SharedCPU && top < jointShare*total {
-		uids = d.busyTogether(v, uids)
+		uids = d.busyTogether(v, uids, s)
 	}
 	for _, uid := range uids {
 		sum += s[uid]
