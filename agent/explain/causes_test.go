@@ -169,6 +169,11 @@ func TestAnIncidentIsOneFindingWithItsCause(t *testing.T) {
 			retransmitting(p)
 			p.Activity.Retransmissions = int64(400 * boolInt(p.Start.Unix()%40 == 0))
 		}), KindNetwork, "retransmissions"},
+		"a stalled standby with TLS clients": {calm(6, reporting("IPC:SyncRep"), func(p *trend.Summary) {
+			p.Total, p.Digests, p.InFlight, p.OldestInFlight = trend.Counts{}, nil, 2, time.Minute
+			p.Running = []state.RunningStatement{{Digest: "tls", Age: time.Minute}, {Digest: "tls", Age: time.Minute}}
+			p.LoadSplit = state.TimeSplit{CPU: time.Millisecond}
+		}), KindCommit, "for a synchronous standby"},
 		"a slow standby":               {calm(6, sleeping, reporting("IPC:SyncRep")), KindCommit, "for a synchronous standby.*Do not end"},
 		"slow commits without a login": {calm(6, spending(commit, 0, state.TimeSplit{Asleep: 2 * step})), KindCommit, "probably"},
 		"a latch":                      {calm(6, sleeping, reporting("LWLock:LockManager")), KindServerWait, "LockManager"},

@@ -40,6 +40,12 @@ func serverWaitsOf(s *trend.Summary) (w serverWaits) {
 	return w
 }
 
+// isStalledByStandby needs neither finished statements nor their digests, which are unknown inside TLS.
+func isStalledByStandby(p *trend.Summary) bool {
+	w := serverWaitsOf(p)
+	return w.family == waits.Standby && waiters(p) > 0 && w.load >= p.Load(p.Total.Busy)+waiters(p)/2
+}
+
 // reportedWaits keeps another problem from hiding waits that the server itself reports.
 func (v *view) reportedWaits(earlier []Finding) []Finding {
 	r, ok := v.episode(minDuration.time(), func(p *trend.Summary) bool {

@@ -92,7 +92,7 @@ func (v *view) suggestsLock(p *trend.Summary) bool {
 }
 
 func (v *view) locks() []Finding {
-	r, ok := v.episode(minDuration.time(), v.suggestsLock)
+	r, ok := v.episode(minDuration.time(), func(p *trend.Summary) bool { return v.suggestsLock(p) || isStalledByStandby(p) })
 	if !ok {
 		return nil
 	}
