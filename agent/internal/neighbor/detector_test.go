@@ -386,3 +386,21 @@ func TestPartlyVisibleWaitsBeforeShortStatements(t *testing.T) {
 	require.InDelta(t, delay, s.wait, 1e-6)
 	require.True(t, s.material(s.wait))
 }
+
+// A rarely used disk has few samples, and those from the start of its pod can be slow.
+func TestSlowStartDoesNotHideACongestedDisk(t *testing.T) {
+	var k disk
+	second := func(requests, latency float64) {
+		now := k.counters
+		now.Reads.Requests += requests
+		now.Reads.Seconds += requests * latency
+		k.update(now, time.Second)
+	}
+	second(6, 0.2)
+	for range 5 {
+		second(30, 0.004)
+	}
+	require.False(t, k.congested)
+	second(300, 0.055)
+	require.True(t, k.congested, k.String())
+}

@@ -77,7 +77,10 @@ func (k *disk) update(now DiskCounters, elapsed time.Duration) {
 	}
 	// What is learned from a queue could follow a neighbor that grows slowly.
 	if !k.queued || !high && (!k.usual.known() || k.latency < k.usual.value) {
-		k.usual.add(k.latency)
+		// One outlier among the first samples must not hide every later queue.
+		if k.usual.add(k.latency); k.usual.samples <= 2*learnSteps {
+			k.usual.value = min(k.usual.value, changeFactor*k.latency)
+		}
 	}
 }
 
