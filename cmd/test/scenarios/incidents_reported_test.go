@@ -18,7 +18,8 @@ var reportedIncidents = map[string]incident{
 	},
 	// frappe/press#2356
 	"mariadb-metadata-lock": {
-		engine: "mariadb", cause: []string{"blocker.*console", "alter table"}, misleads: `\(information_schema.innodb_lock_waits`,
+		millicores: 900, // MariaDB 10.11 uses a CPU while these sessions wait
+		engine:     "mariadb", cause: []string{"blocker.*console", "alter table"}, misleads: `\(information_schema.innodb_lock_waits`,
 		advice: map[string]string{"PROCESSLIST": "SHOW FULL PROCESSLIST", "innodb_trx": "select * from information_schema.innodb_trx"},
 		trigger: func(k *ledger) {
 			k.must("console", "begin", "select count(*) from branch")
