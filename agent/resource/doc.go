@@ -8,8 +8,9 @@
 // cgroup (v1 or v2) and samples some of its threads. Reader.Machine reads the node. Neither blocks,
 // because they read only procfs, sysfs and cgroup files.
 //
-// Threads are sampled round-robin, at most threadsPerRead per read for the whole node, so ten thousand
-// threads cost no more than a few hundred. The kernel accumulates each thread's run queue delay, so only
+// Thread states are sampled round-robin. Run queue delay is read from every thread, because a late sample
+// makes a small, steady wait look like a burst of contention. On a node with more than delaysPerRead threads,
+// they take turns, which bounds the cost. The kernel accumulates each thread's delay, so only
 // the delay between the last sample and the thread's exit is lost. Delay from before an instance was
 // discovered is ignored, because weeks of it would appear as one spike.
 //

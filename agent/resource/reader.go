@@ -23,7 +23,8 @@ type Reader struct {
 	disks   blockdevice.FS
 	devices map[string]string // names by "major:minor"
 	tasks   map[string]*tasks // by instance
-	share   int               // threads to sample per instance and read
+	share   int               // thread states to sample per instance and read
+	stride  int               // reads from one sample of a thread's delay to the next
 	// times contains the last reported times of each CPU.
 	times map[int]map[string]time.Duration
 }
@@ -39,8 +40,8 @@ func New(procRoot, sysRoot string) (*Reader, error) {
 		return nil, fmt.Errorf("open sysfs: %w", err)
 	}
 	return &Reader{
-		root: procRoot, proc: proc, disks: disks,
-		devices: map[string]string{}, tasks: map[string]*tasks{}, share: threadsPerRead, times: map[int]map[string]time.Duration{},
+		root: procRoot, proc: proc, disks: disks, share: statesPerRead, stride: 1,
+		devices: map[string]string{}, tasks: map[string]*tasks{}, times: map[int]map[string]time.Duration{},
 	}, nil
 }
 
@@ -50,12 +51,15 @@ func (r *Reader) Begin(instances []state.Instance) {
 	for i := range instances {
 		here[instances[i].ID] = true
 	}
-	for id := range r.tasks {
-		if !here[id] {
+	threads := 0
+	for id, t := range r.tasks {
+		if here[id] {
+			threads += len(t.threads)
+		} else {
 			delete(r.tasks, id)
 		}
 	}
-	r.share = max(1, threadsPerRead/max(1, len(instances)))
+	r.share, r.stride = max(1, statesPerRead/max(1, len(instances))), 1+threads/delaysPerRead
 }
 
 // Instance reads the usage of one instance. On error, it also returns a partial result. Pass empty dirs

@@ -3,6 +3,7 @@ package resource
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -165,23 +166,61 @@ func TestThreadsAreLookedAtInTurn(t *testing.T) {
 		f.set(id, 10, "S")
 	}
 	f.list(5, 4, 3, 2, 1)
-	read := func() time.Duration {
+	read := func() int {
 		u, err := r.Instance(&in, Dirs{"": f.root})
 		require.NoError(t, err)
-		return u.Tasks.RunDelay
+		return u.Tasks.Uninterruptible
 	}
 	for range 3 {
 		require.Zero(t, read(), "each is looked at for the first time")
 	}
 	for id := 1; id <= 5; id++ {
-		f.set(id, 20, "S")
+		f.set(id, 10, "D")
 	}
 	// The third look was at 5 and again at 1, so it goes on with 2.
-	for _, want := range []time.Duration{20, 40, 50, 50} {
+	for _, want := range []int{2, 4, 5, 5} {
 		require.Equal(t, want, read())
 	}
 	r.Begin(nil)
 	require.Empty(t, r.tasks)
+}
+
+// A pool keeps most of a server's threads idle. A steady wait of the busy ones must give a steady rate.
+func TestSteadyRunDelayOnAFullNode(t *testing.T) {
+	const threads, busy, wait = 100, 6, 100 * time.Millisecond
+	for name, otherThreads := range map[string]int{"every read": 10_000, "every third read": 40_000} {
+		t.Run(name, func(t *testing.T) {
+			f := fakeThreads{t, t.TempDir()}
+			r := reader(t)
+			r.root = f.root
+			node := make([]state.Instance, 100)
+			for i := range node {
+				node[i] = state.Instance{ID: strconv.Itoa(i), Cgroup: state.Cgroup{Version: 2}, HostNetwork: true}
+			}
+			r.tasks["1"] = &tasks{threads: map[int]*thread{}}
+			for id := range otherThreads {
+				r.tasks["1"].threads[id] = nil
+			}
+			var ids []int
+			for id := 1; id <= threads; id++ {
+				f.set(id, time.Hour, "S")
+				ids = append(ids, id)
+			}
+			f.list(ids...)
+			var total time.Duration
+			var increases []time.Duration
+			for round := range 25 {
+				for _, id := range ids[:busy] {
+					f.set(id, time.Hour+time.Duration(round)*wait, "R")
+				}
+				r.Begin(node)
+				u, err := r.Instance(&node[0], Dirs{"": f.root})
+				require.NoError(t, err)
+				increases, total = append(increases, u.Tasks.RunDelay-total), u.Tasks.RunDelay
+			}
+			require.Equal(t, []time.Duration{0, busy * wait}, slices.Compact(increases), "baselines, then the true rate")
+		})
+	}
 }
 
 func TestMachine(t *testing.T) {

@@ -17,9 +17,12 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// threadsPerRead limits how many threads one read samples across all instances. A sample reads two small
-// files and takes about ten microseconds.
-const threadsPerRead = 512
+// One read of all instances samples the state of statesPerRead threads, and the run queue delay of about
+// delaysPerRead. Each sample reads one small file.
+const (
+	statesPerRead = 512
+	delaysPerRead = 16384
+)
 
 // tasks is the sampling state of an instance's threads.
 type tasks struct {
@@ -63,7 +66,7 @@ func (r *Reader) readTasks(in *state.Instance, list string) (state.TaskUsage, er
 			delete(t.threads, id)
 		}
 	}
-	err = r.sampleThreads(t, ids)
+	err = errors.Join(r.sampleDelays(t), r.sampleStates(t, ids))
 	use.Threads, use.RunDelay = len(ids), t.runDelay
 	for _, th := range t.threads {
 		if th.uninterruptible {
@@ -73,57 +76,60 @@ func (r *Reader) readTasks(in *state.Instance, list string) (state.TaskUsage, er
 	return use, err
 }
 
-// sampleThreads samples up to r.share threads, starting at t.next.
-func (r *Reader) sampleThreads(t *tasks, ids []int) error {
+// sampleStates reads the state of up to r.share threads, starting at t.next.
+func (r *Reader) sampleStates(t *tasks, ids []int) error {
 	slices.Sort(ids)
 	ids = slices.Compact(ids) // the kernel can list a thread twice if the cgroup changes during the read
 	start, _ := slices.BinarySearch(ids, t.next)
 	for i := range min(r.share, len(ids)) {
 		id := ids[(start+i)%len(ids)]
 		t.next = id + 1
-		if err := r.sampleThread(t, id); err != nil {
+		// /proc/TID/stat would cover the whole process.
+		data, err := kernfile.Read(fmt.Sprintf("%s/%d/task/%[2]d/stat", r.root, id))
+		if ended(err) {
+			continue
+		}
+		if err != nil {
+			return fmt.Errorf("read state of thread %d: %w", id, err)
+		}
+		letter, err := parseState(data)
+		if err != nil {
 			return err
 		}
+		t.threads[id].uninterruptible = letter == 'D'
 	}
 	return nil
 }
 
-// sampleThread adds a thread's run queue delay since its last sample, or all of it for a new thread. A decrease
+// sampleDelays adds each thread's run queue delay since its last sample, or all of it for a new thread. A decrease
 // means that the thread ID was reused.
-func (r *Reader) sampleThread(t *tasks, id int) error {
-	// /proc/TID/stat covers the whole process, so the thread's state is read from
-	// /proc/TID/task/TID/stat.
-	at := r.root + "/" + strconv.Itoa(id)
-	data, err := kernfile.Read(at + "/schedstat")
-	if ended(err) {
-		return nil
+func (r *Reader) sampleDelays(t *tasks) error {
+	for id, th := range t.threads {
+		// Busy threads often have adjacent IDs, so those are read in different rounds.
+		if (id+int(t.round))%r.stride != 0 {
+			continue
+		}
+		data, err := kernfile.Read(r.root + "/" + strconv.Itoa(id) + "/schedstat")
+		if ended(err) {
+			continue
+		}
+		if err != nil {
+			return fmt.Errorf("read schedstat of thread %d: %w", id, err)
+		}
+		delay, err := parseSchedstat(data)
+		if err != nil {
+			return err
+		}
+		switch {
+		case th.old:
+		case delay >= th.runDelay:
+			t.runDelay += time.Duration(delay - th.runDelay)
+		default:
+			t.runDelay += time.Duration(delay)
+		}
+		th.runDelay, th.old = delay, false
 	}
-	if err != nil {
-		return fmt.Errorf("read schedstat of thread %d: %w", id, err)
-	}
-	delay, err := parseSchedstat(data)
-	if err != nil {
-		return err
-	}
-	th := t.threads[id]
-	switch {
-	case th.old:
-	case delay >= th.runDelay:
-		t.runDelay += time.Duration(delay - th.runDelay)
-	default:
-		t.runDelay += time.Duration(delay)
-	}
-	th.runDelay, th.old = delay, false
-	data, err = kernfile.Read(at + "/task/" + strconv.Itoa(id) + "/stat")
-	if ended(err) {
-		return nil
-	}
-	if err != nil {
-		return fmt.Errorf("read state of thread %d: %w", id, err)
-	}
-	letter, err := parseState(data)
-	th.uninterruptible = letter == 'D'
-	return err
+	return nil
 }
 
 // parseSchedstat returns the run queue delay in nanoseconds, which is the second of three fields
