@@ -67,7 +67,9 @@ func (v *view) explains(cause, f *Finding) bool {
 	if ofStatement && f.Digest != "" && (f.Digest == cause.Digest && cause.wait == f.wait || slices.Contains(cause.digests, f.Digest)) {
 		return true
 	}
-	if cause.lowered || f.Severity > Notice && cause.run.from > v.compare(f.run).run.from+2 {
+	// On a busy node, contention and throttling take turns in one wait for a CPU.
+	takesOver := ofStatement && f.wait == state.WaitRunQueue && classOf[cause.Kind] == state.WaitRunQueue
+	if cause.lowered || !takesOver && f.Severity > Notice && cause.run.from > v.compare(f.run).run.from+2 {
 		return false
 	}
 	slows := cause.Severity > Notice && (cause.added > 0 || classOf[cause.Kind] != "" || cause.Kind == KindMemory)

@@ -231,6 +231,27 @@ func TestTwoCausesAreTwoFindings(t *testing.T) {
 	require.ElementsMatch(t, []string{KindHeavy, KindLock}, kinds(Page{Findings: all}))
 }
 
+func TestEarlierContentionDoesNotHideTheCause(t *testing.T) {
+	for kind, work := range map[string]func(*trend.Summary){
+		KindCalls:     spending(orders, 9000, state.TimeSplit{CPU: 9 * seconds}),
+		KindThrottled: func(*trend.Summary) {},
+	} {
+		t.Run(kind, func(t *testing.T) {
+			all := warnings(calm(10, func(p *trend.Summary) {
+				wait := state.TimeSplit{RunQueue: 5 * seconds}
+				if now.Sub(p.Start) <= 5*step {
+					work(p)
+					wait.RunQueue, p.Waits[trend.Throttled].Total = 200*seconds, p.CPU.Total/2
+				}
+				spend(p, orders, 0, wait)
+				spend(p, commit, 0, wait)
+			}))
+			require.Equal(t, []string{kind}, kinds(Page{Findings: all}))
+			require.Contains(t, all[0].Effects, KindSlowDigest)
+		})
+	}
+}
+
 func TestAdviceFitsTheEngine(t *testing.T) {
 	next := func(engine string, h trend.History) string { h.Engine = engine; return warnings(h)[0].Next }
 	require.NotRegexp(t, "(?i)explain|plan", next("redis", calm(6, newReport)))
