@@ -150,7 +150,7 @@ scenarios: testbed ## all scenarios on the host test bed (RUN=REGEXP selects som
 	@$(SETUP) kubernetes 1.24
 	@$(SETUP) engines
 	@$(SETUP) browser
-	$(SCENARIO_TEST) -v -parallel 4 -run '$(RUN)' -skip '^TestBench'
+	$(SCENARIO_TEST) -v -parallel 100 -run '$(RUN)' -skip '^TestBench'
 
 scheduler-test: ## the scheduler extender with a real kube-scheduler
 	@$(SETUP) kube

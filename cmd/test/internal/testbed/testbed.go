@@ -55,7 +55,12 @@ type Options struct {
 	Images map[string]string
 	// Alone keeps other scenarios from running meanwhile. Use it to measure, or to cause contention.
 	Alone bool
+	// MostlyIdle starts a long scenario without waiting for a slot, so that it does not run last.
+	MostlyIdle bool
 }
+
+// slots limits how many busy scenarios run at the same time.
+var slots = make(chan struct{}, 4)
 
 // Bed is a running cluster.
 type Bed struct {
@@ -79,6 +84,10 @@ func Run(t *testing.T, o Options, scenario func(*Bed)) {
 	if dir == "" {
 		if !o.Alone {
 			t.Parallel()
+		}
+		if !o.MostlyIdle {
+			slots <- struct{}{}
+			defer func() { <-slots }()
 		}
 		rerunInSandbox(t)
 		return
