@@ -96,7 +96,10 @@ func TestCPUNeighbors(t *testing.T) {
 		})
 		cpu.situation("client-of-a-remote-gateway", func(n neighborhood) {
 			// The agent does not know this relay, just as it knows no gateway on another node.
-			defer n.Background("exec socat TCP-LISTEN:6432 TCP:" + db.IP() + ":5432").Kill()
+			defer n.Background("exec socat TCP-LISTEN:6432,fork TCP:" + db.IP() + ":5432").Kill()
+			n.Until("the relay answers", func() bool {
+				return n.Command("psql -U postgres -p 6432 -c 'SELECT 1' -h "+testbed.NodeIP).Run() == nil
+			})
 			n.job("pooled", "8", "sleep infinity | psql -U postgres -p 6432 -h "+testbed.NodeIP+" & "+burnCPU)
 			n.awaitExplanation("orders-0", "batch/pooled competes[^/]*through a gateway")
 			require.False(n.T, n.hasEvent("NeighborCapped", "pooled"))
