@@ -16,6 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/operators"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/controller/internal/disruption"
+	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/internal/lifecycle"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -88,9 +89,18 @@ func (c *cluster) mayShrink(d dimension, reason state.DemandReason) *kube.Reject
 // failedGrowth returns the unsuccessful attempts of the last hour to grow a member.
 func (c *cluster) failedGrowth(g *goal) history {
 	return c.resizes.of(g.dimension).where(func(z *v1alpha1.InstanceResize) bool {
-		return lifecycle.AutomaticGrowth(z) && z.Spec.Target.Pods[0] == g.Pod.Name && c.now.Sub(lastChange(z)) < time.Hour &&
-			(len(z.Status.Targets) == 0 || z.Status.Targets[0].UID == string(g.Pod.UID))
+		return lifecycle.AutomaticGrowth(z) && g.wasTargetOf(z) && c.now.Sub(lastChange(z)) < time.Hour
 	}).failures()
+}
+
+// wasTargetOf tells the growth of this pod from that of an earlier pod with its name. A rejected one records no UID.
+func (m *member) wasTargetOf(z *v1alpha1.InstanceResize) bool {
+	if len(z.Status.Targets) > 0 {
+		return z.Status.Targets[0].UID == string(m.Pod.UID)
+	}
+	accepted := meta.FindStatusCondition(z.Status.Conditions, v1alpha1.ResizeAccepted)
+	return z.Spec.Target.Pods[0] == m.Pod.Name && !z.CreationTimestamp.Before(&m.Pod.CreationTimestamp) &&
+		(accepted == nil || accepted.Reason != inventory.ReasonPodMissing)
 }
 
 func (c *cluster) backOff(failures history, delay time.Duration) *kube.Rejection {

@@ -18,6 +18,9 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
+// ReasonPodMissing rejects a target that lists a pod that is not among its instances.
+const ReasonPodMissing = "PodMissing"
+
 // SelectTargets chooses an experiment's targets among the members of its policy. The choice is deterministic.
 func SelectTargets(e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy, own []Member) ([]Member, *kube.Rejection) {
 	t := &e.Spec.Target
@@ -94,7 +97,7 @@ func CheckNamedPods(names []string, fit []Member, p *v1alpha1.DatabasePolicy) *k
 		}
 	}
 	if len(missing) > 0 {
-		return kube.Reject("PodMissing", "the listed pods %s are not instances of policy %q, or do not match the rest of the target", strings.Join(missing, ", "), p.Name)
+		return kube.Reject(ReasonPodMissing, "the listed pods %s are not instances of policy %q, or do not match the rest of the target", strings.Join(missing, ", "), p.Name)
 	}
 	return nil
 }
