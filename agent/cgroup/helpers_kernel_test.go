@@ -111,7 +111,9 @@ func put(t *testing.T, file, value string) {
 	fd, err := unix.Open(file, unix.O_WRONLY|unix.O_CLOEXEC, 0)
 	require.NoError(t, err, file)
 	defer unix.Close(fd)
-	_, err = unix.Write(fd, []byte(value+"\n"))
+	for err = unix.EINTR; errors.Is(err, unix.EINTR); { // any signal interrupts a change of a memory limit
+		_, err = unix.Write(fd, []byte(value+"\n"))
+	}
 	require.NoError(t, err, "write %q to %s", value, file)
 }
 
