@@ -57,7 +57,7 @@ build: ## build mooring-agent, mooring-controller and mooringctl into bin/
 demo: need-root ## show the agent on PostgreSQL and MariaDB in a virtual machine (ARCH=amd64 or arm64)
 	@echo "Preparing the virtual machine and the programs (about 4 minutes the first time, then seconds)"
 	@$(MAKE) --no-print-directory -j2 vm programs-demo
-	@echo "Starting the virtual machine (the demo takes about 4 minutes)"
+	@echo "Starting the virtual machine (the demo takes about 5 minutes)"
 	@mkdir -p bin/demo-page
 	@test -t 1 || json=-json; bin/vmtest -arch $(ARCH) -memory 4G -disk 4G -timeout 45m -kernel $(KERNEL) \
 	  -out "$(CURDIR)/bin/demo-page" -- $(GUEST_BIN)/demo -page "$(CURDIR)/bin/demo-page/incident.html" $$json
