@@ -94,13 +94,13 @@ func (v *view) slowGroup(g slowGroup) Finding {
 	if len(g.digests) == 1 {
 		return v.slowDigest(g.digests[0])
 	}
-	f := Finding{Kind: KindSlowDigest, wait: g.wait}
+	f := Finding{Kind: KindSlowDigest, wait: g.wait, waitFrom: len(v.points)}
 	f.Title = fmt.Sprintf("%d statements became slower, mostly %s", len(g.digests), g.wait.Label())
 	r := g.digests[0].run
 	var total state.TimeSplit
 	for i, s := range g.digests {
 		one := v.slowDigest(s)
-		f.Severity, f.impact = max(f.Severity, one.Severity), f.impact+one.impact
+		f.Severity, f.impact, f.waitFrom = max(f.Severity, one.Severity), f.impact+one.impact, min(f.waitFrom, one.waitFrom)
 		r, total = run{min(r.from, s.run.from), max(r.to, s.run.to)}, total.Plus(s.in.Time)
 		if i < maxDigestFindings {
 			f.Evidence = slices.Concat(f.Evidence, []string{"digest " + s.id + ": " + one.Evidence[0]}, v.details(s.in))

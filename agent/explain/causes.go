@@ -69,7 +69,7 @@ func (v *view) explains(cause, f *Finding) bool {
 	}
 	// On a busy node, contention and throttling take turns in one wait for a CPU.
 	takesOver := ofStatement && f.wait == state.WaitRunQueue && classOf[cause.Kind] == state.WaitRunQueue
-	if cause.lowered || !takesOver && f.Severity > Notice && cause.run.from > v.compare(f.run).run.from+2 {
+	if cause.lowered || !takesOver && f.Severity > Notice && cause.run.from > max(v.compare(f.run).run.from, f.waitFrom)+2 {
 		return false
 	}
 	slows := cause.Severity > Notice && (cause.added > 0 || classOf[cause.Kind] != "" || cause.Kind == KindMemory)

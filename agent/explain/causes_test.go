@@ -252,6 +252,57 @@ func TestEarlierContentionDoesNotHideTheCause(t *testing.T) {
 	}
 }
 
+// lately applies changes to the last five points.
+func lately(changes ...func(*trend.Summary)) func(*trend.Summary) {
+	return func(p *trend.Summary) {
+		for _, change := range changes {
+			if now.Sub(p.Start) <= 5*step {
+				change(p)
+			}
+		}
+	}
+}
+
+func TestAnotherEarlierWaitDoesNotHideTheCause(t *testing.T) {
+	for _, ids := range [][]string{{orders}, {orders, commit}} {
+		wait := func(t state.TimeSplit) func(*trend.Summary) {
+			return func(p *trend.Summary) {
+				for _, id := range ids {
+					spend(p, id, 0, t)
+				}
+			}
+		}
+		sleep := func(event string) func(*trend.Summary) {
+			return lately(wait(state.TimeSplit{Asleep: 200 * seconds}), reporting(event),
+				func(p *trend.Summary) { p.NamedLoad[0].Time = p.Total.Time.Asleep })
+		}
+		for _, earlier := range []state.TimeSplit{{RunQueue: 5 * seconds}, {Disk: 5 * seconds}, {Asleep: 5 * seconds}} {
+			for kind, later := range map[string]func(*trend.Summary){
+				KindIO:         lately(wait(state.TimeSplit{Disk: 200 * seconds})),
+				KindCommit:     sleep("IPC:SyncRep"),
+				KindServerWait: sleep("LWLock:LockManager"),
+			} {
+				if mainClass(earlier) == classOf[kind] {
+					continue
+				}
+				t.Run(fmt.Sprint(kind, " after ", mainClass(earlier), " in ", len(ids)), func(t *testing.T) {
+					first := warnings(calm(10, wait(earlier), later))[0]
+					require.Equal(t, kind, first.Kind)
+					require.Contains(t, first.Effects, KindSlowDigest)
+				})
+			}
+		}
+	}
+}
+
+func TestALaterLockDoesNotExplainAnUnchangedWait(t *testing.T) {
+	all := warnings(calm(10, spending(orders, 0, state.TimeSplit{Disk: 5 * seconds}), lately(waiting(another, "Lock:tuple", "payroll"))))
+	require.ElementsMatch(t, []string{KindLock, KindIO}, kinds(Page{Findings: all}))
+	for _, f := range all {
+		require.Equal(t, f.Kind == KindIO, slices.Contains(f.Effects, KindSlowDigest), f.Kind)
+	}
+}
+
 func TestAdviceFitsTheEngine(t *testing.T) {
 	next := func(engine string, h trend.History) string { h.Engine = engine; return warnings(h)[0].Next }
 	require.NotRegexp(t, "(?i)explain|plan", next("redis", calm(6, newReport)))

@@ -123,6 +123,10 @@ func (v *view) slowDigest(s slowed) Finding {
 		},
 		Next: v.adviceFor(d.Time),
 	}
+	f.waitFrom = s.run.from + max(0, slices.IndexFunc(v.points[s.run.from:s.run.to+1], func(p trend.Summary) bool {
+		d := digestOf(&p, s.id)
+		return d != nil && mainClass(d.Waits()) == f.wait
+	}))
 	usual := v.baselineOf(0.25, func(p *trend.Summary) (float64, bool) {
 		if d := digestOf(p, s.id); d != nil {
 			return rowsPerCall(d.Counts), d.Timed() > 0

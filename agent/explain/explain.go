@@ -120,6 +120,8 @@ type Finding struct {
 	// wait is where the time of its statement goes, and chain its blocker.
 	wait  state.WaitClass
 	chain *state.Blocking
+	// waitFrom is the point at which a slow statement started to spend its time there.
+	waitFrom int
 	// general is set if any slowdown can cause it, brief if it consists of many short sleeps, and lowered if the policy
 	// has reduced its severity.
 	general, brief, lowered bool
