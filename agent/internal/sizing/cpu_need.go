@@ -47,6 +47,10 @@ func (n *cpuNeed) add(c Config, s *Sample, length time.Duration) {
 	n.lastStarved.remaining -= length
 	n.floor.remaining -= length
 	limit := CPULimit(s.CPUUsed, c.Bursty)
+	if w := s.Waits; w.ForCPU >= max(waitingSessions, w.OnCPU) {
+		// A busy node lowers usage and hides bursts. Each waiting session could have used a CPU.
+		limit = max(limit, min(s.CPULimit, CPULimit(s.CPUUsed+int64(1000*w.ForCPU), c.Bursty)))
+	}
 	if s.cpu().ThrottledShare() >= burstShare && s.suffers() {
 		limit = max(limit, s.CPULimit)
 		if s.throttled() {

@@ -101,6 +101,35 @@ func TestCPUWaitsWithoutThrottlingChangeNothing(t *testing.T) {
 	requireDemand(t, in.run(time.Hour).CPU, notThrottled, 0)
 }
 
+func TestABusyNodeDoesNotCountAsLowUsage(t *testing.T) {
+	for name, tt := range map[string]struct {
+		waits  Waits
+		every  int
+		shrink bool
+	}{
+		"constant waits":                 {Waits{OnCPU: 0.2, ForCPU: 4}, 1, false},
+		"bursts":                         {Waits{OnCPU: 0.2, ForCPU: 7}, 5, false},
+		"sleep behind a delayed session": {Waits{OnCPU: 0.2, ForCPU: 2, Asleep: 5}, 1, false},
+		"waits that a lower limit holds": {Waits{OnCPU: 0.2, ForCPU: 0.6}, 1, true},
+		"slight waits":                   {Waits{OnCPU: 0.2, ForCPU: 0.1}, 1, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			in, calm := working(), Waits{OnCPU: 0.2}
+			in.CPUUsed = 200
+			shrink := false
+			for second := range 3600 {
+				if in.Waits = calm; second%tt.every == 0 {
+					in.Waits = tt.waits
+				}
+				shrink = in.run(time.Second).CPU.Wanted > 0 || shrink
+			}
+			require.Equal(t, tt.shrink, shrink)
+			in.Waits = calm
+			requireDemand(t, in.run(16*time.Minute).CPU, state.DemandLowUsage, 600)
+		})
+	}
+}
+
 func TestATableLockDoesNotCountAsLowUsage(t *testing.T) {
 	in := working()
 	in.CPUUsed, in.Statements, in.Waits = 0, 0, Waits{Asleep: 8}

@@ -21,6 +21,21 @@ func TestCPUEvidence(t *testing.T) {
 	})
 }
 
+// The node is busy before the database's load starts, so that neither throughput nor latency shows a change.
+func TestStarvedDatabaseKeepsItsSize(t *testing.T) {
+	testbed.Run(t, testbed.Options{Alone: true}, func(b *testbed.Bed) {
+		db := b.Postgres("orders-0", testbed.Spec{})
+		busy := b.StartPod("busy", "sleep infinity", testbed.Spec{CPU: "4"})
+		b.ShareOneCPU(db.Pod, busy)
+		busy.Exec("sysbench cpu --time=0 run")
+		load := db.Pgbench("SELECT count(*) FROM generate_series(1, 10000)", "-c 4")
+		b.Policy("orders", "engine: postgresql, autoscale: {mode: Auto, shrinkAfter: 30s, cpu: {min: 800m, max: 1}}")
+		awaitGrowthStatus(b, db.Name, "NotThrottled")
+		b.Never("the limit decreases", 45*time.Second, func() bool { return db.Millicores() < 1000 })
+		require.NoError(b.T, load.Died())
+	})
+}
+
 const growingCPU = "engine: postgresql, autoscale: {mode: Grow, cpu: {min: 100m, max: 200m}}"
 
 func sideProcessGrowsNothing(b *testbed.Bed) {
