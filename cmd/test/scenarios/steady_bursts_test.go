@@ -16,7 +16,7 @@ import (
 func TestSteadyBurstsSettle(t *testing.T) {
 	const report = "SELECT sum(abalance) FROM pgbench_accounts;\n"
 	const nextBatch = "SELECT (3000 - extract(epoch FROM now()) * 1000 % 3000)::int AS ms \\gset\n\\sleep :ms ms\n"
-	testbed.Run(t, testbed.Options{Kubelet: "v1.32.0"}, func(b *testbed.Bed) {
+	testbed.Run(t, testbed.Options{Kubelet: "v1.32.0", Alone: true}, func(b *testbed.Bed) {
 		b.Together(map[string]func(*testbed.Bed){
 			"tpcb":  settles("tpcb", "SELECT 1", "-R 80 -b tpcb-like@1000"),
 			"mixed": settles("mixed", report, "-R 100 -b select-only@19"),
