@@ -21,13 +21,13 @@ func TestCPUEvidence(t *testing.T) {
 	})
 }
 
-// The node is busy before the database's load starts, so that neither throughput nor latency shows a change.
+// A host process is busy before the database's load starts, so no pod is named and throughput does not fall.
 func TestStarvedDatabaseKeepsItsSize(t *testing.T) {
 	testbed.Run(t, testbed.Options{Alone: true}, func(b *testbed.Bed) {
 		db := b.Postgres("orders-0", testbed.Spec{})
-		busy := b.StartPod("busy", "sleep infinity", testbed.Spec{CPU: "4"})
-		b.ShareOneCPU(db.Pod, busy)
-		busy.Exec("sysbench cpu --time=0 run")
+		b.ShareOneCPU(db.Pod)
+		b.SetHostWeight(8)
+		defer b.Background("exec taskset -c 0 " + burnCPU).Kill()
 		load := db.Pgbench("SELECT count(*) FROM generate_series(1, 10000)", "-c 4")
 		b.Policy("orders", "engine: postgresql, autoscale: {mode: Auto, shrinkAfter: 30s, cpu: {min: 800m, max: 1}}")
 		awaitGrowthStatus(b, db.Name, "NotThrottled")
