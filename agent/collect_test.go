@@ -49,6 +49,17 @@ func TestKillsOfAPodOutliveItsContainers(t *testing.T) {
 	require.Nil(t, all[1].Resources.PodOOMKills, "what is above a unit is not its own")
 }
 
+func TestThrottlingOfAPodIsReported(t *testing.T) {
+	f := newFixture(t)
+	f.AddInstance(t, "/pod/db", "pg-0").PodUID = "u-1"
+	f.AddInstance(t, "/pod/alone", "alone")
+	nodetest.Write(t, filepath.Join(f.Root, "cgroup/pod/cpu.stat"), "usage_usec 1000\nthrottled_usec 2000000\n")
+	all := f.agent(t).Snapshot().Instances
+	require.Len(t, all, 2)
+	require.Equal(t, new(2*time.Second), all[0].Resources.PodCPUThrottled)
+	require.Nil(t, all[1].Resources.PodCPUThrottled, "other units share what is above a unit")
+}
+
 func TestUnreadableKillsOfAPodLeaveTheRest(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/pod/db", "pg-0").PodUID = "u-1"

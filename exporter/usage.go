@@ -86,7 +86,7 @@ func groupCPU() []column[*state.GroupUsage] {
 			"CPU quota periods in which the instance was throttled (nr_throttled of cpu.stat).", instanceLabels()...),
 			func(g group) float64 { return float64(g.CPU.ThrottledPeriods) }),
 		duration(counter("container_cpu_cfs_throttled_seconds_total",
-			"Time the instance was throttled, summed over CPUs (throttled_usec or throttled_time of cpu.stat).", instanceLabels()...),
+			"Time the instance was throttled, summed over CPUs (cpu.stat.local, or else cpu.stat).", instanceLabels()...),
 			func(g group) time.Duration { return g.CPU.Throttled }),
 		{gauge("container_threads_max", "Maximum number of threads (pids.max). Absent without a limit.", instanceLabels()...),
 			func(g group, put func(float64, ...string)) {

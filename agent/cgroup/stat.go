@@ -3,6 +3,7 @@ package cgroup
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -87,6 +88,24 @@ func (g *Group) OOMKillsAbove() (int64, bool, error) {
 	return n, ok, nil
 }
 
+// ThrottledAbove returns for how long the parent's quota has throttled it. That time overlaps with Stat's CPUThrottled.
+// The result is false if CPUThrottled already includes it, or if the parent has no CPU controller.
+func (g *Group) ThrottledAbove() (time.Duration, bool, error) {
+	dir, key, unit := g.locations[g.controllerKey("cpu")].dir, "throttled_usec", time.Microsecond
+	if g.fs.version == 1 {
+		key, unit = "throttled_time", time.Nanosecond
+	}
+	if isFile(filepath.Join(dir, "cpu.stat.local")) {
+		return 0, false, nil
+	}
+	keys, err := readKeys(filepath.Join(PodPath(dir), "cpu.stat"))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return 0, false, fmt.Errorf("read cgroup above %q: %w", g.Path(), g.goneOr(err))
+	}
+	n, ok := keys[key]
+	return time.Duration(n) * unit, ok, nil
+}
+
 // goneOr returns ErrGone if err was caused by the removal of the cgroup, and err otherwise.
 func (g *Group) goneOr(err error) error {
 	if isNoDevice(err) {
@@ -100,9 +119,25 @@ func (g *Group) goneOr(err error) error {
 	return err
 }
 
+// readCPUStat prefers the throttled time of cpu.stat.local (Linux 6.6), which includes the quotas of ancestors. A pod
+// has the same quota as its only container, and the kernel throttles whichever runs out first (kernel/sched/fair.c),
+// so the container's cpu.stat can miss all throttling.
+func readCPUStat(dir string) (map[string]int64, error) {
+	keys, err := readKeys(filepath.Join(dir, "cpu.stat"))
+	if err != nil {
+		return nil, err
+	}
+	local, err := readKeys(filepath.Join(dir, "cpu.stat.local"))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, err
+	}
+	maps.Copy(keys, local)
+	return keys, nil
+}
+
 func (g *Group) stat2(s *Stat) error {
 	dir := g.main().dir
-	cpu, err := readKeys(filepath.Join(dir, "cpu.stat"))
+	cpu, err := readCPUStat(dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
@@ -158,7 +193,7 @@ func (g *Group) stat1(s *Stat) error {
 		}
 		s.CPUUsage = time.Duration(used)
 	}
-	cpu, err := readKeys(filepath.Join(g.locations["cpu"].dir, "cpu.stat"))
+	cpu, err := readCPUStat(g.locations["cpu"].dir)
 	if err != nil {
 		return err
 	}

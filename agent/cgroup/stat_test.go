@@ -55,6 +55,48 @@ func TestStat(t *testing.T) {
 	})
 }
 
+func TestThrottlingByThePodsQuotaCounts(t *testing.T) {
+	for name, tt := range map[string]struct {
+		version       int
+		file, content string
+		want          time.Duration
+	}{
+		"version 1":         {1, "cpu/pod/db/cpu.stat.local", "throttled_time 900000000\n", 900 * time.Millisecond},
+		"version 2":         {2, "pod/db/cpu.stat.local", "throttled_usec 900000\n", 900 * time.Millisecond},
+		"no CPU controller": {2, "pod/db/cpu.stat.local", "", 250 * time.Millisecond},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tr := map[int]tree{1: tree1(), 2: tree2()}[tt.version]
+			tr[tt.file] = tt.content
+			got, err := open(t, tr.make(t, t.TempDir()), tt.version).Stat()
+			require.NoError(t, err)
+			require.Equal(t, tt.want, got.CPUThrottled)
+			require.Equal(t, 5*time.Second, got.CPUUsage)
+		})
+	}
+}
+
+func TestThrottledAboveIsReadOnlyOnOlderKernels(t *testing.T) {
+	for version, tt := range map[int]struct {
+		tree         tree
+		pod, content string
+	}{
+		1: {tree1(), "cpu/pod", "throttled_time 3000000000\n"},
+		2: {tree2(), "pod", "throttled_usec 3000000\n"},
+	} {
+		tt.tree[tt.pod+"/cpu.stat"] = tt.content
+		got, ok, err := open(t, tt.tree.make(t, t.TempDir()), version).ThrottledAbove()
+		require.NoError(t, err)
+		require.True(t, ok)
+		require.Equal(t, 3*time.Second, got)
+
+		tt.tree[tt.pod+"/db/cpu.stat.local"] = tt.content
+		_, ok, err = open(t, tt.tree.make(t, t.TempDir()), version).ThrottledAbove()
+		require.NoError(t, err)
+		require.False(t, ok)
+	}
+}
+
 func TestOOMKillsAboveAreThoseOfThePod(t *testing.T) {
 	tr := tree2()
 	tr["pod/memory.events"] = "low 0\nhigh 0\nmax 40\noom 5\noom_kill 3\noom_group_kill 1\n"

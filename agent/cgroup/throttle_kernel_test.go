@@ -43,6 +43,29 @@ func lower(t *testing.T, file change.FileChange, value string) (undo func() uint
 	}
 }
 
+// The kubelet gives a pod the quota of its only container. Chance decides which of the two the kernel throttles.
+func TestThrottlingUnderTwoEqualQuotasCounts(t *testing.T) {
+	for i := range 4 {
+		t.Run(fmt.Sprint("pod ", i), func(t *testing.T) {
+			g := group2(t)
+			startIn(t, 1, child2)
+			put(t, parent2+"/cpu.max", "10000 100000")
+			put(t, child2+"/cpu.max", "10000 100000")
+			var longest time.Duration
+			require.Eventually(t, func() bool {
+				for _, dir := range []string{parent2, child2} {
+					keys, _ := readKeys(dir + "/cpu.stat")
+					longest = max(longest, time.Duration(keys["throttled_usec"])*time.Microsecond)
+				}
+				return longest > 2*time.Second
+			}, eventually, often)
+			above, _, err := g.ThrottledAbove()
+			require.NoError(t, err)
+			require.Greater(t, max(stat(t, g).CPUThrottled, above), longest*3/4)
+		})
+	}
+}
+
 func TestLoweredLimitsHoldAndAreCounted(t *testing.T) {
 	g := group2(t)
 	put(t, parent2+"/cgroup.subtree_control", "+pids +io")

@@ -39,7 +39,7 @@ func (r *Reader) group1(dirs Dirs) (*state.GroupUsage, error) {
 }
 
 func cpu1(dir string, g *state.GroupUsage) error {
-	return readFlat(filepath.Join(dir, "cpu.stat"), func(key []byte, n int64) {
+	return readCPUStat(dir, func(key []byte, n int64) {
 		switch string(key) {
 		case "nr_periods":
 			g.CPU.Periods = n

@@ -31,7 +31,7 @@ func (r *Reader) group2(dir string) (*state.GroupUsage, error) {
 			errs = append(errs, err)
 		}
 	}
-	note(readFlat(filepath.Join(dir, "cpu.stat"), func(key []byte, n int64) { cpuKey(&g.CPU, key, n) }))
+	note(readCPUStat(dir, func(key []byte, n int64) { cpuKey(&g.CPU, key, n) }))
 	note(memory2(dir, g))
 	var err error
 	g.Pressure, err = readPressure(dir+"/", ".pressure")

@@ -79,6 +79,18 @@ func readFlat(name string, visit func(key []byte, value int64)) error {
 	return nil
 }
 
+// readCPUStat visits cpu.stat.local last, because its throttled time also includes the pod's quota.
+// The file is absent before Linux 6.6.
+func readCPUStat(dir string, visit func(key []byte, value int64)) error {
+	if err := readFlat(dir+"/cpu.stat", visit); err != nil {
+		return err
+	}
+	if err := readFlat(dir+"/cpu.stat.local", visit); !absent(err) {
+		return err
+	}
+	return nil
+}
+
 // readNumber reads a file that contains one number. It returns 0 for "max".
 func readNumber(name string) (int64, error) {
 	data, err := kernfile.Read(name)

@@ -72,6 +72,21 @@ func TestCgroupVersionsAgree(t *testing.T) {
 		"what its threads waited before they were first seen is not of our time")
 }
 
+func TestThrottlingByThePodsQuotaCounts(t *testing.T) {
+	for version, tt := range map[int]struct{ controller, fixture, content string }{
+		1: {"cpu", "testdata/v1/cpu/db", "throttled_time 900000000\n"},
+		2: {"", "testdata/v2/db", "throttled_usec 900000\n"},
+	} {
+		dir := t.TempDir()
+		require.NoError(t, os.CopyFS(dir, os.DirFS(tt.fixture)))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "cpu.stat.local"), []byte(tt.content), 0o600))
+		u, err := reader(t).Instance(instance(version), Dirs{tt.controller: dir})
+		require.NoError(t, err)
+		require.Equal(t, 900*time.Millisecond, u.Group.CPU.Throttled, "version %d", version)
+		require.EqualValues(t, 300, u.Group.CPU.Periods, "version %d", version)
+	}
+}
+
 func TestSharedGroupAndHostNetworkAreNotRead(t *testing.T) {
 	in := instance(2)
 	in.HostNetwork = true

@@ -171,6 +171,9 @@ type Resources struct {
 	CPUUsage time.Duration `json:"cpuUsage"`
 	// CPUThrottled is the total time for which the CPU limit throttled the cgroup.
 	CPUThrottled time.Duration `json:"cpuThrottled"`
+	// PodCPUThrottled is the same for the pod's cgroup, which the kernel can throttle instead or as well. It is nil
+	// outside Kubernetes, without a CPU limit, and from Linux 6.6, where CPUThrottled includes it.
+	PodCPUThrottled *time.Duration `json:"podCpuThrottled,omitempty"`
 	// MemoryLimitBytes is the memory limit; 0 means none.
 	MemoryLimitBytes int64 `json:"memoryLimitBytes"`
 	// MemoryUsageBytes includes page cache.

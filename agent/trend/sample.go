@@ -244,7 +244,8 @@ type Sample struct {
 	// Lost covers the whole node.
 	Lost Losses
 
-	activity Activity
+	activity     Activity
+	podThrottled Meter
 	// ddl counts the successful schema changes. probeDigests is state.Active.Digests.
 	ddl          uint64
 	probeDigests []string
@@ -470,6 +471,9 @@ func (s *Sample) resources(in *state.InstanceStatus) {
 	s.CPU = Meter{true, r.CPUUsage}
 	s.OOMKills, s.PodOOMKills = r.OOMKills, r.PodOOMKills
 	s.Waits[Throttled] = Meter{true, r.CPUThrottled}
+	if r.PodCPUThrottled != nil {
+		s.podThrottled = Meter{true, *r.PodCPUThrottled}
+	}
 }
 
 // usage copies the available wait times and I/O latencies into the sample.

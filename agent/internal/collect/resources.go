@@ -103,7 +103,7 @@ func (re *Resources) ReportInstances(next *state.Snapshot, instances []state.Ins
 }
 
 // measure reads an instance's cgroup into s, and sets s.Err if that fails. A failure to read only the
-// pod's OOM count leaves the other values valid.
+// pod's counters leaves the other values valid.
 func (re *Resources) measure(s *state.InstanceStatus) error {
 	var err error
 	g := re.groups[s.Cgroup.ID]
@@ -118,20 +118,25 @@ func (re *Resources) measure(s *state.InstanceStatus) error {
 		s.Err = err.Error()
 		return err
 	}
-	s.Resources.PodOOMKills, err = podOOMKills(g, &s.Instance)
-	return err
+	if s.PodUID == "" || host.OutsidePodCgroup(&s.Instance) {
+		return nil
+	}
+	return measurePod(g, &s.Resources)
 }
 
-// podOOMKills returns the OOM kill count of the instance's pod cgroup, or nil if there is none. The
-// container's own count is not enough: an OOM kill of the server ends the container and removes its
-// cgroup.
-func podOOMKills(g *cgroup.Group, in *state.Instance) (*int64, error) {
-	if in.PodUID == "" || host.OutsidePodCgroup(in) {
-		return nil, nil
-	}
+// measurePod adds the counters of the pod's cgroup. The container's own are not enough: an OOM kill of the server
+// removes its cgroup, and the pod's quota can run out before the container's.
+func measurePod(g *cgroup.Group, r *state.Resources) error {
 	kills, ok, err := g.OOMKillsAbove()
-	if err != nil || !ok {
-		return nil, err
+	if ok {
+		r.PodOOMKills = &kills
 	}
-	return &kills, nil
+	if err != nil || r.CPUMillicores == 0 {
+		return err
+	}
+	throttled, ok, err := g.ThrottledAbove()
+	if ok {
+		r.PodCPUThrottled = &throttled
+	}
+	return err
 }
