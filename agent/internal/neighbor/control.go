@@ -11,6 +11,8 @@ const (
 	fastRaise, slowRaise                      = 0.03, 0.004
 	// A trial is judged after trialFor by its last verdictSamples. Latency must have fallen to improvedTo.
 	trialFor, verdictSamples, improvedTo = 8 * time.Second, 4, 0.85
+	// The request rate must stay at keptRate, within chanceDeviations standard deviations.
+	keptRate, chanceDeviations = 0.9, 2.5
 	// settleSamples is how many samples a queue gets to drain after a cut.
 	settleSamples = 2
 	// floorSamples is how long a cap stays at its lowest without a recovery. It then needs a new trial.
@@ -98,10 +100,12 @@ func (c *control) faster(s sample) bool {
 	return s.calls > 0 && s.latency() <= improvedTo*c.exposed.latency()
 }
 
-// keepsThroughput detects a cap that lowers latency by slowing down a client. It allows for random arrivals.
+// keepsThroughput detects a cap that lowers latency by slowing down a client. Requests arrive at random before
+// the cap too, so it tests how they divide between the two periods.
 func (c *control) keepsThroughput(s sample) bool {
-	expected := c.exposed.calls / c.exposed.length * s.length
-	return s.calls >= 0.9*expected-3*math.Sqrt(expected)
+	share := keptRate * s.length / (keptRate*s.length + c.exposed.length)
+	expected := share * (s.calls + c.exposed.calls)
+	return s.calls >= expected-chanceDeviations*math.Sqrt(expected*(1-share))
 }
 
 func (c *control) cut(limit float64) {
