@@ -31,6 +31,8 @@ type cpuNeed struct {
 	shrunk    bool
 	// lastStarved is the latest throttled sample. floor is the one that caused an increase.
 	lastStarved, floor starvation
+	// burst is the latest load whose bursts reached the limit. They come at random, so a quiet period proves little.
+	burst starvation
 }
 
 // starvation records that a usage needed a limit. It is valid for the remaining time.
@@ -46,6 +48,8 @@ func (n *cpuNeed) add(c Config, s *Sample, length time.Duration) {
 	n.reversals -= n.reversals * min(1, float64(length)/float64(memory))
 	n.lastStarved.remaining -= length
 	n.floor.remaining -= length
+	n.burst.remaining -= length
+	n.used.add(roundUp(s.CPUUsed, cpuUnit), length, memory)
 	limit := CPULimit(s.CPUUsed, c.Bursty)
 	if w := s.Waits; w.ForCPU >= max(waitingSessions, w.OnCPU) {
 		// A busy node lowers usage and hides bursts. Each waiting session could have used a CPU.
@@ -53,11 +57,11 @@ func (n *cpuNeed) add(c Config, s *Sample, length time.Duration) {
 	}
 	if s.cpu().ThrottledShare() >= burstShare && s.suffers() {
 		limit = max(limit, s.CPULimit)
+		n.burst = starvation{n.used.highest(c.ShrinkAfter), s.CPULimit, memory}
 		if s.throttled() {
 			n.lastStarved = starvation{s.CPUUsed, halfAsMuchAgain(s.CPULimit), causedWithin}
 		}
 	}
-	n.used.add(roundUp(s.CPUUsed, cpuUnit), length, memory)
 	n.needed.add(limit, length, memory)
 }
 
@@ -80,8 +84,10 @@ func (n *cpuNeed) hold(c Config) time.Duration {
 // over returns the highest usage of a period, and the limit that would have been enough.
 func (n *cpuNeed) over(period time.Duration) (used, limit int64) {
 	used, limit = n.used.highest(period), n.needed.highest(period)
-	if n.floor.remaining > 0 && halfAsMuchAgain(used) >= n.floor.used { // a similar load has similar bursts
-		limit = max(limit, n.floor.limit)
+	for _, s := range []starvation{n.floor, n.burst} {
+		if s.remaining > 0 && halfAsMuchAgain(used) >= s.used { // a similar load has similar bursts
+			limit = max(limit, s.limit)
+		}
 	}
 	return used, limit
 }

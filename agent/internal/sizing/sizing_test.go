@@ -208,6 +208,28 @@ func TestPeriodicBurstsKeepTheLimit(t *testing.T) {
 	}
 }
 
+func TestAQuietPeriodBetweenBurstsKeepsTheLimit(t *testing.T) {
+	in := newInstance()
+	in.CPUUsed = 400
+	for _, quiet := range []time.Duration{10 * time.Minute, 10 * time.Minute, 40 * time.Minute} {
+		requireDemand(t, in.run(quiet).CPU, state.DemandSteady, 0)
+		in.CPUUsed, in.CPUThrottled = 500, 100
+		in.run(time.Second)
+		in.CPUUsed, in.CPUThrottled = 400, 0
+	}
+	requireDemand(t, in.run(25*time.Hour).CPU, state.DemandLowUsage, 1200)
+}
+
+func TestTheEndOfALargeJobDoesNotKeepTheLimit(t *testing.T) {
+	in := newInstance()
+	in.CPUThrottled = 200
+	for _, in.CPUUsed = range []int64{2000, 100} {
+		in.run(time.Second)
+	}
+	in.CPUThrottled = 0
+	requireDemand(t, in.run(20*time.Minute).CPU, state.DemandLowUsage, 300)
+}
+
 func TestAReversedDecreaseDelaysTheNext(t *testing.T) {
 	in := newInstance()
 	for _, in.CPULimit = range []int64{1600, 2000} {
