@@ -82,6 +82,9 @@ func (v *view) withBlockers(all []Finding) []Finding {
 		i, all = len(all), append(all, f)
 	}
 	f := &all[i]
+	if r.to > f.run.to { // a few sessions still wait after the load has recovered
+		f.Until = v.finding(r, Finding{}).Until
+	}
 	f.chain = b
 	f.blame(b.Chain[0].Session)
 	if v.dateByChains(f, r, b); v.identify {

@@ -63,6 +63,26 @@ func TestLockFindingNamesTheBlocker(t *testing.T) {
 	require.NotContains(t, past.Next, "KILL", "the ID may have been reused")
 }
 
+// Incidents are recorded without the live chain, so the history alone must show that the wait continues.
+func TestLockFindingLastsAsLongAsItsChain(t *testing.T) {
+	for free, until := range map[int]time.Time{0: {}, 2: now.Add(-2*step + time.Second)} {
+		h := calm(0)
+		points := h.Points[len(h.Points)-10 : len(h.Points)-free]
+		for i := range points {
+			p := &points[i]
+			if i < 5 {
+				sleeping(p)
+			}
+			p.Sessions.Blocking = &state.Blocking{
+				Time: p.End(), Chain: []state.ChainLink{{Session: privateSession}}, Waiting: 1, Longest: time.Duration(i+1) * step,
+			}
+		}
+		all := warnings(h)
+		require.Equal(t, []string{KindLock}, kinds(Page{Findings: all}))
+		require.Equal(t, until, all[0].Until)
+	}
+}
+
 func TestOneUnexpectedAccessIsAFinding(t *testing.T) {
 	for access, kind := range map[string]string{"login": KindLogin, "drop": KindDrop, "privilege": KindPrivilege} {
 		once := func(d time.Duration) (s state.Sessions) {
