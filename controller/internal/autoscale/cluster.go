@@ -66,7 +66,7 @@ type member struct {
 	missing  *kube.Rejection
 	// down is the container of a scheduled pod in which no server runs, if it is known.
 	down *corev1.Container
-	// killed is true after an OOM kill at the current limit.
+	// killed is true after an OOM kill that no resize has settled.
 	killed bool
 }
 

@@ -43,22 +43,35 @@ func (r *Reconciler) downContainer(ctx context.Context, p *v1alpha1.DatabasePoli
 	return inventory.ServerContainer(p, pod)
 }
 
-// killedAtLimit reports whether a member's container was OOM-killed since its memory was last resized, and not by a
-// fault. Agents report only the kills that a container survives, because its cgroup ends with it.
+// killedAtLimit reports whether a member's container was OOM-killed, not by a fault, and no resize has settled that.
+// Agents report only the kills that a container survives, because its cgroup ends with it.
 func (c *cluster) killedAtLimit(m *member) bool {
 	s := kube.ContainerStatus(m.Pod, m.container())
 	if !kube.OOMKilled(s, c.now) {
 		return false
+	}
+	exit := kube.LastExit(s)
+	limit, settled := c.limitAtExit(m)
+	return !settled && !m.faultedAt(cmp.Or(exit.FinishedAt.Time, c.now)) && m.reachedLimit(exit, limit)
+}
+
+// limitAtExit returns a member's memory limit when its container last ended, and whether a later resize would settle
+// a kill. A small growth does not if the agent asked for it, because that request may be older than the kill.
+func (c *cluster) limitAtExit(m *member) (limit int64, settled bool) {
+	s, current := kube.ContainerStatus(m.Pod, m.container()), c.sizeOf(m, memory)
+	if limit = current; kube.LastExit(s) == nil {
+		return limit, false
 	}
 	at := kube.LastExit(s).FinishedAt.Time
 	for z, x := range c.resizes.of(memory).targets(m) {
 		from, to := memory.of(x.From), memory.of(&z.Spec.Resources)
 		grew := x.State == v1alpha1.TargetVerified && to > from || x.State == v1alpha1.TargetRolledBack && to < from
 		if grew && (kube.Exits(s) <= x.Exits || !at.IsZero() && at.Before(kube.TimeOf(x.StartedAt).Add(-time.Second))) {
-			return false
+			limit = min(limit, from, to)
+			settled = settled || !reasonOf(z).Grows() || reasonOf(z) == state.DemandOOMKilled || current >= from*3/2
 		}
 	}
-	return !m.faultedAt(cmp.Or(at, c.now)) && m.reachedLimit(kube.LastExit(s), c.sizeOf(m, memory))
+	return limit, settled
 }
 
 // reachedLimit reports whether the cgroups attribute an OOM kill to the pod's own limit. A node can run out of memory
@@ -107,8 +120,9 @@ func (c *cluster) measured(m *member, d dimension) (need state.Demand, current i
 	current = c.sizeOf(m, d)
 	if d == memory && m.killed && current > 0 {
 		// A kill does not show how much was missing, unless the cluster is known to need more.
-		need = state.Demand{Wanted: 2 * current, Reason: state.DemandOOMKilled,
-			Evidence: fmt.Sprintf("the container was OOM-killed at its limit of %s", d.quantity(current))}
+		limit, _ := c.limitAtExit(m)
+		need = state.Demand{Wanted: 2 * limit, Reason: state.DemandOOMKilled,
+			Evidence: fmt.Sprintf("the container was OOM-killed at its limit of %s", d.quantity(limit))}
 		if desired := d.amount(c.size.Memory.Limit); d.less(current, desired) {
 			need.Wanted = desired
 		}

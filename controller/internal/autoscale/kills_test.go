@@ -56,6 +56,32 @@ func TestKillBlocksDecreasesAfterALostStatusWrite(t *testing.T) {
 	}
 }
 
+// A server's last report before a kill often asks for a little more, and can arrive before the pod's status.
+func TestASmallGrowthDoesNotSettleAKill(t *testing.T) {
+	for _, tt := range []struct {
+		reason   state.DemandReason
+		to, want int64
+	}{
+		{state.DemandNearLimit, 5 * gi / 2, 4 * gi},
+		{state.DemandCacheFull, 5 * gi / 2, 4 * gi},
+		{state.DemandNearLimit, 3 * gi, 0},
+		{state.DemandOOMKilled, 5 * gi / 2, 0}, // the node had no more room
+		{reasonFollow, 5 * gi / 2, 0},
+	} {
+		c := newCluster()
+		m := c.members[0]
+		completeGrowth(c, tt.reason, tt.to)
+		c.resizes[0].Status.Targets[0].Exits = 1
+		m.instance.Container, m.Pod.Status.ContainerStatuses = "main", []corev1.ContainerStatus{{
+			Name: "main", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Reason: "OOMKilled"}},
+		}}
+		m.killed = c.killedAtLimit(m)
+		need, _ := c.measured(m, memory)
+		require.Equal(t, tt.want, need.Wanted, "%+v", tt)
+		require.Equal(t, tt.want > 0, need.Evidence == "the container was OOM-killed at its limit of 2Gi", need.Evidence)
+	}
+}
+
 func TestKillAtTheScheduledSizeKeepsIt(t *testing.T) {
 	c := newCluster()
 	completeGrowth(c, state.DemandOOMKilled, 4*gi)
