@@ -37,6 +37,8 @@ type incident struct {
 	disk, tls         bool
 	millicores        int64
 	setup, trigger    func(*ledger)
+	// learned is a pattern for a notice that ends the baseline. It takes longer if the servers were slow to start.
+	learned string
 	// happened checks the clients' experience. By default they must be twice as slow, or get errors.
 	happened func(before, during experience) bool
 	// cause has patterns for the title and evidence of the first warning. A healthy control has none.
@@ -158,6 +160,9 @@ func playIncidents(b *testbed.Bed, login bool) map[string]string {
 			}
 			k.startTellers()
 			before := k.measure(incidentBaseline)
+			if in.learned != "" {
+				dba.Await(in.learned, "mooring", "diagnose", k.Name)
+			}
 			if in.millicores > 0 {
 				time.Sleep(time.Duration(in.millicores) * time.Millisecond) // the smallest first
 				require.NoError(b.T, cpus.Acquire(ctx, in.millicores))
