@@ -46,9 +46,10 @@ func afterCacheGrowth(name string, poolMiB int, check func(*testbed.Bed, *testbe
 		db := startInnoDB(b, name, poolMiB)
 		db.Query("CREATE DATABASE sbtest; USE sbtest; CREATE TABLE sbtest1 (id INT PRIMARY KEY, c CHAR(1), pad TEXT);" +
 			"INSERT INTO sbtest1 SELECT seq, 'c', REPEAT('x', 3500) FROM seq_1_to_20000")
+		b.Policy(name, innoDBPolicy+b.Probe("root")+", resize: {soak: {duration: 30s, limits: [{maxErrors: 1%}]}}")
+		awaitGrowthStatus(b, db.Name, "Steady") // the guard cannot read a connection that is older than the monitoring
 		load := b.Background("sysbench oltp_point_select run --time=0 --rate=100 --table-size=20000 --rand-type=uniform " +
 			"--mysql-user=root --mysql-host=" + db.IP())
-		b.Policy(name, innoDBPolicy+b.Probe("root")+", resize: {soak: {duration: 30s, limits: [{maxErrors: 1%}]}}")
 		awaitAutomaticResize(b, name, "CacheTooSmall", "Complete")
 		requireInnoDBSize(b, db, 384, poolMiB*3/2)
 		check(b, db)
