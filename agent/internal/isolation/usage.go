@@ -39,7 +39,7 @@ func (n *node) Memory() neighbor.Memory {
 	vmstat, page := readFile(n.host.ProcRoot(), "vmstat"), float64(syscall.Getpagesize())
 	m := neighbor.Memory{
 		Used: map[string]float64{}, Cached: map[string]float64{}, HasReclaimed: strings.Contains(vmstat, "pgsteal_file "),
-		Refaulted: map[string]float64{}, Reclaimed: keyed(vmstat, "pgsteal_file") * page,
+		Refaulted: map[string]float64{}, Reclaimed: evictedPages(vmstat) * page,
 	}
 	heap, files, shared, refaults := "anon", "file", "shmem", "workingset_refault_file"
 	if n.host.Cgroups().Version() == 1 {
@@ -54,6 +54,11 @@ func (n *node) Memory() neighbor.Memory {
 		}
 	}
 	return m
+}
+
+// evictedPages omits proactive reclaim, which a program requests without a shortage. Only recent kernels count it.
+func evictedPages(vmstat string) float64 {
+	return keyed(vmstat, "pgsteal_file") - keyed(vmstat, "pgsteal_proactive")
 }
 
 // Disks implements neighbor.Node. See Documentation/admin-guide/iostats.rst.

@@ -31,12 +31,16 @@ func (d *Detector) judgeCache(v *victim) {
 	if lost < max(minLostBytes, minLostShare*before) || !waits || !d.missesPages(v, lost) {
 		return
 	}
-	grown := shares{}
+	// The growth must explain what all pods have lost. Otherwise, the memory went to the host or is free.
+	grown, freed := shares{}, lost
 	for uid, used := range d.memory.Used {
-		grown[uid] = max(0, used-v.peak.Used[uid])
+		change := used - v.peak.Used[uid]
+		if uid == v.Pod {
+			change += lost // its own heap
+		}
+		grown[uid], freed = max(0, change), freed+max(0, -change)
 	}
-	grown[v.Pod] = max(0, d.memory.Used[v.Pod]-v.peak.Used[v.Pod]+lost) // its own heap
-	grown[Host] = max(0, lost-grown.total())
+	grown[Host] = max(0, freed-grown.total())
 	uids, _ := d.major(v, grown)
 	for _, uid := range uids {
 		d.accuse(v, uid, fmt.Sprintf("the database waits for the disk, and its page cache shrank from %s to %s while the "+

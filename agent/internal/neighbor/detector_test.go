@@ -100,6 +100,9 @@ func TestOtherCausesBlameNoNeighbor(t *testing.T) {
 		"reclaim in another pod": {state.SharedPageCache, func(s *simulation) {
 			s.demand["db"], s.demand[Host], s.noRefaults = 20, 80, true
 		}},
+		"a larger loss than the growth explains": {state.SharedPageCache, func(s *simulation) {
+			s.demand["db"], s.demand[Host], s.demand["a"], s.demand["b"], s.demand["c"] = 20, 1000, 80, 0, 0
+		}},
 		"a deleted table":       {state.SharedPageCache, func(s *simulation) { s.demand["db"] = 20 }},
 		"an intact cache":       {state.SharedPageCache, func(*simulation) {}},
 		"its egress limit":      {state.SharedNetwork, func(s *simulation) { s.all["db"].Limits.Egress = 100 << 20 }},

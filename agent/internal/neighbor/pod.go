@@ -69,7 +69,7 @@ type Memory struct {
 	Cached map[string]float64 `json:"cached"`
 	// Refaulted counts what each pod has read again after its eviction. Older kernels omit it on cgroup v1.
 	Refaulted map[string]float64 `json:"refaulted"`
-	// Reclaimed counts the page cache that the node has evicted. It is known from Linux 5.8.
+	// Reclaimed counts the page cache that the node has evicted for lack of memory. It is known from Linux 5.8.
 	Reclaimed    float64 `json:"reclaimed"`
 	HasReclaimed bool    `json:"hasReclaimed"`
 }
