@@ -27,7 +27,8 @@ func TestSteadyBurstsSettle(t *testing.T) {
 
 func settles(name, script, flags string) func(*testbed.Bed) {
 	return func(b *testbed.Bed) {
-		db := b.Postgres(name+"-0", testbed.Spec{CPU: "300m", Args: "-c synchronous_commit=off"})
+		// Autovacuum would change the load: its first run comes after 60 s, which is twice this shrinkAfter.
+		db := b.Postgres(name+"-0", testbed.Spec{CPU: "300m", Args: "-c synchronous_commit=off -c autovacuum=off"})
 		require.NoError(b.T, b.Command("pgbench -i -q -h "+db.IP()).Run())
 		load := db.Pgbench(script, "-c 8 "+flags)
 		b.Policy(name, "engine: postgresql, autoscale: {mode: Auto, shrinkAfter: 30s, cpu: {min: 100m, max: 2}}")
