@@ -11,6 +11,8 @@ const (
 	fastRaise, slowRaise                      = 0.03, 0.004
 	// A trial is judged after trialFor by its last verdictSamples. Latency must have fallen to improvedTo.
 	trialFor, verdictSamples, improvedTo = 8 * time.Second, 4, 0.85
+	// The wait for the resource must have fallen to relievedTo, because latency also changes for other reasons.
+	relievedTo = 0.75
 	// The request rate must stay at keptRate, within chanceDeviations standard deviations.
 	keptRate, chanceDeviations = 0.9, 2.5
 	// settleSamples is how many samples a queue gets to drain after a cut.
@@ -97,7 +99,8 @@ func (c *control) try(now time.Time) {
 }
 
 func (c *control) faster(s sample) bool {
-	return s.calls > 0 && s.latency() <= improvedTo*c.exposed.latency()
+	return s.calls > 0 && s.latency() <= improvedTo*c.exposed.latency() &&
+		s.wait/s.calls <= relievedTo*c.exposed.wait/c.exposed.calls
 }
 
 // keepsThroughput detects a cap that lowers latency by slowing down a client. Requests arrive at random before

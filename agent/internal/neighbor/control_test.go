@@ -3,6 +3,7 @@ package neighbor
 import (
 	"math/rand/v2"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -30,5 +31,25 @@ func TestRandomArrivalsAreNotALossOfThroughput(t *testing.T) {
 	for _, seconds := range []float64{1, 3, 10} {
 		require.Less(t, losses(20, seconds, 20), 0.005, "a steady rate after %v s", seconds)
 		require.Greater(t, losses(100, seconds, 50), 0.95, "half the rate after %v s", seconds)
+	}
+}
+
+func TestCoincidenceDoesNotConfirmACap(t *testing.T) {
+	for name, change := range map[string]func(*simulation){
+		"a lock wait ends": func(s *simulation) { s.extra.Asleep = 0 },
+		"the wait varies":  func(s *simulation) { s.extra.Asleep, s.service = 80*time.Millisecond, 160*time.Millisecond },
+	} {
+		for _, r := range cappable {
+			s := simulate(r, 1)
+			s.extra.Asleep = 100 * time.Millisecond
+			for s.demand["a"] = 900; len(s.active) == 0; {
+				s.run(1)
+			}
+			s.service, s.overload = s.overload, 0 // the cap has no effect
+			change(s)
+			s.run(10)
+			require.Empty(t, s.active, name)
+			require.Contains(t, s.finding(t).Action, notConfirmed, name)
+		}
 	}
 }
