@@ -30,7 +30,7 @@ const (
 // Reasons why a neighbor is not capped.
 const (
 	notNeeded    = "a cap is not needed at present"
-	notConfirmed = "it was not confirmed, because a trial cap did not make the database faster"
+	notConfirmed = "it was not confirmed, because a trial cap did not clearly help the database"
 	rechecking   = "the cap was released to check that it still helps"
 )
 
