@@ -25,6 +25,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 	"github.com/mooring-dev/mooring/bpf/kerneltest"
 	"github.com/mooring-dev/mooring/bpf/kerneltest/cgroups"
+	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
 )
 
 // ioRoleEnv makes the test binary, started again by TestIOFaults, play another
@@ -112,11 +113,11 @@ func startIOPeer(t *testing.T, role, cgroup string, env ...string) *ioPeer {
 	require.NoError(t, err)
 	p.in, p.out = in, bufio.NewReader(out)
 	if cgroup == "" {
-		require.NoError(t, p.cmd.Start())
+		require.NoError(t, dbserver.Launch(p.cmd.Start))
 	} else {
 		dir := newCgroup(t, cgroup)
 		p.cgroup = kerneltest.CgroupID(t, dir)
-		require.NoError(t, cgroups.Start(dir, p.cmd))
+		require.NoError(t, dbserver.Launch(func() error { return cgroups.Start(dir, p.cmd) }))
 	}
 	t.Cleanup(func() {
 		_ = p.cmd.Process.Kill()

@@ -32,7 +32,7 @@ func redisServer(t *testing.T, args ...string) (pid int, port string) {
 		"--repl-diskless-sync-delay", "0"}, args...)...)
 	require.NoError(t, err)
 	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
-	require.NoError(t, cmd.Start())
+	require.NoError(t, dbserver.Launch(cmd.Start))
 	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
 	return cmd.Process.Pid, port
 }

@@ -146,7 +146,7 @@ func TestSessionsInPostgres(t *testing.T) {
 		stream, err := dbserver.Command(t.Context(), db.Root, "", "pg_receivewal", "-h", db.Address, "-p", strconv.Itoa(db.Port), "-U", "postgres", "-D", received)
 		require.NoError(t, err)
 		stream.SysProcAttr.Pdeathsig = syscall.SIGKILL
-		require.NoError(t, stream.Start())
+		require.NoError(t, dbserver.Launch(stream.Start))
 		defer func() { _ = stream.Process.Kill(); _ = stream.Wait() }()
 		require.Eventually(t, func() bool { return strings.Contains(h.Ended(fault), "(one is connected)") }, 45*time.Second, 100*time.Millisecond)
 		require.ErrorContains(t, db.refuses(t, r, logins), "the replicas of this server (one is connected)")

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
 )
 
 // startTimeout is for the slowest place, an emulated CPU.
@@ -79,8 +81,8 @@ func run(t testing.TB, as *syscall.Credential, name string, args ...string) stri
 	cmd := exec.CommandContext(t.Context(), name, args...)
 	cmd.Env = append(os.Environ(), "PGSSLMODE=disable", "LC_ALL=C")
 	cmd.Dir = "/"
-	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: as, Pdeathsig: syscall.SIGKILL}
-	out, err := cmd.CombinedOutput()
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: as}
+	out, err := dbserver.Output(cmd)
 	require.NoError(t, err, "%s %q:\n%s", name, args, out)
 	return string(out)
 }
@@ -118,7 +120,7 @@ func start(t testing.TB, d *Database, as *syscall.Credential, name string, args 
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Credential: as, Pdeathsig: syscall.SIGQUIT, UseCgroupFD: true, CgroupFD: int(group.Fd()),
 	}
-	require.NoError(t, cmd.Start())
+	require.NoError(t, dbserver.Launch(cmd.Start))
 	ended := make(chan struct{})
 	go func() {
 		_ = cmd.Wait() // how it ends does not matter, that it runs does

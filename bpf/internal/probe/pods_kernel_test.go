@@ -16,6 +16,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/mooring-dev/mooring/bpf/kerneltest"
+	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
 	"github.com/mooring-dev/mooring/bpf/kerneltest/wire"
 )
 
@@ -76,7 +77,7 @@ func startPod(t *testing.T, id, text string) *pod {
 	require.NoError(t, err)
 	out, err := cmd.StdoutPipe()
 	require.NoError(t, err)
-	require.NoError(t, cmd.Start())
+	require.NoError(t, dbserver.Launch(cmd.Start))
 	t.Cleanup(func() {
 		require.NoError(t, cmd.Process.Kill())
 		_ = cmd.Wait() // killed

@@ -5,13 +5,13 @@ package probe
 import (
 	"errors"
 	"fmt"
-	"runtime"
 	"testing"
 
 	"github.com/cilium/ebpf/btf"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
+	"github.com/mooring-dev/mooring/agent/osthread"
 	"github.com/mooring-dev/mooring/bpf/internal/kernel"
 )
 
@@ -69,19 +69,13 @@ func openSyscalls(t *testing.T, loopFree bool) *Statements {
 func openTimerWithoutBTF(t *testing.T) *Statements {
 	t.Helper()
 	var s *Statements
-	opened := make(chan error)
-	go func() {
-		// The thread keeps its mounts for good, and stays: the kernel ends a test's server with
-		// the thread that has started it (Pdeathsig), and that may be this one.
-		runtime.LockOSThread()
-		err := hideBTF()
-		if err == nil {
+	var err error
+	osthread.Discard(func() {
+		if err = hideBTF(); err == nil {
 			s, err = OpenStatements(ModeTracepoint)
 		}
-		opened <- err
-		select {}
-	}()
-	require.NoError(t, <-opened)
+	})
+	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Close()) })
 	require.True(t, s.syscalls)
 	require.NoError(t, s.Verify(t.Context()))

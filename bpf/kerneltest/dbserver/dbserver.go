@@ -310,6 +310,18 @@ func (s *Server) Stop() error {
 	return nil
 }
 
+// Launch calls start on a thread that never exits. A process with Pdeathsig dies with the thread that started it,
+// and the code under test can discard any thread that is not locked.
+func Launch(start func() error) error { return inNetns("", start) }
+
+// Output runs cmd, which dies with this process, and returns its combined output.
+func Output(cmd *exec.Cmd) ([]byte, error) {
+	runtime.LockOSThread() // see Launch
+	defer runtime.UnlockOSThread()
+	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
+	return cmd.CombinedOutput()
+}
+
 // inNetns runs f on a thread of its own that is in the network namespace at
 // path, if there is one. The thread parks for ever afterwards: the Pdeathsig of
 // a process started from it would fire when the thread ends. It is not the first of

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"syscall"
 )
 
 // The servers that are built from Go modules.
@@ -112,8 +111,7 @@ func own(ctx context.Context, o Options, user string) error {
 	if err != nil {
 		return err
 	}
-	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
-	if out, err := cmd.CombinedOutput(); err != nil {
+	if out, err := Output(cmd); err != nil {
 		return fmt.Errorf("make data directory %s: %w: %s", o.Dir, err, out)
 	}
 	return nil
