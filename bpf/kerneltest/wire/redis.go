@@ -83,6 +83,13 @@ func Redis() []Scenario {
 			Want: map[string]uint64{"other!": 1, "write": 1}, Detail: Detail{Codes: []string{"ERR"}}},
 		{Name: "MONITOR", Steps: []Step{Client(RESP("MONITOR")), ok, say("+1 [0 x] \"GET\" \"k\"\r\n")}, Want: map[string]uint64{}, Detail: Detail{Stream: true}},
 		{Name: "a replica", Steps: []Step{Client(RESP("PSYNC", "?", "-1")), say("+FULLRESYNC x 0\r\n"), say("$3\r\nabc")}, Want: map[string]uint64{}, Detail: Detail{Stream: true}},
+		{Name: "a replica whose handshake was not seen", Steps: []Step{
+			Client(RESP("REPLCONF", "ACK", "0")), say(string(RESP("SET", "k", "v"))),
+			Client(RESP("REPLCONF", "ACK", "27", "FACK", "0")), say(string(RESP("PING"))),
+		}, Want: map[string]uint64{}, Detail: Detail{Stream: true}},
+		{Name: "a client that imitates a replica", Steps: []Step{
+			Client(RESP("REPLCONF", "capa", "eof")), ok, Client(RESP("REPLICAOF", "NO", "ONE")), ok,
+		}, Want: map[string]uint64{"admin": 1}},
 		{Name: "a pop that waits", Steps: []Step{Client(RESP("BLPOP", "k", "0")), say("*2\r\n$1\r\nk\r\n$1\r\nv\r\n")},
 			Want: map[string]uint64{}},
 		{Name: "an error", Steps: []Step{Client(RESP("INCR", "k")), say("-WRONGTYPE Operation\r\n")}, Want: map[string]uint64{"write!": 1}, Detail: Detail{Codes: []string{"WRONGTYPE"}}},

@@ -7,7 +7,7 @@
 
 #include "servers.h"
 
-/* A server can send the events of this period at once, as when its clients reconnect. */
+/* A server can send the events of this period in one burst, as when its clients reconnect. */
 #define LIMIT_BURST_NS 10000000000ULL
 
 /*

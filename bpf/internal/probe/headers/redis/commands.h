@@ -128,13 +128,17 @@ static __always_inline int redis_is_container(__u32 head)
 	return head == W4('o', 'b', 'j', 'e') || head == W4('p', 'u', 'b', 's') || head == W4('s', 'e', 'n', 't');
 }
 
-/* redis_stream recognizes the commands after which the server sends unsolicited messages. */
+/*
+ * redis_stream recognizes the commands after which the server sends unsolicited messages. REPLCONF is the only
+ * sign of a replica that sent its PSYNC before the server was watched.
+ */
 static __always_inline int redis_stream(__u64 word)
 {
 	__u32 head = word;
 
 	return head == W4('p', 's', 'u', 'b') || head == W4('s', 'u', 'b', 's') ||
-	       head == W4('s', 's', 'u', 'b') || head == W4('m', 'o', 'n', 'i');
+	       head == W4('s', 's', 'u', 'b') || head == W4('m', 'o', 'n', 'i') ||
+	       word == EIGHT('r', 'e', 'p', 'l', 'c', 'o', 'n', 'f');
 }
 
 /* redis_is_sync recognizes SYNC and PSYNC. */
