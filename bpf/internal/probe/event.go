@@ -13,8 +13,6 @@ import (
 	"time"
 	"unsafe"
 
-	"github.com/cilium/ebpf"
-	"github.com/cilium/ebpf/perf"
 	"github.com/cilium/ebpf/ringbuf"
 )
 
@@ -185,15 +183,6 @@ type eventReader struct {
 	logouts chan Session
 }
 
-// source is a reader of the kernel's events.
-type source interface {
-	// read returns the next event, which is valid until the next call.
-	read() ([]byte, error)
-	// flush makes read return the pending events, and then ErrFlushed.
-	flush() error
-	close() error
-}
-
 // drainTimeout limits how long ReadEvents drains events after its context ends.
 const drainTimeout = time.Second
 
@@ -230,57 +219,6 @@ func (er *eventReader) deliver(ctx context.Context, src source, h EventHandler) 
 	}
 	return src.close()
 }
-
-// openEvents opens the ring buffer, or the per-CPU buffers of system call mode.
-func (er *eventReader) openEvents() (source, error) {
-	m := er.coll.Maps["events"]
-	if m.Type() == ebpf.PerfEventArray {
-		r, err := perf.NewReader(m, er.capacity.perfBuffer())
-		if err != nil {
-			return nil, err
-		}
-		return &perfSource{r: r}, nil
-	}
-	r, err := ringbuf.NewReader(m)
-	if err != nil {
-		return nil, err
-	}
-	r.SetDeadline(time.Now().Add(eventWait))
-	return &ringSource{r: r}, nil
-}
-
-// eventWait is the longest that an event waits in the ring. Only new texts and a full batch wake the reader earlier.
-const eventWait = 200 * time.Millisecond
-
-type ringSource struct {
-	r   *ringbuf.Reader
-	rec ringbuf.Record
-}
-
-func (s *ringSource) read() ([]byte, error) {
-	err := s.r.ReadInto(&s.rec)
-	if err != nil {
-		s.r.SetDeadline(time.Now().Add(eventWait))
-	}
-	return s.rec.RawSample, err
-}
-
-func (s *ringSource) flush() error { return s.r.Flush() }
-func (s *ringSource) close() error { return s.r.Close() }
-
-type perfSource struct {
-	r   *perf.Reader
-	rec perf.Record
-}
-
-func (s *perfSource) read() ([]byte, error) {
-	s.r.SetDeadline(time.Now().Add(eventWait))
-	err := s.r.ReadInto(&s.rec)
-	return s.rec.RawSample, err
-}
-
-func (s *perfSource) flush() error { return s.r.Flush() }
-func (s *perfSource) close() error { return s.r.Close() }
 
 // dispatcher turns raw events into those of the handler.
 type dispatcher struct {
