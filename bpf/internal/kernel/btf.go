@@ -35,7 +35,7 @@ func Types() *btf.Cache {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		if t.cache == cache {
-			t.cache = nil
+			t.cache, t.forget = nil, nil // this function refers to the cache too
 		}
 	})
 	return cache
@@ -49,7 +49,7 @@ func ForgetTypes() {
 	defer t.mu.Unlock()
 	if t.cache != nil {
 		t.forget.Stop()
-		t.cache = nil
+		t.cache, t.forget = nil, nil
 	}
 }
 

@@ -1,9 +1,11 @@
 package kernel
 
 import (
+	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
+	"weak"
 
 	"github.com/stretchr/testify/require"
 )
@@ -31,4 +33,18 @@ func TestKernelTypesAreSharedForAWhile(t *testing.T) {
 		ForgetTypes()
 		require.NotSame(t, second, Types(), "they were not waited for")
 	})
+}
+
+func TestForgottenTypesAreFreed(t *testing.T) {
+	for name, forget := range map[string]func(){
+		"on request": ForgetTypes,
+		"on expiry":  func() { kernelTypes.forget.Reset(0) },
+	} {
+		cache := weak.Make(Types())
+		forget()
+		require.Eventually(t, func() bool {
+			runtime.GC()
+			return cache.Value() == nil
+		}, 2*kernelTypesTTL, 10*time.Millisecond, name)
+	}
 }
