@@ -294,10 +294,14 @@ func (as *assignments) placement(nodes []state.Node, in *state.InstanceStatus) *
 	if n, err := strconv.Atoi(strings.TrimSpace(in.Resources.MemoryNodes)); err == nil {
 		return &state.Placement{Policy: placementPolicy(in), Node: n}
 	}
+	minimal := host.Declared(in).NUMA == state.NUMAMinimalNodes
+	if !minimal && !as.isManual(in.Cgroup.ID) {
+		return nil
+	}
 	on, ok := host.ConfinedTo(nodes, in, in.Resources)
 	everywhere := on.Len() == host.UsableNodes(nodes)
-	if host.Declared(in).NUMA != state.NUMAMinimalNodes {
-		ok = ok && !everywhere && as.isManual(in.Cgroup.ID)
+	if !minimal {
+		ok = ok && !everywhere
 	} else if everywhere {
 		_, ok = as.inPlace(nodes, in, in.Resources)
 	}
