@@ -94,11 +94,12 @@ func isMostlyUnread(s *trend.Summary) bool {
 }
 
 // comparableDigests returns the digests that stand for one statement. Unread requests count as one digest.
-func comparableDigests(s *trend.Summary) (all []trend.DigestSummary) {
+func comparableDigests(s *trend.Summary) []trend.DigestSummary {
 	if isMostlyUnread(s) {
 		unread := trend.Counts{Calls: s.Total.Calls, Busy: s.Total.Time.Total(), Time: s.Total.Time}
 		return []trend.DigestSummary{{ID: state.DigestUnsampled, Counts: unread}}
 	}
+	all := make([]trend.DigestSummary, 0, len(s.Digests))
 	for _, d := range s.Digests {
 		// A COMMIT waits for the log only after a write.
 		if hasStableMean(d.ID) && d.ID != state.DigestTLS && d.Operation != "txn" {
