@@ -93,3 +93,16 @@ func TestSparseHistogramAppearsWithItsFirstObservation(t *testing.T) {
 	served, _ := sumOf(t, e, fsyncs)
 	require.Positive(t, served)
 }
+
+func TestCompactSetHasPeriodsOnceOneIsThrottled(t *testing.T) {
+	const periods = "container_cpu_cfs_periods_total"
+	snap := full(1, 1)
+	e := New(hold(snap), usualBounds(), WithCompact(true))
+	cpu := &snap.Instances[0].Usage.Group.CPU
+	cpu.Periods, cpu.ThrottledPeriods = 500, 0
+	_, series := sumOf(t, e, periods)
+	require.Zero(t, series)
+	cpu.ThrottledPeriods = 1
+	served, _ := sumOf(t, e, periods)
+	require.EqualValues(t, 500, served, "a start at zero would count all earlier periods as new")
+}

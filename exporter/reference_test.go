@@ -37,7 +37,8 @@ func TestReferenceDocs(t *testing.T) {
 		}
 	}
 	fmt.Fprintf(&b, "\n## Compact set\n\nThe [compact set](../monitoring.md#compact-metric-set) omits `%s`.\n\n"+
-		"It omits these until they first differ from zero: `%s`.\n",
+		"It omits these until they first differ from zero: `%s`.\n"+
+		"`container_cpu_cfs_periods_total` appears with the first throttled period.\n",
 		strings.Join(compactOmitted, "`, `"), strings.Join(compactSparse, "`, `"))
 	b.WriteString("\n## Controller metrics\n" + metricsHeader + controllerMetricRows(t))
 

@@ -2,6 +2,7 @@ package exporter
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/state"
@@ -48,6 +49,10 @@ func usage() family {
 	group := append(append(groupCPU(), groupMemory()...), groupPressure()...)
 	group = append(group, groupDisks()...)
 	tasks := taskColumns()
+	// The periods only serve as the denominator of the throttled ones.
+	unthrottled := slices.DeleteFunc(slices.Clone(group), func(c column[*state.GroupUsage]) bool {
+		return c.metric.name == "container_cpu_cfs_periods_total"
+	})
 	return family{
 		name:    "usage",
 		metrics: append(columnMetrics(group), columnMetrics(tasks)...),
@@ -58,8 +63,12 @@ func usage() family {
 					continue
 				}
 				labels := labelValues(&in.Instance)
-				if in.Usage.Group != nil {
-					send(s, group, in.Usage.Group, labels)
+				switch g := in.Usage.Group; {
+				case g == nil:
+				case s.compact != nil && g.CPU.ThrottledPeriods == 0:
+					send(s, unthrottled, g, labels)
+				default:
+					send(s, group, g, labels)
 				}
 				send(s, tasks, &in.Usage.Tasks, labels)
 			}

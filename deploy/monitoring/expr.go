@@ -73,6 +73,16 @@ func withBatched(timed, batched string) string {
 // either returns first for the series where it has a value, and otherwise second.
 func either(first, second string) string { return first + " or " + second }
 
+// orZero adds a zero for each series of all that a counter lacks, because the compact set omits it until it increases.
+func orZero(sparse, all string) string { return either(sparse, "0 * "+all) }
+
+// blockedRate is the time per second that replies wait for their clients.
+func blockedRate(selector, by, window string) string {
+	return orZero(
+		rate("db_server_response_blocked_seconds_total", selector, by, window),
+		rate("db_server_response_bytes_total", selector, by, window))
+}
+
 func braces(selector string) string {
 	if selector == "" {
 		return ""

@@ -79,7 +79,7 @@ func waitRow() Row {
 			about("Fraction of statement time in which the server was blocked sending a reply. It indicates a slow client or network."),
 		lines("Mean time to first byte by operation", "s", 8,
 			q(share(sumRate(firstByte, chosen, byOperation, window), countRate(firstByte, chosen, byOperation, window)), "{{db_operation_name}}")),
-		lines("Client wait by operation", "short", 8, q(rate("db_server_response_blocked_seconds_total", chosen, byOperation, window), "{{db_operation_name}}")).stacked().
+		lines("Client wait by operation", "short", 8, q(blockedRate(chosen, byOperation, window), "{{db_operation_name}}")).stacked().
 			about("Average number of statements waiting for their clients."),
 		lines("Bytes", "Bps", 8,
 			q(rate("db_server_request_bytes_total", chosen, byInstance, window), "requests"),
@@ -99,7 +99,7 @@ func digestRow() Row {
 	calls, seconds := countRate(digests, chosen, byOne, window), sumRate(digests, chosen, byOne, window)
 	load := loadOfDigests(chosen, byOne, window)
 	allCalls := withBatched(calls, rate(batched, chosen, byOne, window))
-	digestErrors := knownDigestErrors(rate("db_query_digest_errors_total", chosen, byOne, window), byOne)
+	digestErrors := knownDigestErrors(rate("db_query_digest_errors_total", chosen, byOne, window), chosen, byOne)
 	best := func(expr string) Query { return q(top(10, expr), "{{digest}}") }
 	return Row{"Statements", []Panel{
 		table("Statements by load", 24,

@@ -61,7 +61,7 @@ func recordings() []Group {
 			record(p95, quantile("0.95", operations, interactiveOnly, bySystem, "5m")),
 			record(p99, quantile("0.99", operations, interactiveOnly, bySystem, "5m")),
 			record(ttfbShare, share(sumRate(firstByte, statementsOnly, bySystem, "5m"), sumRate(operations, statementsOnly, bySystem, "5m"))),
-			record(blockedShare, share(rate("db_server_response_blocked_seconds_total", interactiveOnly, bySystem, "5m"), sumRate(operations, interactiveOnly, bySystem, "5m"))),
+			record(blockedShare, share(blockedRate(interactiveOnly, bySystem, "5m"), sumRate(operations, interactiveOnly, bySystem, "5m"))),
 			record(digestLoad, loadOfDigests("", byDigest, "5m")),
 		}},
 		{Name: "mooring-recording-resources", Rules: []Rule{

@@ -34,11 +34,12 @@ func knownErrorRatio(selector string) string {
 	return fmt.Sprintf("(%s%s unless on (%s) (%s))", errorRatio, braces(selector), bySystem, unreadable(selector, bySystem))
 }
 
-// knownDigestErrors drops the digests that stand for unread requests.
-func knownDigestErrors(errors, by string) string {
+// knownDigestErrors drops the digests that stand for unread requests. Every digest has a counter of rows.
+func knownDigestErrors(errors, selector, by string) string {
+	const rows = "db_query_digest_rows_total"
 	compressed := rate(unreadRequests, and(chosen, `reason="compressed"`), "instance", window)
 	return fmt.Sprintf(`((%s) unless on (%s) (%s{digest="tls"} or (%[3]s{digest=~"unsampled|none"} and on (instance) (%s > 0))))`,
-		errors, by, "db_query_digest_errors_total", compressed)
+		orZero(errors, rate(rows, selector, by, window)), by, rows, compressed)
 }
 
 // errorStat is the error ratio of all selected instances, unknown if too many of their requests are unread.

@@ -30,11 +30,15 @@ func TestPromtoolPanelsShowNoErrorsOfUnreadTraffic(t *testing.T) {
 	} {
 		add(operations+"_count", instance, fmt.Sprintf("db_operation_name=%q", c.operation), "0+60x10")
 		add(errorRatio, instance, "", "0+0x10")
-		add("db_query_digest_errors_total", instance, fmt.Sprintf("digest=%q", c.digest), "0+0x10")
+		add("db_query_digest_rows_total", instance, fmt.Sprintf("digest=%q", c.digest), "0+0x10")
+		if instance != "plain" { // it has the compact set
+			add("db_query_digest_errors_total", instance, fmt.Sprintf("digest=%q", c.digest), "0+0x10")
+		}
 		if c.reason != "" {
 			add(unreadRequests, instance, fmt.Sprintf("reason=%q", c.reason), "0+60x10")
 		}
 	}
+	add("db_server_response_bytes_total", "plain", "", "0+60x10")
 	variables := strings.NewReplacer(window, "5m", "$node", ".*", "$namespace", ".*", "$instance", ".*")
 	var checks []map[string]any
 	check := func(expr string, want ...map[string]any) {
@@ -43,7 +47,8 @@ func TestPromtoolPanelsShowNoErrorsOfUnreadTraffic(t *testing.T) {
 	const byOne = "node, instance, digest"
 	onlyPlain := map[string]any{"labels": `{instance="plain"}`, "value": 0}
 	check("max by (instance) ("+knownErrorRatio(chosen)+")", onlyPlain)
-	check("max by (instance) ("+knownDigestErrors(rate("db_query_digest_errors_total", chosen, byOne, window), byOne)+")", onlyPlain)
+	check("max by (instance) ("+knownDigestErrors(rate("db_query_digest_errors_total", chosen, byOne, window), chosen, byOne)+")", onlyPlain)
+	check(blockedRate(chosen, "instance", window), onlyPlain)
 	check(errorStat(`instance="plain"`).Queries[0].Expr, map[string]any{"labels": "{}", "value": 0})
 	check(errorStat(`instance="compressed"`).Queries[0].Expr)
 	check(errorStat(`instance="old"`).Queries[0].Expr)

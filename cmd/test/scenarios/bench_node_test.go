@@ -123,7 +123,7 @@ func (n *denseNode) measureCompactSet() {
 	n.Until("the agent serves the compact set", func() bool { return strings.Contains(n.Metrics(), "node_cpu_seconds_total{mode=") })
 	n.awaitInstances()
 	n.prime()
-	n.work(denseScrapeInterval)
+	n.work(3 * denseScrapeInterval) // new digests are served as zeros at first, and the set omits some zeros
 	classic, native := n.seriesPerInstance(n.scrape())
 	n.figures.AtMost(n.label("compact set, classic histograms"), classic, "series per instance", 100)
 	n.figures.AtMost(n.label("compact set, native histograms"), native, "series per instance", 100)

@@ -48,7 +48,8 @@ groups:
       or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_sum(rate(db_server_operation_duration_seconds{db_operation_name!="auth"}[5m]))))
       > 0)
     record: instance:db_server_ttfb_share:ratio5m
-  - expr: (sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_response_blocked_seconds_total{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m])))
+  - expr: (sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_response_blocked_seconds_total{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m]))
+      or 0 * sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_response_bytes_total{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m])))
       / ((sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_sum{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m]))
       or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_sum(rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m]))))
       > 0)
