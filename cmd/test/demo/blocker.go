@@ -30,6 +30,13 @@ const (
 func (d *demo) diagnoseBlocker(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	how := "without a login"
+	if lacksFunctionHooks() {
+		how = "with a login, which this kernel needs"
+		if err := d.addLogin(ctx); err != nil {
+			return "", err
+		}
+	}
 	release, err := d.lockBranch(ctx)
 	if err != nil {
 		return "", err
@@ -56,7 +63,7 @@ func (d *demo) diagnoseBlocker(ctx context.Context) (string, error) {
 		return "", err
 	}
 	_, err = clients.Wait()
-	return fmt.Sprintf("found the blocker %q without a login; open %s", blocker.GetApplication(), d.pageFile), err
+	return fmt.Sprintf("found the blocker %q %s; open %s", blocker.GetApplication(), how, d.pageFile), err
 }
 
 // lockBranch starts a session that holds a row lock until release is called.

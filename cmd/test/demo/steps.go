@@ -20,6 +20,9 @@ const statements = "db_server_operation_duration_seconds_count"
 func label(db *bed.Database) string { return fmt.Sprintf("instance=%q", "/demo/"+db.Name) }
 
 func (d *demo) find(ctx context.Context) (string, error) {
+	if err := d.prepareLogin(); err != nil {
+		return "", err
+	}
 	if err := d.SetUp(ctx); err != nil {
 		return "", err
 	}
