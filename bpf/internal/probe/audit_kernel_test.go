@@ -107,6 +107,7 @@ func TestAPipelineOfRedisHidesNothingFromAnAudit(t *testing.T) {
 			{AuditDDL, []string{"SET a b", "SET c d"}, ""},
 			{AuditWrite, []string{"MULTI", "INCR a", "EXEC"}, "write INCR"},
 			{AuditWrite, []string{"BLPOP a 1", "DEL a"}, "write DEL"},
+			{AuditDDL, []string{"REPLCONF ACK 0", "FLUSHALL"}, "admin FLUSHALL"},
 			{AuditWrite, []string{"AUTH root secret", "DEL a"}, "auth? "},
 			{AuditWrite, []string{"GET a", "AUTH root secret", "DEL a"}, "write "},
 			{AuditRead, []string{"SET a b", "GET a"}, "read GET"},

@@ -88,8 +88,9 @@ func Redis() []Scenario {
 			Client(RESP("REPLCONF", "ACK", "27", "FACK", "0")), say(string(RESP("PING"))),
 		}, Want: map[string]uint64{}, Detail: Detail{Stream: true}},
 		{Name: "a client that imitates a replica", Steps: []Step{
-			Client(RESP("REPLCONF", "capa", "eof")), ok, Client(RESP("REPLICAOF", "NO", "ONE")), ok,
-		}, Want: map[string]uint64{"admin": 1}},
+			Client(RESP("REPLCONF", "capa", "eof")), ok,
+			Client(RESP("REPLCONF", "ACK", "0")), Client(RESP("REPLICAOF", "NO", "ONE")), ok,
+		}, Want: map[string]uint64{"admin": 2}},
 		{Name: "a pop that waits", Steps: []Step{Client(RESP("BLPOP", "k", "0")), say("*2\r\n$1\r\nk\r\n$1\r\nv\r\n")},
 			Want: map[string]uint64{}},
 		{Name: "an error", Steps: []Step{Client(RESP("INCR", "k")), say("-WRONGTYPE Operation\r\n")}, Want: map[string]uint64{"write!": 1}, Detail: Detail{Codes: []string{"WRONGTYPE"}}},

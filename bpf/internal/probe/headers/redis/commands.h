@@ -128,17 +128,23 @@ static __always_inline int redis_is_container(__u32 head)
 	return head == W4('o', 'b', 'j', 'e') || head == W4('p', 'u', 'b', 's') || head == W4('s', 'e', 'n', 't');
 }
 
-/*
- * redis_stream recognizes the commands after which the server sends unsolicited messages. REPLCONF is the only
- * sign of a replica that sent its PSYNC before the server was watched.
- */
+/* redis_stream recognizes the commands after which the server sends unsolicited messages. */
 static __always_inline int redis_stream(__u64 word)
 {
 	__u32 head = word;
 
 	return head == W4('p', 's', 'u', 'b') || head == W4('s', 'u', 'b', 's') ||
-	       head == W4('s', 's', 'u', 'b') || head == W4('m', 'o', 'n', 'i') ||
-	       word == EIGHT('r', 'e', 'p', 'l', 'c', 'o', 'n', 'f');
+	       head == W4('s', 's', 'u', 'b') || head == W4('m', 'o', 'n', 'i');
+}
+
+/*
+ * redis_is_ack recognizes REPLCONF ACK at address name in an array. It gets no reply, and is the only sign of a
+ * replica that sent its PSYNC before the server was watched.
+ */
+static __always_inline int redis_is_ack(__u64 word, __u64 name, __u64 end)
+{
+	return word == EIGHT('r', 'e', 'p', 'l', 'c', 'o', 'n', 'f') &&
+	       (__u32)text_word(name + sizeof("REPLCONF\r\n$3\r\n") - 1, end) == W4('A', 'C', 'K', '\r');
 }
 
 /* redis_is_sync recognizes SYNC and PSYNC. */

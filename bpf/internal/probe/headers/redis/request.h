@@ -158,9 +158,10 @@ static __always_inline int redis_promote_audited(struct connection *c, __u64 at,
 {
 	struct server_rules *r = rules_of(c->slot);
 	__u32 effect = redis_operation_at(at, end);
+	/* An untimed command gets no record. */
+	__u32 recorded = (__u32)(c->phase != PHASE_IDLE) << (c->operation & 31);
 
-	if (!r || audit_weight(r->audit & 1U << (effect & 31)) <=
-			  audit_weight(r->audit & 1U << (c->operation & 31)))
+	if (!r || audit_weight(r->audit & 1U << (effect & 31)) <= audit_weight(r->audit & recorded))
 		return 0;
 	if (c->operation == QUERY_AUTH) {
 		c->flags |= REQ_UNCLEAR;
@@ -413,7 +414,7 @@ static __always_inline void redis_start(void *ctx, struct connection *c, __u64 k
 	if (!(c->redis.flags & REDIS_CONTINUED))
 		c->operation = redis_operation(word);
 	c->phase = redis_is_blocking(word) ? PHASE_IDLE : PHASE_REQUEST; /* not timed if it blocks */
-	if (redis_stream(word)) {
+	if (redis_stream(word) || redis_is_ack(word, name, at + n)) {
 		c->flags |= CONN_STREAM;
 		c->phase = PHASE_IDLE;
 	}
