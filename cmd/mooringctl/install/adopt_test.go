@@ -37,6 +37,21 @@ func TestAdoptionRaisesOnlyTheDefaultMemoryLimit(t *testing.T) {
 	}
 }
 
+func TestUpgradeRaisesTheDefaultMemoryRequestWithinTheLimit(t *testing.T) {
+	resources := func(o *object, kind string) map[string]any { return child(firstContainer(o.Object), "resources", kind) }
+	for _, c := range []struct{ request, limit, want string }{
+		{"160Mi", "320Mi", "384Mi"}, // the defaults of v0.3.0
+		{"160Mi", "1Gi", "384Mi"},
+		{"160Mi", "256Mi", "256Mi"},
+		{"200Mi", "1Gi", "200Mi"},
+	} {
+		live := fromRelease(t, reference("apps/v1", "DaemonSet", defaultNamespace, agentName))
+		resources(live, "requests")["memory"] = c.request
+		resources(live, "limits")["memory"] = c.limit
+		require.Equal(t, c.want, resources(upgraded(t, live), "requests")["memory"], c)
+	}
+}
+
 func TestAdoptionLeavesOnlyDeletionsToTheValidatingWebhook(t *testing.T) {
 	objects, err := Render(request(nil))
 	require.NoError(t, err)

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/util/retry"
@@ -62,6 +63,7 @@ func (ch change) applyTo(live *object) (*object, error) {
 	setAnnotation(result, renderedAnnotation, string(rendered))
 	if kind := desired.GetKind(); kind == "DaemonSet" || kind == "Deployment" {
 		setAnnotation(result, versionAnnotation, ch.version)
+		fitMemoryRequest(result)
 		// An unfinished uninstall leaves the agents stopped.
 		unstructured.RemoveNestedField(result.Object, "spec", "template", "spec", "nodeSelector", stoppedLabel)
 	}
@@ -82,6 +84,18 @@ func (ch change) mergeInto(live *object) (*object, error) {
 		merged = keepLive.mergeMaps(previous, current, merged)
 	}
 	return &object{Object: runtime.DeepCopyJSON(takeDesired.mergeMaps(current, ch.desired.Object, merged))}, nil
+}
+
+// fitMemoryRequest lowers a request that exceeds the user's own limit, which the API server would reject.
+func fitMemoryRequest(workload *object) {
+	for _, container := range children(child(workload.Object, "spec", "template", "spec"), "containers") {
+		requests, limits := child(container, "resources", "requests"), child(container, "resources", "limits")
+		request, requestErr := resource.ParseQuantity(fmt.Sprint(requests["memory"]))
+		limit, limitErr := resource.ParseQuantity(fmt.Sprint(limits["memory"]))
+		if requestErr == nil && limitErr == nil && request.Cmp(limit) > 0 {
+			requests["memory"] = limits["memory"]
+		}
+	}
 }
 
 func replaceContent(live, desired *object) *object {

@@ -957,7 +957,7 @@ spec:
             memory: 320Mi
           requests:
             cpu: 100m
-            memory: 384Mi
+            memory: 160Mi
         securityContext:
           allowPrivilegeEscalation: false
           appArmorProfile:
