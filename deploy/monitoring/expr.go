@@ -73,6 +73,9 @@ func withBatched(timed, batched string) string {
 // either returns first for the series where it has a value, and otherwise second.
 func either(first, second string) string { return first + " or " + second }
 
+// panelRate is rate over the window of a panel.
+func panelRate(counter, selector, by string) string { return rate(counter, selector, by, window) }
+
 // orZero adds a zero for each series of all that a counter lacks, because the compact set omits it until it increases.
 func orZero(sparse, all string) string { return either(sparse, "0 * "+all) }
 

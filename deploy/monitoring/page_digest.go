@@ -27,7 +27,7 @@ func digestPage() Dashboard {
 					q(fmt.Sprintf("(%s) / on (node, instance) group_left () ((%s) > 0)", load, loadOfInstances(chosen, "node, instance", window)), name)).upTo(1),
 				lines("Rows per call", "short", 12, q(share(rate("db_query_digest_rows_total", chosenDigest, byOne, window), calls), name)).
 					about("Rows returned or affected, if the protocol reports them."),
-				lines("Errors/s", "ops", 12, q(knownDigestErrors(rate("db_query_digest_errors_total", chosenDigest, byOne, window), chosenDigest, byOne), name)).
+				lines("Errors/s", "ops", 12, q(knownDigestErrors(panelRate, chosenDigest, byOne), name)).
 					orUnknown().about(aboutUnread),
 				lines("Finished statements by wait class", "short", 12,
 					q(rate("db_query_digest_time_seconds_total", and(chosenDigest, atDataNodes), "wait_class", window), "{{wait_class}}")).stacked().about(aboutWaitClasses),
@@ -40,7 +40,7 @@ func digestPage() Dashboard {
 					column(sumIncrease(digests, chosenDigest, byOne), "Time", "s"),
 					column(share(sumIncrease(digests, chosenDigest, byOne), countIncrease(digests, chosenDigest, byOne)), "Mean", "s", lowerIsBetter(0.1, 1)...),
 					column(increase("db_query_digest_rows_total", chosenDigest, byOne), "Rows", "short"),
-					column(knownDigestErrors(increase("db_query_digest_errors_total", chosenDigest, byOne), chosenDigest, byOne), "Errors", "short", lowerIsBetter(1, 100)...),
+					column(knownDigestErrors(increase, chosenDigest, byOne), "Errors", "short", lowerIsBetter(1, 100)...),
 				).orUnknown().linked(toInstance()).tall(12),
 			}},
 		},

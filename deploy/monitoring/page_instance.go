@@ -99,7 +99,7 @@ func digestRow() Row {
 	calls, seconds := countRate(digests, chosen, byOne, window), sumRate(digests, chosen, byOne, window)
 	load := loadOfDigests(chosen, byOne, window)
 	allCalls := withBatched(calls, rate(batched, chosen, byOne, window))
-	digestErrors := knownDigestErrors(rate("db_query_digest_errors_total", chosen, byOne, window), chosen, byOne)
+	digestErrors := knownDigestErrors(panelRate, chosen, byOne)
 	best := func(expr string) Query { return q(top(10, expr), "{{digest}}") }
 	return Row{"Statements", []Panel{
 		table("Statements by load", 24,

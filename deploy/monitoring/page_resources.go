@@ -20,7 +20,7 @@ func cpuRow() Row {
 		lines("CPU", "short", 6, used("mooring_instance_cpu_usage_seconds_total", "in use"), q(ofInstance("mooring_instance_cpu_limit_cores"), "limit")).about("In CPU cores."),
 		lines("Throttled", "percentunit", 6, q(share(
 			rate("container_cpu_cfs_throttled_periods_total", chosen, byInstance, window), rate("container_cpu_cfs_periods_total", chosen, byInstance, window)), "periods")).
-			upTo(1).limits(lowerIsBetter(0.05, 0.25)).about("Fraction of CPU quota periods in which the instance was throttled. Empty without a CPU limit."),
+			upTo(1).limits(lowerIsBetter(0.05, 0.25)).about("Fraction of CPU quota periods in which the instance was throttled. Empty without a CPU limit, and in the compact set until a period is throttled."),
 		lines("Run queue", "short", 6, used("container_cpu_schedstat_runqueue_seconds_total", "run queue")).about("Average number of runnable threads waiting for a CPU."),
 		lines("Instance pressure", "percentunit", 6,
 			used("container_pressure_cpu_waiting_seconds_total", "CPU, some"), used("container_pressure_memory_waiting_seconds_total", "memory, some"),

@@ -35,11 +35,11 @@ func knownErrorRatio(selector string) string {
 }
 
 // knownDigestErrors drops the digests that stand for unread requests. Every digest has a counter of rows.
-func knownDigestErrors(errors, selector, by string) string {
-	const rows = "db_query_digest_rows_total"
+func knownDigestErrors(measure func(counter, selector, by string) string, selector, by string) string {
+	const errors, rows = "db_query_digest_errors_total", "db_query_digest_rows_total"
 	compressed := rate(unreadRequests, and(chosen, `reason="compressed"`), "instance", window)
 	return fmt.Sprintf(`((%s) unless on (%s) (%s{digest="tls"} or (%[3]s{digest=~"unsampled|none"} and on (instance) (%s > 0))))`,
-		orZero(errors, rate(rows, selector, by, window)), by, rows, compressed)
+		orZero(measure(errors, selector, by), measure(rows, selector, by)), by, rows, compressed)
 }
 
 // errorStat is the error ratio of all selected instances, unknown if too many of their requests are unread.

@@ -47,7 +47,7 @@ func TestPromtoolPanelsShowNoErrorsOfUnreadTraffic(t *testing.T) {
 	const byOne = "node, instance, digest"
 	onlyPlain := map[string]any{"labels": `{instance="plain"}`, "value": 0}
 	check("max by (instance) ("+knownErrorRatio(chosen)+")", onlyPlain)
-	check("max by (instance) ("+knownDigestErrors(rate("db_query_digest_errors_total", chosen, byOne, window), chosen, byOne)+")", onlyPlain)
+	check("max by (instance) ("+knownDigestErrors(panelRate, chosen, byOne)+")", onlyPlain)
 	check(blockedRate(chosen, "instance", window), onlyPlain)
 	check(errorStat(`instance="plain"`).Queries[0].Expr, map[string]any{"labels": "{}", "value": 0})
 	check(errorStat(`instance="compressed"`).Queries[0].Expr)
