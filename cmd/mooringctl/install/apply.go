@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/resource"
+	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/util/retry"
@@ -90,8 +90,8 @@ func (ch change) mergeInto(live *object) (*object, error) {
 func fitMemoryRequest(workload *object) {
 	for _, container := range children(child(workload.Object, "spec", "template", "spec"), "containers") {
 		requests, limits := child(container, "resources", "requests"), child(container, "resources", "limits")
-		request, requestErr := resource.ParseQuantity(fmt.Sprint(requests["memory"]))
-		limit, limitErr := resource.ParseQuantity(fmt.Sprint(limits["memory"]))
+		request, requestErr := apiresource.ParseQuantity(fmt.Sprint(requests["memory"]))
+		limit, limitErr := apiresource.ParseQuantity(fmt.Sprint(limits["memory"]))
 		if requestErr == nil && limitErr == nil && request.Cmp(limit) > 0 {
 			requests["memory"] = limits["memory"]
 		}
