@@ -27,7 +27,8 @@ readonly host_tests=(TestSessionsInMariaDB TestSessionsInPostgres TestSessionsIn
 # CI runs only these tests in the VM. The real agent pins, resizes, applies each class of change, and counts
 # statements with fentry. Each name must be unique in the repository.
 readonly core_tests=(
-	TestAgentOnARealKernel TestEveryChangeClass TestOneProcessOfPostgresHangs TestVerifierHeadroom TestWireConversations
+	TestAgentOnARealKernel TestEveryChangeClass TestLanes TestOneProcessOfPostgresHangs TestVerifierHeadroom
+	TestWireConversations
 )
 readonly core_v1_tests=(
 	TestEveryChangeClass TestV1LimitsApplyAndRevert TestV1ParentsAreRaisedFirstAndLoweredLast
