@@ -68,7 +68,9 @@ func TestUILeadsToAPastBlocker(t *testing.T) {
 		tab.Screenshot(filepath.Join(b.Dir, "logs", "instance.png"))
 		_, err := io.WriteString(holder, "COMMIT;\n")
 		require.NoError(t, err)
-		tab.Await(`one(".events li", "lock").textContent.includes(", for ")`)
+		// On a busy machine, pgbench itself is slow enough for another incident that mentions locks.
+		const blocked = "blocked on a lock"
+		tab.Await(`one(".events li", "` + blocked + `").textContent.includes(", for ")`)
 		b.Until("the end of the incident is stored", func() bool {
 			ended := `"Kind":"lock[^{}]*"Until":"2`
 			return exec.Command("grep", "-rqa", "--include=*.incidents", ended, b.HostPath("/var/lib/mooring/history")).Run() == nil
@@ -80,7 +82,7 @@ func TestUILeadsToAPastBlocker(t *testing.T) {
 		tab.Open(address)
 		require.NotContains(t, tab.Text("main"), "salaries")
 		tab.Click(".fleet a", "orders-0")
-		tab.Click(".events li:has(.critical) a", "lock")
+		tab.Click(".events li:has(.critical) a", blocked)
 		tab.Await(`location.search.includes("from=")`)
 		require.Regexp(t, `(?s)Session `+pid+` · settlement.*update pgbench_branches.*checkout`, tab.Text(".tree"))
 		require.Equal(t, 1, strings.Count(strings.ToLower(tab.Text(".finding")), "session "+pid), "the chain is shown once")
