@@ -50,7 +50,7 @@ var compactSparse = []string{
 	"mooring_instance_cpu_throttled_seconds_total", "mooring_records_limited_total",
 	"mooring_instance_block_io_duration_seconds", "mooring_instance_fsync_duration_seconds",
 	"mooring_instance_tcp_unacknowledged_segments", "db_query_digest_errors_total",
-	"db_server_response_blocked_seconds_total",
+	"db_query_digest_rows_total", "db_server_response_blocked_seconds_total",
 }
 
 // compactRequired names the series of sparse metrics that are always served, by their last label. Alerts need them

@@ -73,6 +73,14 @@ func withBatched(timed, batched string) string {
 // either returns first for the series where it has a value, and otherwise second.
 func either(first, second string) string { return first + " or " + second }
 
+// counterMeasure is panelRate or increase.
+type counterMeasure func(counter, selector, by string) string
+
+// ofDigests measures a sparse counter of digests. In the compact set, those that have run have a load.
+func ofDigests(measure counterMeasure, counter, selector, by string) string {
+	return "(" + orZero(measure(counter, selector, by), measure("db_query_digest_load_seconds_total", selector, by)) + ")"
+}
+
 // panelRate is rate over the window of a panel.
 func panelRate(counter, selector, by string) string { return rate(counter, selector, by, window) }
 

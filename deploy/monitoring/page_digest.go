@@ -25,7 +25,7 @@ func digestPage() Dashboard {
 				lines("Mean duration", "s", 12, q(share(seconds, calls), name)).linked(toInstance()),
 				lines("Share of the instance's load", "percentunit", 12,
 					q(fmt.Sprintf("(%s) / on (node, instance) group_left () ((%s) > 0)", load, loadOfInstances(chosen, "node, instance", window)), name)).upTo(1),
-				lines("Rows per call", "short", 12, q(share(rate("db_query_digest_rows_total", chosenDigest, byOne, window), calls), name)).
+				lines("Rows per call", "short", 12, q(share(ofDigests(panelRate, "db_query_digest_rows_total", chosenDigest, byOne), calls), name)).
 					about("Rows returned or affected, if the protocol reports them."),
 				lines("Errors/s", "ops", 12, q(knownDigestErrors(panelRate, chosenDigest, byOne), name)).
 					orUnknown().about(aboutUnread),
@@ -39,7 +39,7 @@ func digestPage() Dashboard {
 					column(withBatched(countIncrease(digests, chosenDigest, byOne), increase(batched, chosenDigest, byOne)), "Calls", "short"),
 					column(sumIncrease(digests, chosenDigest, byOne), "Time", "s"),
 					column(share(sumIncrease(digests, chosenDigest, byOne), countIncrease(digests, chosenDigest, byOne)), "Mean", "s", lowerIsBetter(0.1, 1)...),
-					column(increase("db_query_digest_rows_total", chosenDigest, byOne), "Rows", "short"),
+					column(ofDigests(increase, "db_query_digest_rows_total", chosenDigest, byOne), "Rows", "short"),
 					column(knownDigestErrors(increase, chosenDigest, byOne), "Errors", "short", lowerIsBetter(1, 100)...),
 				).orUnknown().linked(toInstance()).tall(12),
 			}},

@@ -106,7 +106,7 @@ func digestRow() Row {
 			column(withText(top(20, load)), "Load", "short"),
 			column(withText(allCalls), "Calls/s", "ops"),
 			column(withText(share(seconds, calls)), "Mean", "s", lowerIsBetter(0.1, 1)...),
-			column(withText(share(rate("db_query_digest_rows_total", chosen, byOne, window), calls)), "Rows/call", "short"),
+			column(withText(share(ofDigests(panelRate, "db_query_digest_rows_total", chosen, byOne), calls)), "Rows/call", "short"),
 			column(withText(digestErrors), "Errors/s", "ops", lowerIsBetter(0.001, 1)...),
 		).orUnknown().linked(toDigest()).tall(10).about("Load is the average number of these statements in progress. Sort by any column."),
 		lines("Load by digest", "short", 12, best(load)).stacked().linked(toDigest()).about("The 10 digests with the highest load."),

@@ -34,12 +34,12 @@ func knownErrorRatio(selector string) string {
 	return fmt.Sprintf("(%s%s unless on (%s) (%s))", errorRatio, braces(selector), bySystem, unreadable(selector, bySystem))
 }
 
-// knownDigestErrors drops the digests that stand for unread requests. Every digest has a counter of rows.
-func knownDigestErrors(measure func(counter, selector, by string) string, selector, by string) string {
-	const errors, rows = "db_query_digest_errors_total", "db_query_digest_rows_total"
+// knownDigestErrors drops the digests that stand for unread requests.
+func knownDigestErrors(measure counterMeasure, selector, by string) string {
+	errors := func(selector string) string { return ofDigests(measure, "db_query_digest_errors_total", selector, by) }
 	compressed := rate(unreadRequests, and(chosen, `reason="compressed"`), "instance", window)
-	return fmt.Sprintf(`((%s) unless on (%s) (%s{digest="tls"} or (%[3]s{digest=~"unsampled|none"} and on (instance) (%s > 0))))`,
-		orZero(measure(errors, selector, by), measure(rows, selector, by)), by, rows, compressed)
+	return fmt.Sprintf(`(%s unless on (%s) (%s and on (instance) (%s > 0)))`,
+		errors(and(selector, `digest!="tls"`)), by, errors(and(selector, `digest=~"unsampled|none"`)), compressed)
 }
 
 // errorStat is the error ratio of all selected instances, unknown if too many of their requests are unread.

@@ -30,7 +30,7 @@ func TestPromtoolPanelsShowNoErrorsOfUnreadTraffic(t *testing.T) {
 	} {
 		add(operations+"_count", instance, fmt.Sprintf("db_operation_name=%q", c.operation), "0+60x10")
 		add(errorRatio, instance, "", "0+0x10")
-		add("db_query_digest_rows_total", instance, fmt.Sprintf("digest=%q", c.digest), "0+0x10")
+		add("db_query_digest_load_seconds_total", instance, fmt.Sprintf("digest=%q", c.digest), "0+0x10")
 		if instance != "plain" { // it has the compact set
 			add("db_query_digest_errors_total", instance, fmt.Sprintf("digest=%q", c.digest), "0+0x10")
 		}
