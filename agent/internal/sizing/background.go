@@ -21,27 +21,38 @@ type backgroundJob struct {
 	// age counts from the start of a job until it and the throttling have ended. remaining is the time until the job
 	// counts as over.
 	age, remaining time.Duration
+	// unconfirmed is true after the first sample of a job, in which statements used firstInside.
+	unconfirmed bool
+	firstInside float64
 }
 
-// add reports whether the sample belongs to a job that is still short.
-func (b *backgroundJob) add(s *Sample) (short bool) {
+// add reports whether the sample belongs to a job that is still short. mistaken is the length of the previous sample
+// if that only looked like a job.
+func (b *backgroundJob) add(s *Sample) (short bool, mistaken time.Duration) {
 	inside := 1000 * s.Waits.OnCPU
-	outside := max(0, float64(s.CPUUsed)-inside)
+	outside, notable := max(0, float64(s.CPUUsed)-inside), backgroundShare*float64(s.CPUUsed)
 	b.remaining -= s.Length
+	var seen bool
 	if s.StatementsKnown && b.rate >= minRate && b.inside > 0 {
 		explained := b.outside * max(1, s.rate()/b.rate, inside/b.inside)
-		if s.throttled() && outside-explained >= backgroundShare*float64(s.CPUUsed) {
-			b.remaining = backlogFor + s.Length/2 // ticks are not exactly regular
-		}
+		seen = s.throttled() && outside-explained >= notable
 	}
+	switch {
+	case seen:
+		b.remaining = backlogFor + s.Length/2 // ticks are not exactly regular
+	case b.unconfirmed && b.firstInside+inside-2*b.inside >= notable:
+		// A rise in load starts with logins and unfinished statements. Unlike a backlog, it adds to the statements' total.
+		b.remaining, mistaken = 0, b.age
+	}
+	b.unconfirmed, b.firstInside = seen && b.age == 0, inside
 	b.age = streak(b.age, s.Length, b.remaining > 0 || b.age > 0 && s.throttled())
 	if b.remaining > 0 && b.age <= backgroundFor {
-		return !s.FallsBehind
+		return !s.FallsBehind, 0
 	}
 	b.observed += s.Length
 	weight := min(1, float64(s.Length)/float64(min(b.observed, usualOver)))
 	b.inside += weight * (inside - b.inside)
 	b.outside += weight * (outside - b.outside)
 	b.rate += weight * (s.rate() - b.rate)
-	return false
+	return false, mistaken
 }

@@ -66,3 +66,27 @@ func TestRepeatedJobsCannotHideLastingThrottling(t *testing.T) {
 	}
 	requireDemand(t, d.CPU, state.DemandThrottled, 4000)
 }
+
+func TestOneSampleOutsideStatementsDoesNotDelayGrowth(t *testing.T) {
+	for name, c := range map[string]struct {
+		// These are the cores that statements use in the first two samples at the limit. They usually use 1.
+		first, second float64
+		reason        state.DemandReason
+		wanted        int64
+	}{
+		"new clients log in, then work": {1.3, 1.95, state.DemandThrottled, 4000},
+		"a job, then its backlog":       {0.3, 1.7, backgroundWork, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			in := newInstance()
+			in.StatementsKnown, in.Statements, in.Waits = true, 15, Waits{OnCPU: 1}
+			in.CPUUsed, in.CPUThrottled = 1020, 0
+			in.run(time.Minute)
+			in.reachLimit()
+			in.Waits.OnCPU = c.first
+			requireDemand(t, in.run(time.Second).CPU, backgroundWork, 0)
+			in.Waits.OnCPU = c.second
+			requireDemand(t, in.run(time.Second).CPU, c.reason, c.wanted)
+		})
+	}
+}

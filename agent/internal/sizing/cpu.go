@@ -58,7 +58,8 @@ func (h *cpuHistory) decide(c Config, s *Sample) state.Demand {
 	} else {
 		h.need.add(c, s, s.Length)
 	}
-	shortJob := h.job.add(s)
+	shortJob, mistaken := h.job.add(s)
+	h.shortage.starved = max(h.shortage.starved, mistaken)
 	h.shortage.add(c, s, shortJob)
 	switch {
 	case h.shortage.findingFor > 0:
