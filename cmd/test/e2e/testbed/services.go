@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -46,20 +47,30 @@ func (b *builder) writeServiceImages() (imageArchive, error) {
 // StartServices starts cluster DNS and the CloudNativePG operator. Like the control plane, they run on this
 // machine, because emulation is slow.
 func (c *Cluster) StartServices(ctx context.Context) error {
-	return errors.Join(c.startDNS(), c.startOperator(ctx))
+	return errors.Join(c.startDNS(ctx), c.startOperator(ctx))
 }
 
-func (c *Cluster) startDNS() error {
+// startDNS waits for an answer. Without DNS, a replica only waits for its primary until the drill times out.
+func (c *Cluster) startDNS(ctx context.Context) error {
 	corefile := filepath.Join(c.Dir, "control", "Corefile")
-	config := fmt.Sprintf(".:53 {\n  bind %s\n  errors\n  kubernetes cluster.local {\n    kubeconfig %s e2e\n  }\n}\n",
+	config := fmt.Sprintf(".:53 {\n  bind %s\n  errors\n  kubernetes cluster.local {\n    kubeconfig %s\n  }\n}\n",
 		node.Gateway, c.Kubeconfig())
 	if err := os.WriteFile(corefile, []byte(config), 0o644); err != nil {
 		return fmt.Errorf("configure CoreDNS: %w", err)
 	}
 	cmd := exec.Command(c.Cache.operators("bin/coredns"), "-conf", corefile)
 	cmd.Env = []string{"HOME=" + c.Dir} // in particular, no proxy
-	_, err := c.start("coredns", cmd)
-	return err
+	server, err := c.start("coredns", cmd)
+	if err != nil {
+		return err
+	}
+	resolver := net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, net.JoinHostPort(node.Gateway, "domain"))
+	}}
+	return server.Await(ctx, Timeout, "cluster DNS", func(ctx context.Context) error {
+		_, err := resolver.LookupIP(ctx, "ip4", "kubernetes.default.svc.cluster.local.")
+		return err
+	})
 }
 
 // startOperator runs CloudNativePG without its webhooks. The reconciler applies the same defaults and checks.
