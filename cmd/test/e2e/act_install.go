@@ -12,12 +12,9 @@ import (
 	"strings"
 	"time"
 
-	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/util/cert"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
@@ -128,34 +125,6 @@ func (s *stage) checkInstallation(ctx context.Context, controllers int32) error 
 	}
 	s.figures.AtLeast("installed objects", float64(len(before)), "", 20)
 	s.figures.Equal("objects changed by a second install", float64(len(changed)), "", 0)
-	return nil
-}
-
-// webhooksRegistered fails until the leader has written its CA bundles, which it does after it has become Ready.
-// The bundle of a replaced controller does not count.
-func (s *stage) webhooksRegistered(ctx context.Context) error {
-	var pods corev1.PodList
-	if err := s.Client.List(ctx, &pods, client.MatchingLabels{"app.kubernetes.io/name": "mooring-controller"}); err != nil {
-		return err
-	}
-	var all admissionregistrationv1.ValidatingWebhookConfigurationList
-	if err := s.Client.List(ctx, &all); err != nil {
-		return err
-	}
-	for _, configuration := range all.Items {
-		for _, w := range configuration.Webhooks {
-			bundle, err := cert.ParseCertsPEM(w.ClientConfig.CABundle)
-			if err != nil {
-				return fmt.Errorf("%s has no CA bundle", configuration.Name)
-			}
-			issued := bundle[0].NotBefore.Add(time.Hour) // client-go backdates it
-			if !slices.ContainsFunc(pods.Items, func(p corev1.Pod) bool {
-				return p.DeletionTimestamp == nil && p.Status.StartTime != nil && !p.Status.StartTime.After(issued)
-			}) {
-				return fmt.Errorf("%s has the CA bundle of an earlier controller", configuration.Name)
-			}
-		}
-	}
 	return nil
 }
 
