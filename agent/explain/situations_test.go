@@ -85,6 +85,8 @@ func errorsOf(id, code string, n uint64) change {
 	}
 }
 
+func autocommitting(p *trend.Summary) { p.Activity.Transactions, p.Activity.TransactionTime = 0, 0 }
+
 func pausing(id string, d time.Duration) change {
 	return func(p *trend.Summary) { p.Total.Idle, p.Digest(id).Idle = d, d }
 }
@@ -461,6 +463,12 @@ func holders() []situation {
 			"a slower proxy",
 			minute(pausing(orders, 2*step), func(p *trend.Summary) { p.Total.Idle *= 3 }),
 			"critical idle.*all statements",
+		},
+		{"statements move into transactions", always(before(autocommitting), during(pausing(orders, 5*step))), noWarning},
+		{
+			"the first measured transactions pause after all statements",
+			always(before(autocommitting), during(pausing(orders, 2*step), func(p *trend.Summary) { p.Total.Idle *= 3 })),
+			noWarning,
 		},
 		{"a new job pauses", minute(cheap, pausing(another, 5*step)), noWarning},
 		{"a rare job pauses", minute(pausing(orders, 5*step), transaction(5, orders)), noWarning},

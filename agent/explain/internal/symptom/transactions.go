@@ -23,6 +23,10 @@ func IdlePerTransaction(s *period.Step) float64 {
 	return period.Ratio(s.Total.Idle.Seconds(), s.Activity.Transactions)
 }
 
+// HadTransactions reports whether the baseline shows how long a transaction usually takes. In autocommit mode and
+// inside unread TLS, the time between statements is not measured.
+func HadTransactions(c *period.Comparison) bool { return c.Before.Activity.Transactions > 0 }
+
 // lostPerTransaction converts the increase of a transaction's seconds to sessions.
 func lostPerTransaction(c *period.Comparison, seconds period.Metric) float64 {
 	return max(0, c.Added(seconds)) * c.Now.Rate(c.Now.Activity.Transactions)
@@ -116,7 +120,7 @@ func FindIdle(v *period.View) *Idle {
 	pause := func(s *period.Step) float64 {
 		return period.Ratio(period.Digest(s, d.ID).Idle, period.Digest(s, d.ID).Calls)
 	}
-	if c.Norm.Mean(d) > 0 && c.Rose(pause, 0) && !rare && s.Load >= threshold.SecondLoad.Value() {
+	if HadTransactions(c) && c.Norm.Mean(d) > 0 && c.Rose(pause, 0) && !rare && s.Load >= threshold.SecondLoad.Value() {
 		s.Loss.Seconds = s.Load
 	}
 	return s

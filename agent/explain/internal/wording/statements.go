@@ -135,6 +135,10 @@ func (t *Text) running(r state.RunningStatement) string {
 }
 
 func (t *Text) transactionTime(c *period.Comparison) {
+	if !symptom.HadTransactions(c) {
+		t.fact("a transaction takes %s; none was measured before", seconds(symptom.TransactionMean(c.Now)))
+		return
+	}
 	t.fact("a transaction takes %s, normally %s",
 		seconds(symptom.TransactionMean(c.Now)), seconds(symptom.TransactionMean(c.Before)))
 }
@@ -149,9 +153,14 @@ func Loop(t *Text, s *symptom.Loop) {
 
 // Idle words time between the statements of transactions.
 func Idle(t *Text, s *symptom.Idle) {
-	idle := seconds(symptom.IdlePerTransaction(s.Now)) + ", normally " + seconds(symptom.IdlePerTransaction(s.Before))
+	idle := seconds(symptom.IdlePerTransaction(s.Now))
+	var conclusion string
+	if symptom.HadTransactions(s.Comparison) {
+		idle += ", normally " + seconds(symptom.IdlePerTransaction(s.Before))
+		conclusion = ": the application or the network is slower"
+	}
 	if s.Digest == "" {
-		t.say("transactions are idle between all statements for %s: the application or the network is slower", idle)
+		t.say("transactions are idle between all statements for %s%s", idle, conclusion)
 	} else {
 		t.say("transactions stay idle in the application for %s, and keep their locks", idle)
 		t.fact("%s of the time between statements follows digest %s", Percent(s.Share), s.Digest)

@@ -50,8 +50,11 @@ func Sleeping(t *Text, s *symptom.Sleeping) {
 	} else {
 		t.waiter(s.Comparison, state.WaitAsleep, state.WaitUnattributed)
 	}
-	t.figure("%s active sessions, normally %s",
-		Digits(s.Now.Load(s.Now.Total.Active())), Digits(s.Before.Load(s.Before.Total.Active())))
+	sessions := Digits(s.Now.Load(s.Now.Total.Active())) + " active sessions"
+	if s.Before.Length > 0 {
+		sessions += ", normally " + Digits(s.Before.Load(s.Before.Total.Active()))
+	}
+	t.figure("%s", sessions)
 	if s.Reason == symptom.ForLock {
 		t.consequence = ", so others wait for " + lockNames[s.Waits.Family]
 	} else if s.Reason == symptom.ForLikelyLock {
