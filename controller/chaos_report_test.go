@@ -243,6 +243,59 @@ func TestReportMarksMissingHistory(t *testing.T) {
 	})
 }
 
+// timesOut makes the history requests to some nodes time out until restore is called.
+func (w *world) timesOut(slow func(node string) bool) (restore func()) {
+	remember := w.agents.remember
+	w.agents.remember = func(node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
+		if slow(node) {
+			return nil, status.FromContextError(context.DeadlineExceeded).Err()
+		}
+		return remember(node, r)
+	}
+	return func() { w.agents.remember = remember }
+}
+
+func TestReportWaitsForASlowAgent(t *testing.T) {
+	for name, c := range map[string]struct {
+		ofTarget bool
+		// delay is how late the first attempt is, as after a long canary run.
+		delay time.Duration
+	}{
+		"of the target":           {ofTarget: true},
+		"of another member":       {},
+		"at a late first attempt": {ofTarget: true, delay: 10 * time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := ran(t)
+			target := w.target()
+			restore := w.timesOut(func(node string) bool { return (node == target) == c.ofTarget })
+			w.after(report.Watched + c.delay)
+			retry := w.chaos("lag")
+			require.Positive(t, retry)
+			require.Empty(t, w.reports())
+			require.Nil(t, w.lag().Status.Verdict)
+
+			restore()
+			w.after(retry)
+			require.Zero(t, w.chaos("lag"))
+			require.Empty(t, w.stored().Missing)
+			require.Equal(t, v1alpha1.OutcomeRecovered, w.lag().Status.Verdict.Outcome)
+		})
+	}
+	t.Run("for at most a minute", func(t *testing.T) {
+		w := ran(t)
+		w.timesOut(func(string) bool { return true })
+		w.after(report.Watched)
+		require.Positive(t, w.chaos("lag"))
+		w.after(50 * time.Second)
+		require.Positive(t, w.chaos("lag"))
+		w.after(10 * time.Second)
+		require.Zero(t, w.chaos("lag"))
+		require.Contains(t, w.stored().Missing[0], "the agent did not reply in time")
+		require.Equal(t, v1alpha1.OutcomeUnknown, w.lag().Status.Verdict.Outcome)
+	})
+}
+
 func TestNoReport(t *testing.T) {
 	t.Run("of what was never begun", func(t *testing.T) {
 		w := newWorld(t)

@@ -12,7 +12,7 @@ const (
 	// minimum startingDeadline.
 	StartWithin = 10 * time.Second
 	// VerdictWithin is how long a workflow waits for the verdict of a finished experiment. It allows one
-	// minute to observe the databases, one for unreachable agents, and time for other reports.
+	// minute to observe the databases, one each for unreachable and slow agents, and time for other reports.
 	VerdictWithin = 5 * time.Minute
 )
 

@@ -25,6 +25,9 @@ const (
 	maxHistory = 6 * time.Hour
 )
 
+// HistoryTimedOut is why a history is missing if its agent was too slow. Another request may succeed.
+const HistoryTimedOut = "the agent did not reply in time"
+
 // History returns an agent's measurements of an instance. Connections from peers do not count as clients.
 func (inv *Inventory) History(ctx context.Context, node, instance string, from, to time.Time, peers ...string) report.Memory {
 	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
@@ -36,6 +39,8 @@ func (inv *Inventory) History(ctx context.Context, node, instance string, from, 
 	switch {
 	case status.Code(err) == codes.Unimplemented:
 		return report.Memory{Missing: "the agent is too old to provide measurements: upgrade it"}
+	case status.Code(err) == codes.DeadlineExceeded:
+		return report.Memory{Missing: HistoryTimedOut}
 	case err != nil:
 		return report.Memory{Missing: fleet.Text(err)}
 	}

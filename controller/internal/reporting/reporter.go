@@ -2,8 +2,10 @@ package reporting
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -27,7 +29,7 @@ import (
 )
 
 const (
-	// agentWait is how long a report waits for unreachable agents.
+	// agentWait is how long a report waits for unreachable agents, and separately for slow ones.
 	agentWait = time.Minute
 	// reportUntil is the longest delay after which a report is still created. Agents do not keep older
 	// measurements.
@@ -43,6 +45,9 @@ const (
 // agentPoll and verdictPoll are the intervals at which a report checks for a missing agent or verdict.
 const agentPoll, verdictPoll = 5 * time.Second, time.Minute
 
+// errSlowAgent postpones a report. A stored report is final, so it would lack the agent's measurements for good.
+var errSlowAgent = errors.New(inventory.HistoryTimedOut)
+
 // Agents reads the status of the node agents.
 type Agents interface {
 	Status(node string) (fleet.Status, error)
@@ -57,9 +62,11 @@ type Reporter struct {
 	log       *slog.Logger
 	now       func() time.Time
 
-	// mu is held while a report is created. It guards files.
+	// mu is held while a report is created. It guards files and slowSince.
 	mu    sync.Mutex
 	files reportFiles
+	// slowSince has the experiments whose report has met a slow agent, and when it first did.
+	slowSince map[types.UID]time.Time
 }
 
 // New returns a Reporter. Without an archive, it stores reports only in ConfigMaps.
@@ -71,7 +78,10 @@ func New(
 		Name: "mooring_controller_report_write_errors_total",
 		Help: "Failed attempts to write a report to the --reports location.",
 	})
-	return &Reporter{kube: c, agents: agents, inventory: inv, files: reportFiles{archive: to}, unwritten: unwritten, log: log, now: now}
+	return &Reporter{
+		kube: c, agents: agents, inventory: inv, unwritten: unwritten, log: log, now: now,
+		files: reportFiles{archive: to}, slowSince: map[types.UID]time.Time{},
+	}
 }
 
 // Pending reports whether the report of a finished experiment or workflow is still going to be created or stored.
@@ -129,6 +139,9 @@ func (r *Reporter) ReportExperiment(ctx context.Context, e *v1alpha1.ChaosExperi
 	ctx, cancel := context.WithTimeout(ctx, 2*reportTimeout)
 	defer cancel()
 	p, err := r.packed(ctx, e)
+	if errors.Is(err, errSlowAgent) {
+		return agentPoll, nil
+	}
 	if err != nil {
 		return 0, err
 	}
@@ -223,17 +236,26 @@ func (r *Reporter) packed(ctx context.Context, e *v1alpha1.ChaosExperiment) (*pa
 	if err != nil {
 		return nil, err
 	}
-	made := report.New(e, r.now(), beside, func(x *v1alpha1.ChaosTargetStatus) report.Memory {
+	slow := slices.ContainsFunc(others, func(b report.Bystander) bool { return b.Missing == inventory.HistoryTimedOut })
+	history := func(x *v1alpha1.ChaosTargetStatus, from time.Time) report.Memory {
 		m := r.inventory.History(ctx, x.Node, x.Instance, from, to, peers...)
+		slow = slow || m.Missing == inventory.HistoryTimedOut
+		return m
+	}
+	made := report.New(e, r.now(), beside, func(x *v1alpha1.ChaosTargetStatus) report.Memory {
+		m := history(x, from)
 		// Take only the measurements from the longer period. Its findings would include the effects of
 		// other experiments.
 		if m.Missing == "" && reach.Before(from) {
-			if longer := r.inventory.History(ctx, x.Node, x.Instance, reach, to, peers...); longer.Missing == "" {
+			if longer := history(x, reach); longer.Missing == "" {
 				m.Steps = longer.Steps
 			}
 		}
 		return m
 	}, others...)
+	if slow && r.awaitsSlowAgent(e) {
+		return nil, errSlowAgent
+	}
 	whole, fits, err := made.Pack()
 	if err != nil {
 		return nil, fmt.Errorf("create report: %w", err)
@@ -312,6 +334,17 @@ func (r *Reporter) bystanders(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 		out = append(out, b)
 	}
 	return out, nil
+}
+
+// awaitsSlowAgent reports whether a report that has met a slow agent is tried again. The wait starts with the first
+// timeout, because a canary can delay the first attempt by minutes.
+func (r *Reporter) awaitsSlowAgent(e *v1alpha1.ChaosExperiment) bool {
+	now := r.now()
+	maps.DeleteFunc(r.slowSince, func(_ types.UID, since time.Time) bool { return now.Sub(since) > reportUntil })
+	if _, ok := r.slowSince[e.UID]; !ok {
+		r.slowSince[e.UID] = now
+	}
+	return now.Sub(r.slowSince[e.UID]) < agentWait
 }
 
 // awaitsAgent reports whether a target's agent is unreachable.
