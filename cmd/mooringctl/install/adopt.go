@@ -3,6 +3,7 @@ package install
 import (
 	_ "embed"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
@@ -28,6 +29,24 @@ var releaseObjects = sync.OnceValues(func() ([]*object, error) {
 	}
 	return objects, nil
 })
+
+// supersededRules lists, by ClusterRole, the rules that only releases between the first and this one had. When you
+// change or remove a released rule that releaseYAML lacks, add it here, or adoption keeps it as the user's own.
+var supersededRules = map[string][]any{
+	// v0.4.0
+	canaryName: {map[string]any{"apiGroups": []any{""}, "resources": []any{"services"}, "verbs": []any{"get"}}},
+	// v0.5.0 and v0.6.0
+	controllerName: {map[string]any{
+		"apiGroups": []any{"apiextensions.k8s.io"},
+		"resources": []any{"customresourcedefinitions"},
+		"resourceNames": []any{
+			"chaosexperiments.mooring.dev", "chaosschedules.mooring.dev", "chaostemplates.mooring.dev",
+			"chaosworkflows.mooring.dev", "databasepolicies.mooring.dev", "diagnosticqueries.mooring.dev",
+			"instanceresizes.mooring.dev", "mooringconfigs.mooring.dev", "nodepools.mooring.dev",
+		},
+		"verbs": []any{"get"},
+	}},
+}
 
 // previousManifest returns the manifest that live was last made from, without the user's changes.
 func previousManifest(live, current *object) (map[string]any, error) {
@@ -59,6 +78,9 @@ func adoptedManifest(current *object) (map[string]any, error) {
 	}
 	previous := current.DeepCopy().Object
 	switch {
+	case previous["rules"] != nil && current.GetKind() == "ClusterRole":
+		rules, _ := first["rules"].([]any)
+		previous["rules"] = slices.Concat(rules, supersededRules[current.GetName()])
 	case previous["rules"] != nil:
 		previous["rules"] = first["rules"]
 	case current.GetKind() == "DaemonSet" && first["spec"] != nil:

@@ -1,6 +1,7 @@
 package install
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -60,6 +61,34 @@ func TestAdoptionLeavesOnlyDeletionsToTheValidatingWebhook(t *testing.T) {
 	rule := children(children(live.Object, "webhooks")[0], "rules")[0]
 	rule["operations"], rule["scope"] = []any{"CREATE", "UPDATE", "DELETE"}, "*"
 	require.Equal(t, want.Object["webhooks"], upgraded(t, live).Object["webhooks"])
+}
+
+func TestAdoptionRemovesSupersededRulesButNotTheUsers(t *testing.T) {
+	objects, err := Render(request(map[string]string{"canary": Enabled}))
+	require.NoError(t, err)
+	rule := func(group, resource string, names ...any) map[string]any {
+		r := map[string]any{"apiGroups": []any{group}, "resources": []any{resource}, "verbs": []any{"get"}}
+		if names != nil {
+			r["resourceNames"] = names
+		}
+		return r
+	}
+	own := rule("example.com", "widgets")
+	for name, released := range map[string]any{
+		canaryName: rule("", "services"),
+		controllerName: rule("apiextensions.k8s.io", "customresourcedefinitions",
+			"chaosexperiments.mooring.dev", "chaosschedules.mooring.dev", "chaostemplates.mooring.dev",
+			"chaosworkflows.mooring.dev", "databasepolicies.mooring.dev", "diagnosticqueries.mooring.dev",
+			"instanceresizes.mooring.dev", "mooringconfigs.mooring.dev", "nodepools.mooring.dev"),
+	} {
+		current := find(objects, reference(rbacV1, "ClusterRole", "", name))
+		rules := current.Object["rules"].([]any)
+		live := current.DeepCopy()
+		live.Object["rules"] = slices.Concat(rules, []any{released, own})
+		got, err := change{current: current, desired: current}.applyTo(live)
+		require.NoError(t, err)
+		require.ElementsMatch(t, slices.Concat(rules, []any{own}), got.Object["rules"], name)
+	}
 }
 
 func TestUpgradeAfterADowngradeGrantsNewPermissionsAgain(t *testing.T) {
