@@ -12,10 +12,14 @@ import (
 	"github.com/mooring-dev/mooring/agent/explain/internal/symptom"
 	"github.com/mooring-dev/mooring/agent/explain/internal/threshold"
 	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/trend"
 )
 
 // maxItems limits the statements, changes and wait events in one finding.
 const maxItems = 3
+
+// runningShare is the share of its time on a CPU from which a statement does not count as waiting.
+const runningShare = 0.95
 
 // Text is the wording of one symptom.
 type Text struct {
@@ -65,9 +69,18 @@ func (t *Text) statement(s *period.Step, id string) {
 	}
 }
 
-// waiter adds the statement that suffers the most from a wait.
+// victim returns the statement that suffers the most from a wait, or nil if even that one hardly waits.
+func victim(c *period.Comparison, classes ...state.WaitClass) *trend.DigestSummary {
+	d := c.Victim(classes...)
+	if d.ID == "" || d.Waits().Share(state.WaitCPU) >= runningShare {
+		return nil
+	}
+	return d
+}
+
+// waiter adds the victim of a wait.
 func (t *Text) waiter(c *period.Comparison, classes ...state.WaitClass) {
-	if d := c.Victim(classes...); d.ID != "" {
+	if d := victim(c, classes...); d != nil {
 		t.fact("digest %s waits the most: %s", d.ID, split(d.Waits()))
 		t.statement(c.Now, d.ID)
 	}

@@ -43,12 +43,15 @@ func Sleeping(t *Text, s *symptom.Sleeping) {
 		t.say(" or for a synchronous replica")
 	}
 	t.standby(&s.Symptom)
-	victim := s.Victim(state.WaitAsleep, state.WaitUnattributed).ID
-	t.shared = []string{"waiting the most: " + t.digestWithText(victim)}
+	asleep := []state.WaitClass{state.WaitAsleep, state.WaitUnattributed}
+	// A combined digest can contain the cause as well, so it says nothing next to one.
+	if d := victim(s.Comparison, asleep...); d != nil && !period.IsMixed(d.ID) {
+		t.shared = []string{"waiting the most: " + t.digestWithText(d.ID)}
+	}
 	if s.NewHolder {
-		t.figure("%s", t.shared[0])
+		t.figures = append(t.figures, t.shared...)
 	} else {
-		t.waiter(s.Comparison, state.WaitAsleep, state.WaitUnattributed)
+		t.waiter(s.Comparison, asleep...)
 	}
 	sessions := Digits(s.Now.Load(s.Now.Total.Active())) + " active sessions"
 	if s.Before.Length > 0 {
@@ -61,7 +64,8 @@ func Sleeping(t *Text, s *symptom.Sleeping) {
 		t.consequence = ", so others wait, probably for a lock held by it"
 	}
 	if s.Kind == symptom.KindLock {
-		if x := s.Now.Sessions.Oldest; !s.NewHolder || x == nil || x.Digest != victim { // a waiter is no second suspect
+		// A waiter is no second suspect.
+		if x := s.Now.Sessions.Oldest; !s.NewHolder || x == nil || x.Digest != s.Victim(asleep...).ID {
 			t.possibleBlocker(s.Now)
 		}
 		if x := s.Template; x.Calls > 0 {
