@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/prometheus/procfs"
+
 	"github.com/mooring-dev/mooring/cmd/test/internal/bed"
 )
 
@@ -90,18 +92,25 @@ func (d *suite) handshake(context.Context) (float64, error) {
 	return bed.Millis(best), nil
 }
 
-// arrived is what has come in at the interface of orders, in packets and bytes.
+// arrived returns the datagrams and bytes that the network stack of orders has received. The counters of its interface
+// would not do, because faults act on a packet after it has been counted there.
 func (d *suite) arrived() (packets, bytes float64, err error) {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/net/dev", d.Orders.PID))
+	p, err := procfs.NewProc(d.Orders.PID)
 	if err != nil {
-		return 0, 0, fmt.Errorf("read counters of orders' interface: %w", err)
+		return 0, 0, fmt.Errorf("find the process of orders: %w", err)
 	}
-	for line := range strings.Lines(string(b)) {
-		if f := strings.Fields(line); len(f) > 2 && f[0] == "eth0:" {
-			return bed.Float(f[2]), bed.Float(f[1]), nil
-		}
+	snmp, err := p.Snmp()
+	if err != nil {
+		return 0, 0, fmt.Errorf("read UDP counters of orders: %w", err)
 	}
-	return 0, 0, errors.New("orders has no eth0")
+	netstat, err := p.Netstat()
+	if err != nil {
+		return 0, 0, fmt.Errorf("read IP counters of orders: %w", err)
+	}
+	if snmp.Udp.NoPorts == nil || netstat.InOctets == nil {
+		return 0, 0, errors.New("the kernel does not count NoPorts and InOctets")
+	}
+	return *snmp.Udp.NoPorts, *netstat.InOctets, nil
 }
 
 // send sends datagrams to orders until enough says so.
