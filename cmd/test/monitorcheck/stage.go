@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/mooring-dev/mooring/bpf"
 	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
 	"github.com/mooring-dev/mooring/cmd/internal/rig"
@@ -81,7 +83,7 @@ func check(ctx context.Context, dir string, o options, figures *figure.Set) (err
 	}
 	loaded, stop := context.WithCancel(ctx)
 	ended := make(chan error, 1)
-	go func() { ended <- load(loaded, d.pg, d.my) }()
+	go func() { ended <- load(loaded, dir, d.pg, d.my) }()
 	select {
 	case <-ctx.Done():
 	case err = <-ended:
@@ -174,7 +176,7 @@ func limit() error {
 }
 
 // load is what keeps the databases busy: reads and writes, transactions, errors.
-func load(ctx context.Context, pg, my *dbserver.Server) error {
+func load(ctx context.Context, dir string, pg, my *dbserver.Server) error {
 	bench := []string{"-h", pg.Address, "-p", strconv.Itoa(pg.Port), "-U", "postgres", "postgres"}
 	fill, err := dbserver.Command(ctx, pg.Root, "", "pgbench", append([]string{"-i", "-q", "-s", "1"}, bench...)...)
 	if err != nil {
@@ -206,6 +208,31 @@ func load(ctx context.Context, pg, my *dbserver.Server) error {
 		if out, err := cli.CombinedOutput(); err != nil && ctx.Err() == nil {
 			return fmt.Errorf("redis-cli: %w: %s", err, out)
 		}
+		if err := readFromDisk(filepath.Join(dir, "uncached")); err != nil {
+			return fmt.Errorf("read from the disk: %w", err)
+		}
 	}
 	return nil
+}
+
+// readFromDisk writes a file and reads it past the page cache. The databases fit in memory, and a disk without reads
+// has no read latency.
+func readFromDisk(path string) error {
+	f, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	page := make([]byte, os.Getpagesize())
+	if _, err := f.Write(page); err != nil {
+		return err
+	}
+	if err := f.Sync(); err != nil {
+		return err
+	}
+	if err := unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED); err != nil {
+		return err
+	}
+	_, err = f.ReadAt(page, 0)
+	return err
 }
