@@ -15,7 +15,8 @@ type Activity struct {
 	Transactions, Rollbacks    uint64
 	TransactionTime, LoginTime time.Duration
 	SentBytes                  uint64
-	// RoundTrip is the mean of all connections at the end of the interval, or 0 if it is unknown.
+	// RoundTrip is the mean of all connections at the end of the interval, or 0 if it is unknown. A Book limits it to
+	// the mean of the connections in use.
 	RoundTrip time.Duration
 	// Retransmissions counts TCP segments, if HasNetwork is true. Segments is 0 with host networking.
 	Retransmissions, Segments int64

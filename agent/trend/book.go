@@ -57,7 +57,8 @@ type ring struct {
 	readable   *state.InstanceStatus
 	readableAt time.Time
 	// peers accumulates until the step ends.
-	peers state.PeerTraffic
+	peers      state.PeerTraffic
+	roundTrips roundTrips
 	// sessions accumulates in the same way. blocking comes from the latest snapshot.
 	sessions SessionSummary
 	blocking *state.Blocking
@@ -279,6 +280,7 @@ func (r *ring) endStep(now Sample, follows bool) {
 		}
 		step.Gauges = step.Gauges.highest(r.high)
 		step.PeerTraffic = r.peers.Slowest()
+		step.Activity.RoundTrip = r.roundTrips.current(step.Activity.RoundTrip, r.peers)
 		step.Sessions, r.sessions = r.sessions, SessionSummary{}
 		step.Sessions.Senders = topSenders(step.Sessions.Senders)
 		step.Restarts += r.replaced
