@@ -14,8 +14,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/prometheus/procfs"
-
 	"github.com/mooring-dev/mooring/cmd/test/internal/bed"
 )
 
@@ -92,27 +90,6 @@ func (d *suite) handshake(context.Context) (float64, error) {
 	return bed.Millis(best), nil
 }
 
-// arrived returns the datagrams and bytes that the network stack of orders has received. The counters of its interface
-// would not do, because faults act on a packet after it has been counted there.
-func (d *suite) arrived() (packets, bytes float64, err error) {
-	p, err := procfs.NewProc(d.Orders.PID)
-	if err != nil {
-		return 0, 0, fmt.Errorf("find the process of orders: %w", err)
-	}
-	snmp, err := p.Snmp()
-	if err != nil {
-		return 0, 0, fmt.Errorf("read UDP counters of orders: %w", err)
-	}
-	netstat, err := p.Netstat()
-	if err != nil {
-		return 0, 0, fmt.Errorf("read IP counters of orders: %w", err)
-	}
-	if snmp.Udp.NoPorts == nil || netstat.InOctets == nil {
-		return 0, 0, errors.New("the kernel does not count NoPorts and InOctets")
-	}
-	return *snmp.Udp.NoPorts, *netstat.InOctets, nil
-}
-
 // send sends datagrams to orders until enough says so.
 func (d *suite) send(size int, enough func(sent int) bool) error {
 	c, err := net.Dial("udp", net.JoinHostPort(d.Orders.Address, "9"))
@@ -133,14 +110,14 @@ func (d *suite) send(size int, enough func(sent int) bool) error {
 
 // packetsLost is which share of datagrams did not arrive, in percent; below 0 when more did.
 func (d *suite) packetsLost(context.Context) (float64, error) {
-	before, _, err := d.arrived()
+	before, _, err := d.Orders.Received()
 	if err != nil {
 		return 0, err
 	}
 	if err := d.send(64, func(n int) bool { return n >= datagrams }); err != nil {
 		return 0, err
 	}
-	after, _, err := d.arrived()
+	after, _, err := d.Orders.Received()
 	return 100 * (1 - (after-before)/datagrams), err
 }
 
@@ -152,13 +129,13 @@ func (d *suite) received(context.Context) (float64, error) {
 	serr := d.send(1200, func(int) bool {
 		// What was allowed to pass at once is gone after a second.
 		if since.IsZero() && time.Since(begun) > time.Second {
-			_, from, err = d.arrived()
+			_, from, err = d.Orders.Received()
 			since = time.Now()
 		}
 		if since.IsZero() || time.Since(since) < watching {
 			return err != nil
 		}
-		_, to, err = d.arrived()
+		_, to, err = d.Orders.Received()
 		return true
 	})
 	return (to - from) / watching.Seconds(), errors.Join(err, serr)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/mooring-dev/mooring/bpf/kerneltest/cgroups"
 	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
+	"github.com/mooring-dev/mooring/cmd/internal/rig"
 )
 
 // Sizes the databases start with; resize doubles the first and halves it again.
@@ -225,3 +226,6 @@ func (db *Database) Handshake() time.Duration {
 	}
 	return Median(all)
 }
+
+// Received returns the datagrams for closed ports and the bytes that have reached the database's network stack.
+func (db *Database) Received() (datagrams, bytes float64, err error) { return rig.Received(db.PID) }
