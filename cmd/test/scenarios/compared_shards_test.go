@@ -110,8 +110,10 @@ func hotRedisShard(b *testbed.Bed) {
 	for range 4 {
 		sendEvery(b, hot, 4*time.Millisecond, fmt.Sprintf(script, 'c'))
 	}
-	out := awaitShardFinding(b, hot, "stock", "hot-shard")
-	assert.Regexp(b.T, `(CRITICAL|WARNING)  uneven load: .*stock-1 gets \d+% of the calls of 3 shards`, out)
+	awaitShardFinding(b, hot, "stock", "hot-shard")
+	// The shards start at different times, so the first comparison can lack the last one.
+	b.Admin().Await(`(CRITICAL|WARNING)  uneven load: .*stock-1 gets \d+% of the calls of 3 shards`,
+		"mooring", "diagnose", "--policy", "stock")
 }
 
 // All slots of one shard move to another while clients write.
