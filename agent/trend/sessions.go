@@ -71,11 +71,27 @@ func sessionSummaryOf(in *state.InstanceStatus) SessionSummary {
 			out.Oldest = new(x)
 		}
 		unread := x.Digest == "" && x.State == state.SessionRunning && x.Age >= time.Second
-		if unread && (out.Unread == nil || x.Age > out.Unread.Age) {
-			out.Unread = new(x)
+		if unread {
+			out.Unread = olderUnread(out.Unread, new(x))
 		}
 	}
 	return out
+}
+
+// olderUnread returns the session with the older statement. Either can be nil. If their ages are similar, it prefers
+// the one that the server has described.
+func olderUnread(a, b *state.Session) *state.Session {
+	const similar = 500 * time.Millisecond
+	rank := func(x *state.Session) time.Duration {
+		if x.Text != "" {
+			return x.Age + similar
+		}
+		return x.Age
+	}
+	if a == nil || b != nil && rank(b) >= rank(a) {
+		return b
+	}
+	return a
 }
 
 // advisoryLast keeps a leader election from displacing other trees in a shortened chain.
@@ -114,9 +130,7 @@ func (s SessionSummary) Plus(next SessionSummary) SessionSummary {
 	if a, b := s.Oldest, next.Oldest; a == nil || b != nil && b.TransactionAge >= a.TransactionAge {
 		s.Oldest = b
 	}
-	if a, b := s.Unread, next.Unread; a == nil || b != nil && b.Age >= a.Age {
-		s.Unread = b
-	}
+	s.Unread = olderUnread(s.Unread, next.Unread)
 	if len(next.Advisory) >= len(s.Advisory) {
 		s.Advisory = next.Advisory
 	}
