@@ -14,6 +14,27 @@ func (r *Recorder) Identity(id string, number uint64, client netip.AddrPort) sta
 	return state.Session{User: rec.User, Database: rec.Database, Application: rec.Application, Client: rec.Client}
 }
 
+// ApplicationAt returns the application of a user's connection from a client address. It returns "" if that is unknown
+// or ambiguous. Unlike Identity, it searches all sessions of the node.
+func (r *Recorder) ApplicationAt(id, user string, client netip.AddrPort) string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var found []session
+	for c, who := range r.sessions {
+		// A server that uses the PROXY protocol reports the source.
+		if c.id == id && (who.client == client || who.source != nil && *who.source == client) {
+			found = append(found, who.unpack())
+		}
+	}
+	if who, ok := r.inherited[peer{id, client}]; ok {
+		found = append(found, who.unpack())
+	}
+	if len(found) != 1 || found[0].user != user {
+		return ""
+	}
+	return found[0].Application
+}
+
 // LongTransaction records a transaction that is still open, with its current or last statement.
 func (r *Recorder) LongTransaction(id string, number uint64, client netip.AddrPort, s state.Session) {
 	r.mu.Lock()

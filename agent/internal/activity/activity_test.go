@@ -2,6 +2,7 @@ package activity
 
 import (
 	"fmt"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -96,6 +97,47 @@ func TestTheServerDecides(t *testing.T) {
 	encrypted := Session{Session: state.Session{State: state.SessionUnknown, Client: holder.Client}}
 	require.Equal(t, "a", tr.Update(sample(3, encrypted), s).List[0].User)
 	require.Empty(t, tr.Update(sample(3, encrypted, encrypted), s).List[0].User, "the port is ambiguous")
+}
+
+func TestAnIdleBlockerKeepsItsApplication(t *testing.T) {
+	const client = "10.0.0.1:7"
+	for name, c := range map[string]struct {
+		client string
+		remote bool
+		want   string
+	}{
+		"known address":     {client: client, want: "mysqldump"},
+		"host name":         {client: "backup.example:7"},
+		"on another server": {client: client, remote: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			waiter := asleep("teller", 80, "update t")
+			holder := state.Session{ID: 1, User: "backup", Client: c.client, State: state.SessionIdle}
+			s := &server{graph: waits.NewGraph(time.Unix(1, 0))}
+			s.graph.Nodes["1"] = waits.Node{Session: holder, Remote: c.remote}
+			s.graph.Nodes["2"] = waits.Node{Session: waiter.Session, BlockedBy: []string{"1"}}
+			in := sample(1, waiter)
+			in.ApplicationAt = func(user string, address netip.AddrPort) string {
+				require.Equal(t, "backup "+client, user+" "+address.String())
+				return "mysqldump"
+			}
+			require.Equal(t, c.want, new(Tracker).Update(in, s).Blocking.Chain[0].Application)
+		})
+	}
+}
+
+func TestTheServerIsQueriedBetweenOldUnreadRequests(t *testing.T) {
+	unread := Session{Session: state.Session{State: state.SessionRunning, Age: WaitingAfter}, InFlight: true}
+	var tr Tracker
+	s := &server{}
+	tr.Update(sample(1), s)
+	require.False(t, s.wanted)
+	tr.Update(sample(2, unread), s)
+	require.True(t, s.wanted)
+	tr.Update(sample(3), s)
+	require.True(t, s.wanted, "the answer is kept for the next request")
+	tr.Update(sample(2+int64(unreadGap.Seconds())), s)
+	require.False(t, s.wanted)
 }
 
 func TestShortWaitsAreSampledButHaveNoBlocker(t *testing.T) {

@@ -43,9 +43,21 @@ func join(answer *waits.Graph, s Sample, sessions []Session) *waits.Graph {
 				break
 			}
 		}
+		if n.State == state.SessionIdle && n.Application == "" && !n.Remote {
+			n.Application = s.applicationOf(n.Session)
+		}
 		g.Nodes[name] = n
 	}
 	return &g
+}
+
+// applicationOf names a blocker that has no transaction, as after LOCK TABLES. MySQL's process list has no applications.
+func (s *Sample) applicationOf(blocker state.Session) string {
+	client, err := netip.ParseAddrPort(blocker.Client)
+	if err != nil || s.ApplicationAt == nil {
+		return ""
+	}
+	return s.ApplicationAt(blocker.User, client)
 }
 
 // joinKeys returns what identifies a session. MySQL can report a host name, which leaves only the port and the user.

@@ -5,6 +5,7 @@ package activity
 import (
 	"cmp"
 	"maps"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -21,6 +22,9 @@ const (
 	blockingGap = 3 * time.Second
 	// retryPeriod is how long silent sessions alone cause queries that fail.
 	retryPeriod = 5 * time.Minute
+	// unreadGap is how long the server is queried after an old, unread request. The answer takes a tick, so it often
+	// describes only the next request of a series.
+	unreadGap = 10 * time.Second
 )
 
 // Session is a session as the statement probe sees it.
@@ -59,6 +63,8 @@ type Sample struct {
 	Omitted, Silent, Unreadable int
 	// ListSilent can be nil. It is called only if the server has told what the silent sessions do.
 	ListSilent func(limit int) []Session
+	// ApplicationAt can be nil. It names the application of an idle connection, which Sessions omits.
+	ApplicationAt func(user string, client netip.AddrPort) string
 }
 
 func (s *Sample) listed() []Session { return s.Sessions[:min(len(s.Sessions), MaxListed)] }
@@ -70,6 +76,8 @@ type Tracker struct {
 	// cleared is true once the server has reported no blocker. Until then, a silent session could be waiting.
 	cleared     bool
 	firstAnswer time.Time
+	// lastUnread is when a request was last seen that only the server can describe.
+	lastUnread time.Time
 	// blockedSince and blockedUntil delimit the latest period with a blocker.
 	blockedSince, blockedUntil time.Time
 }
@@ -99,7 +107,10 @@ func (t *Tracker) blockers(s *Sample, server Server) (b *state.Blocking, notes [
 	var reason string
 	suspected := asleep || s.Silent > 0 && !t.cleared
 	if server != nil {
-		wanted := t.sleep.unusual(s.Time, s.Load) || suspected || slices.ContainsFunc(s.Sessions, Session.lacksText)
+		if slices.ContainsFunc(s.Sessions, Session.lacksText) {
+			t.lastUnread = s.Time
+		}
+		wanted := t.sleep.unusual(s.Time, s.Load) || suspected || s.Time.Sub(t.lastUnread) < unreadGap
 		answer, reason = server.Waits(s.Instance.ID, wanted)
 	}
 	if t.load.answer = answer; answer != nil {

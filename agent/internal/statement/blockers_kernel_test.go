@@ -5,12 +5,14 @@ package statement
 import (
 	"cmp"
 	"context"
+	"database/sql"
 	"fmt"
 	"os"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/go-sql-driver/mysql"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -23,7 +25,10 @@ import (
 
 type superuser struct{}
 
-func (superuser) Login(context.Context, active.Target) (*active.Login, error) {
+func (superuser) Login(_ context.Context, t active.Target) (*active.Login, error) {
+	if t.Engine == state.MariaDB {
+		return &active.Login{Username: "mooring"}, nil
+	}
 	return &active.Login{Username: "postgres"}, nil
 }
 
@@ -104,4 +109,49 @@ func TestBlockersOfRealSessions(t *testing.T) {
 	exec(old, "commit")
 	exec(holder, "commit")
 	await(func(s *state.Sessions) bool { return s.Blocking == nil && s.Silent == 0 })
+}
+
+// After LOCK TABLES, the holder has neither a statement nor a transaction, and the process list has no application.
+func TestIdleBlockersOfRealSessions(t *testing.T) {
+	db := kerneltest.MariaDB(t, kerneltest.Dir(t), kerneltest.Port(t), kerneltest.Cgroup(t),
+		"--performance-schema=ON", "--performance-schema-instrument=wait/lock/metadata/sql/mdl=ON")
+	db.MariaDB(t, "CREATE TABLE sbtest.t (a int) ENGINE=MyISAM; CREATE USER mooring; GRANT ALL ON *.* TO mooring",
+		"--user=root", "--socket="+db.Socket)
+	mo, prober := newMonitor(t), active.New(superuser{}, active.Dialer("/proc"))
+	mo.probe.Open(t.Context(), cmp.Or(os.Getenv("MOORING_TEST_MODES"), "auto"))
+	require.NotNil(t, mo.probe.timer, mo.probe.status.Detail)
+	var background sync.WaitGroup
+	t.Cleanup(func() { background.Wait(); require.NoError(t, mo.probe.Close()) })
+
+	in := state.Instance{ID: "a", Engine: state.MariaDB, PIDs: kerneltest.PIDs(t, db.Cgroup), Ports: []uint16{db.Port}}
+	mo.ConfigureSessions(state.SessionsPolicy{}, prober)
+	require.NoError(t, mo.Watch([]state.Instance{in}))
+	background.Go(func() { mo.records.Run(t.Context()) })
+	background.Go(func() { assert.NoError(t, prober.Run(t.Context())) })
+	spec := state.ProbeSpec{Secret: "s", Read: time.Second}
+	prober.Set([]active.Target{{ID: "a", Engine: in.Engine, PID: in.PIDs[0], PIDs: in.PIDs, Ports: in.Ports, Spec: spec}})
+
+	connect := func(application string) *sql.DB {
+		config := mysql.NewConfig()
+		config.User, config.Passwd, config.DBName = kerneltest.MariaDBUser, kerneltest.MariaDBUser, "sbtest"
+		config.Addr, config.ConnectionAttributes = db.Address(), "program_name:"+application
+		connector, err := mysql.NewConnector(config)
+		require.NoError(t, err)
+		client := sql.OpenDB(connector)
+		t.Cleanup(func() { client.Close() })
+		return client
+	}
+	holder, waiter := connect("backup"), connect("teller")
+	_, err := holder.Exec("LOCK TABLES t WRITE")
+	require.NoError(t, err)
+	background.Go(func() { waiter.ExecContext(t.Context(), "DELETE FROM t") })
+
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		snap := &state.Snapshot{Instances: []state.InstanceStatus{{Instance: in}}}
+		require.NoError(c, mo.Report(snap))
+		s := snap.Instances[0].Sessions
+		require.NotNil(c, s.Blocking, "%v; active probe: %+v", s.Notes, prober.Results()["a"])
+		root := s.Blocking.Chain[0]
+		require.Equal(c, []string{state.SessionIdle, "backup"}, []string{root.State, root.Application})
+	}, time.Minute, 100*time.Millisecond)
 }

@@ -123,6 +123,9 @@ func listOrder(engine state.Engine, all []bpf.Activity) []bpf.Activity {
 func (mo *Monitor) sample(in *state.Instance, all []bpf.Activity, running []bpf.RunningStatement) activity.Sample {
 	p := mo.policyOf(in)
 	out := activity.Sample{Time: time.Now(), Instance: in, Policy: mo.sessionsPolicyOf(in), NoText: p.NoText || p.DigestsOff}
+	out.ApplicationAt = func(user string, client netip.AddrPort) string {
+		return mo.records.recorder.ApplicationAt(in.ID, user, client)
+	}
 	classes := map[uint64]state.WaitClass{}
 	for _, r := range running {
 		classes[r.Connection] = state.TimeSplit(r.Waits).Largest()

@@ -94,8 +94,8 @@ quick() {
 		excluded+=("${host_packages[@]}" "${host_tests[@]}")
 		# Without this tracepoint, the host has tested only the probe's fallback to system calls.
 		if grep -q sock_recv_length /sys/kernel/btf/vmlinux; then
-			MOORING_TEST_MODES=tracepoint start host ./agent/internal/statement Test{Audit,Blockers}OfRealSessions
-			excluded+=($(kernel_tests "$probe" | except "${fentry_tests[@]}") Test{Audit,Blockers}OfRealSessions)
+			MOORING_TEST_MODES=tracepoint start host ./agent/internal/statement Test{Audit,Blockers,IdleBlockers}OfRealSessions
+			excluded+=($(kernel_tests "$probe" | except "${fentry_tests[@]}") Test{Audit,Blockers,IdleBlockers}OfRealSessions)
 		fi
 		export MOORING_TEST_MODES=fentry
 		excluded+=("${core_tests[@]}")
