@@ -13,7 +13,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 	"k8s.io/apimachinery/pkg/api/equality"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -38,8 +37,6 @@ const (
 	reportRetry = 10 * time.Minute
 	// reportTimeout bounds creating a report, and separately storing it.
 	reportTimeout = 30 * time.Second
-	// maxBystanders limits the instances that a report covers in addition to the targets.
-	maxBystanders = 64
 )
 
 // agentPoll and verdictPoll are the intervals at which a report checks for a missing agent or verdict.
@@ -287,51 +284,6 @@ func (r *Reporter) overlapping(ctx context.Context, e *v1alpha1.ChaosExperiment)
 			x.To = kube.TimeOf(o.Status.EndedAt)
 		}
 		out = append(out, x)
-	}
-	return out, nil
-}
-
-// bystanders returns the other members of the targets' database clusters, including replacements on other nodes.
-func (r *Reporter) bystanders(ctx context.Context, e *v1alpha1.ChaosExperiment, from, to time.Time, peers []string) ([]report.Bystander, error) {
-	if from.IsZero() {
-		return nil, nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, reportTimeout/3) // leave the remaining time for the targets
-	defer cancel()
-	var out []report.Bystander
-	var p v1alpha1.DatabasePolicy
-	err := r.kube.Get(ctx, types.NamespacedName{Namespace: e.Namespace, Name: e.Spec.Target.Policy}, &p)
-	if apierrors.IsNotFound(err) {
-		for _, x := range e.Status.Targets {
-			out = append(out, report.Bystander{Pod: "others", Cluster: x.Cluster, Memory: report.Memory{Missing: "the policy was deleted"}})
-		}
-		return out, nil
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read policy of the targets: %w", err)
-	}
-	own, err := inventory.Members(ctx, r.kube, &p)
-	if err != nil {
-		return nil, err
-	}
-	r.inventory.AddProbeResults(&p, own)
-	for _, m := range targetedShardsFirst(e, own) {
-		of := func(x v1alpha1.ChaosTargetStatus) bool { return x.Cluster == m.Cluster }
-		itself := func(x v1alpha1.ChaosTargetStatus) bool {
-			return x.Pod == m.Pod.Name && x.Node == m.Pod.Spec.NodeName && x.StartedAt != nil
-		}
-		if !slices.ContainsFunc(e.Status.Targets, of) || slices.ContainsFunc(e.Status.Targets, itself) {
-			continue
-		}
-		b := report.Bystander{Pod: m.Pod.Name, Node: m.Pod.Spec.NodeName, Cluster: m.Cluster, Shard: m.Shard, UID: string(m.Pod.UID)}
-		if in, no := r.inventory.InstanceOf(&p, m); no != nil {
-			b.Missing = no.Message
-		} else if len(out) >= maxBystanders {
-			b.Missing = fmt.Sprintf("a report covers at most %d instances in addition to the targets", maxBystanders)
-		} else {
-			b.Memory = r.inventory.History(ctx, b.Node, in.GetId(), from, to, peers...)
-		}
-		out = append(out, b)
 	}
 	return out, nil
 }
