@@ -104,23 +104,33 @@ func (c *callers) counts() (well, failed int) {
 	return len(c.answers), c.failed
 }
 
-// servedAgain waits until a client has an answer to what it has asked since a moment, and returns
-// how long after that moment it had it.
+// servedAgain waits for the first reply to a request that was sent after since, and returns how long after since it
+// arrived. A reply later than servedWithin is an error, even if it arrived before this call.
 func (c *callers) servedAgain(since time.Time) (time.Duration, error) {
 	for {
-		c.mu.Lock()
-		for _, a := range c.answers {
-			if a.due.After(since) {
-				c.mu.Unlock()
-				return a.due.Add(a.took).Sub(since), nil
+		if at, ok := c.firstReply(since); ok {
+			took := at.Sub(since)
+			if took > servedWithin {
+				return 0, fmt.Errorf("the first reply of orders arrived %v after the end (limit: %v)", took, servedWithin)
 			}
+			return took, nil
 		}
-		c.mu.Unlock()
 		if time.Since(since) > servedWithin {
 			return 0, fmt.Errorf("no client of orders has had an answer since the end, %v ago", servedWithin)
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
+}
+
+func (c *callers) firstReply(since time.Time) (time.Time, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, a := range c.answers {
+		if a.due.After(since) {
+			return a.due.Add(a.took), true
+		}
+	}
+	return time.Time{}, false
 }
 
 // ask has PostgreSQL carry out SQL on a connection of its own. What the server says is wrong is an

@@ -28,8 +28,20 @@ func TestEarlierRequestDoesNotShowRecovery(t *testing.T) {
 	took, err := c.servedAgain(end)
 	require.NoError(t, err)
 	require.Equal(t, 2*time.Second, took)
-	_, err = c.servedAgain(end.Add(-2 * servedWithin))
-	require.NoError(t, err, "what there is counts however late somebody looks")
-	_, err = (&callers{}).servedAgain(end.Add(-2 * servedWithin))
+}
+
+func TestRecoveryLimitAppliesToTheReply(t *testing.T) {
+	// The check runs long after the limit, so only the time of the reply can decide.
+	end := time.Now().Add(-3 * servedWithin)
+	asked := end.Add(servedWithin - time.Second)
+
+	took, err := (&callers{answers: []answer{{asked, time.Second}}}).servedAgain(end)
+	require.NoError(t, err)
+	require.Equal(t, servedWithin, took)
+
+	_, err = (&callers{answers: []answer{{asked, 2 * time.Second}}}).servedAgain(end)
+	require.ErrorContains(t, err, "arrived 11s after the end")
+
+	_, err = (&callers{}).servedAgain(end)
 	require.ErrorContains(t, err, "no client of orders")
 }
