@@ -36,11 +36,17 @@ type callers struct {
 	mu sync.Mutex
 	// reading is for as long as orders could not write its log, and would end.
 	reading bool
-	// answers are those that were no errors, and failed is how many others there were.
-	answers []answer
-	failed  int
+	// answers are the successful requests, and failures the others.
+	answers  []answer
+	failures []failure
 	// rows are those that orders has said are written.
 	rows int
+}
+
+// failure is a request that got an error or no reply.
+type failure struct {
+	asked time.Time
+	err   error
 }
 
 // startCallers begins the load on orders, which has confirmed so many rows before.
@@ -69,7 +75,7 @@ func (c *callers) askOnce(db *bed.Database, write bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err != nil {
-		c.failed++
+		c.failures = append(c.failures, failure{asked, err})
 		return
 	}
 	c.answers = append(c.answers, answer{asked, time.Since(asked)})
@@ -101,7 +107,7 @@ func (c *callers) confirmed() int {
 func (c *callers) counts() (well, failed int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return len(c.answers), c.failed
+	return len(c.answers), len(c.failures)
 }
 
 // servedAgain waits for the first reply to a request that was sent after since, and returns how long after since it
@@ -120,6 +126,19 @@ func (c *callers) servedAgain(since time.Time) (time.Duration, error) {
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
+}
+
+// failedSince describes each failed request that was sent after since, to explain a slow recovery.
+func (c *callers) failedSince(since time.Time) []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var lines []string
+	for _, f := range c.failures {
+		if f.asked.After(since) {
+			lines = append(lines, fmt.Sprintf("a request %.1f s after the end failed: %q", f.asked.Sub(since).Seconds(), f.err))
+		}
+	}
+	return lines
 }
 
 func (c *callers) firstReply(since time.Time) (time.Time, bool) {

@@ -45,3 +45,12 @@ func TestRecoveryLimitAppliesToTheReply(t *testing.T) {
 	_, err = (&callers{}).servedAgain(end)
 	require.ErrorContains(t, err, "no client of orders")
 }
+
+func TestOnlyFailuresAfterTheEndAreListed(t *testing.T) {
+	end := time.Now()
+	c := &callers{failures: []failure{
+		{end.Add(-time.Second), io.ErrClosedPipe},
+		{end.Add(1500 * time.Millisecond), io.EOF},
+	}}
+	require.Equal(t, []string{`a request 1.5 s after the end failed: "EOF"`}, c.failedSince(end))
+}

@@ -216,9 +216,15 @@ func (d *suite) survive(ctx context.Context, round []bed.Fault, a accident) (*tr
 		return nil, err
 	}
 	t.clean = time.Since(back)
-	if t.served, err = d.callers.servedAgain(t.over.Add(t.withoutServer)); err != nil {
+	end := t.over.Add(t.withoutServer)
+	t.served, err = d.callers.servedAgain(end)
+	for _, line := range d.callers.failedSince(end) {
+		d.Logf("%s", line)
+	}
+	if err != nil {
 		return nil, err
 	}
+	d.Logf("orders replied %.1f s after the end, and the node was seen restored after %.1f s", t.served.Seconds(), t.clean.Seconds())
 	if took := d.Orders.Handshake(); took > bed.HandshakeLimit {
 		return nil, fmt.Errorf("a handshake with orders takes %v after the end", took)
 	}
