@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/record"
@@ -19,8 +20,21 @@ import (
 	"github.com/mooring-dev/mooring/bpf/kerneltest"
 )
 
-// TestTLSTextIsSampledOverItsBudget sends PostgreSQL the cheapest statement as fast as possible. The probes are then a
-// large part of its work on a machine of any speed.
+// floodWithRecords sends Flush messages, each in its own TLS record, until ctx ends. PostgreSQL does little more for one
+// than to call SSL_read, so the probes exceed their budget even on a machine that is too slow for statements to do so.
+func floodWithRecords(ctx context.Context, db *kerneltest.Database) error {
+	conn, err := pgconn.Connect(ctx, "postgres://postgres@"+db.Address()+"/postgres?sslmode=require")
+	if err != nil {
+		return err
+	}
+	defer conn.Conn().Close()
+	flush := []byte(kerneltest.Message('H', ""))
+	for err == nil && ctx.Err() == nil {
+		_, err = conn.Conn().Write(flush)
+	}
+	return err
+}
+
 func TestTLSTextIsSampledOverItsBudget(t *testing.T) {
 	db := kerneltest.Postgres(t, kerneltest.Dir(t), kerneltest.Port(t), kerneltest.Cgroup(t),
 		"ssl_max_protocol_version=TLSv1.2", "ssl_ciphers=ECDHE-ECDSA-AES128-SHA") // a CBC cipher needs uprobes
@@ -28,6 +42,8 @@ func TestTLSTextIsSampledOverItsBudget(t *testing.T) {
 	cfg.Statements.TLSText, cfg.Statements.Audit = true, state.AuditDDL
 	a := withProbe(t, cfg, nil, slog.New(slog.DiscardHandler))
 	t.Cleanup(func() { require.NoError(t, a.probe.Close()) })
+	// Without the reader, the text stays unknown, and a fast machine reports it more often than its rate allows.
+	t.Cleanup(a.readEvents())
 	in := state.Instance{
 		ID: "a", Engine: state.PostgreSQL, Ports: []uint16{db.Port},
 		PIDs: kerneltest.PIDs(t, db.Cgroup), Cgroup: state.Cgroup{Version: 2, ID: kerneltest.CgroupID(t, db.Cgroup)},
@@ -56,8 +72,12 @@ func TestTLSTextIsSampledOverItsBudget(t *testing.T) {
 	pgbench.Env, pgbench.Stdin = append(os.Environ(), "PGSSLMODE=require"), strings.NewReader("SELECT 1;\n")
 	began := time.Now()
 	require.NoError(t, pgbench.Start())
+	flooded := make(chan error, 1)
+	go func() { flooded <- floodWithRecords(load, db) }()
 	share := await(state.TLSTextSampled).Share
+	t.Logf("sampled after %v, with a share of %.2f", time.Since(began), share)
 	stop()
+	require.NoError(t, <-flooded)
 	require.Error(t, pgbench.Wait(), "it ran until it was killed")
 	require.Positive(t, share)
 	require.Less(t, share, 1.0)
