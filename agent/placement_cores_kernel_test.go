@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -91,21 +89,7 @@ func holding(t *testing.T, name string, mib int) state.Instance {
 	// dd fills its buffer and then waits for ever to be rid of it.
 	in := inCgroup(t, fmt.Sprintf("taskset -c 0 dd if=/dev/zero bs=%dM count=1 | sleep 1000", mib)).Instance
 	in.Name, in.Source = name, "standalone"
-	require.Eventually(t, func() bool { return onNode(t, &in, 0) >= int64(mib)<<20 }, time.Minute, 50*time.Millisecond)
+	filled := func() bool { return nodetest.AnonymousBytes(t, in.ID, 0) >= int64(mib)<<20 }
+	require.Eventually(t, filled, time.Minute, 50*time.Millisecond)
 	return in
-}
-
-// onNode is how much memory an instance has on a node, by the kernel's own count.
-func onNode(t *testing.T, in *state.Instance, node int) (sum int64) {
-	t.Helper()
-	for line := range strings.Lines(nodetest.Read(t, filepath.Join(in.ID, "memory.numa_stat"))) {
-		f := strings.Fields(line)
-		if f[0] == "anon" || f[0] == "shmem" {
-			_, text, _ := strings.Cut(f[1+node], "=")
-			n, err := strconv.ParseInt(text, 10, 64)
-			require.NoError(t, err)
-			sum += n
-		}
-	}
-	return sum
 }

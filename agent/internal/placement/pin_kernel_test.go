@@ -40,23 +40,9 @@ func holding(t *testing.T, name string, mib int) state.Instance {
 	// dd fills its buffer and then waits for ever to be rid of it.
 	in := inCgroup(t, fmt.Sprintf("taskset -c 0 dd if=/dev/zero bs=%dM count=1 | sleep 1000", mib)).Instance
 	in.Name, in.Source = name, "standalone"
-	require.Eventually(t, func() bool { return onNode(t, &in, 0) >= int64(mib)<<20 }, time.Minute, 50*time.Millisecond)
+	filled := func() bool { return nodetest.AnonymousBytes(t, in.ID, 0) >= int64(mib)<<20 }
+	require.Eventually(t, filled, time.Minute, 50*time.Millisecond)
 	return in
-}
-
-// onNode is how much memory an instance has on a node, by the kernel's own count.
-func onNode(t *testing.T, in *state.Instance, node int) (sum int64) {
-	t.Helper()
-	for line := range strings.Lines(nodetest.Read(t, filepath.Join(in.ID, "memory.numa_stat"))) {
-		f := strings.Fields(line)
-		if f[0] == "anon" || f[0] == "shmem" {
-			_, text, _ := strings.Cut(f[1+node], "=")
-			n, err := strconv.ParseInt(text, 10, 64)
-			require.NoError(t, err)
-			sum += n
-		}
-	}
-	return sum
 }
 
 // isOn requires an instance to be on one node, by the kernel's own word.
@@ -65,7 +51,7 @@ func isOn(t *testing.T, in *state.Instance, node int) {
 	for _, file := range []string{"cpuset.cpus.effective", "cpuset.mems.effective"} {
 		require.Equal(t, strconv.Itoa(node), nodetest.Read(t, filepath.Join(in.ID, file)))
 	}
-	there, elsewhere := onNode(t, in, node), onNode(t, in, 1-node)
+	there, elsewhere := nodetest.AnonymousBytes(t, in.ID, node), nodetest.AnonymousBytes(t, in.ID, 1-node)
 	require.Greater(t, float64(there), 0.99*float64(there+elsewhere))
 }
 
@@ -75,7 +61,9 @@ func TestPinDoesNotStallTheInstance(t *testing.T) {
 	atWork(t, a)
 	var out *writer.Outcome
 	var err error
-	halfway := func() bool { return min(onNode(t, &large, 0), onNode(t, &large, 1)) > 16<<20 }
+	halfway := func() bool {
+		return min(nodetest.AnonymousBytes(t, large.ID, 0), nodetest.AnonymousBytes(t, large.ID, 1)) > 16<<20
+	}
 	changes := cgroupChangesDuring(t, "/sys/fs/cgroup", halfway, func() { out, err = a.Place(t.Context(), "large", "", new(1), Options{}) })
 	require.NoError(t, err)
 	require.Positive(t, changes, "the migration blocks other cgroups")
@@ -123,7 +111,7 @@ func TestAPinGoesOnWithTheNextAgent(t *testing.T) {
 	require.NoError(t, killed.journal.Close())
 	require.Equal(t, "0-1", nodetest.Read(t, filepath.Join(in.ID, "cpuset.mems.effective")), "it may use both meanwhile")
 	require.Equal(t, "1", nodetest.Read(t, filepath.Join(in.ID, "cpuset.cpus.effective")))
-	require.Positive(t, onNode(t, &in, 0))
+	require.Positive(t, nodetest.AnonymousBytes(t, in.ID, 0))
 
 	next := pinnerOf(t, cfg, in)
 	atWork(t, next)
@@ -218,7 +206,7 @@ func TestGivingAllNodesBackEndsAPin(t *testing.T) {
 	require.NoError(t, err)
 	require.ErrorIs(t, <-done, errUnpinned)
 	require.Equal(t, []string{"0-1", "0-1"}, []string{out.Resources.CPUs, out.Resources.MemoryNodes})
-	require.Positive(t, onNode(t, &in, 0))
+	require.Positive(t, nodetest.AnonymousBytes(t, in.ID, 0))
 	_, unfinished := a.assignments.unfinished(in.Cgroup.ID)
 	require.False(t, unfinished)
 }
@@ -251,7 +239,7 @@ func TestPagesThatCannotMoveLeaveAnInstanceOnBothNodes(t *testing.T) {
 	require.ErrorIs(t, err, errInUse)
 	require.ErrorContains(t, err, "Mi of its memory has not migrated to node 1")
 	require.Equal(t, "0-1", nodetest.Read(t, filepath.Join(in.ID, "cpuset.mems.effective")))
-	require.Greater(t, onNode(t, &in, 0), int64(maxSyncBytes))
+	require.Greater(t, nodetest.AnonymousBytes(t, in.ID, 0), int64(maxSyncBytes))
 
 	release()
 	_, err = a.Place(t.Context(), "large", "", new(1), Options{})
@@ -286,12 +274,12 @@ func TestAFullNodeEndsAPin(t *testing.T) {
 	left, err := a.migrator.migrate(&in, p.group, p.migration)
 	require.ErrorIs(t, err, pages.ErrFull)
 	require.Positive(t, left)
-	require.Less(t, onNode(t, &in, 0), int64(250<<20), "a part has moved")
+	require.Less(t, nodetest.AnonymousBytes(t, in.ID, 0), int64(250<<20), "a part has moved")
 	err = a.placer.rollBack(&p, err)
 	finish()
 	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, "the NUMA node is full")
-	require.Greater(t, onNode(t, &in, 0), int64(254<<20), "and has left the full node again")
+	require.Greater(t, nodetest.AnonymousBytes(t, in.ID, 0), int64(254<<20), "and has left the full node again")
 	require.Equal(t, "0-1", nodetest.Read(t, filepath.Join(in.ID, "cpuset.mems.effective")))
 	require.Equal(t, "0-1", nodetest.Read(t, filepath.Join(in.ID, "cpuset.cpus.effective")), "as before")
 	require.Contains(t, nodetest.Read(t, filepath.Join(in.ID, "memory.events")), "oom_kill 0")
