@@ -33,8 +33,8 @@ type proxy struct {
 	mu      sync.Mutex
 	backend string
 	conns   []net.Conn
-	// ended counts the connections that the client has closed since the last call of lead.
-	ended *atomic.Int32
+	// ended says, for each connection since the last call of lead, whether the client has closed it.
+	ended []*atomic.Bool
 }
 
 func newProxy(t *testing.T, backend *dbserver.Server) *proxy {
@@ -67,11 +67,12 @@ func (p *proxy) forward(front net.Conn) {
 		return
 	}
 	p.conns = append(p.conns, front, back)
-	ended := p.ended
+	ended := new(atomic.Bool)
+	p.ended = append(p.ended, ended)
 	go func() {
 		_, _ = io.Copy(back, front)
 		back.Close()
-		ended.Add(1)
+		ended.Store(true)
 	}()
 	go p.copyDelayed(front, back)
 }
@@ -100,13 +101,30 @@ func (p *proxy) copyDelayed(front, back net.Conn) {
 	}
 }
 
-// awaitLogins returns when the canary has finished a few more logins.
-func (p *proxy) awaitLogins(t *testing.T) {
+// connections returns the connections since the last call of lead: those that are open, and the number of the others.
+func (p *proxy) connections() (open []*atomic.Bool, closed int) {
 	p.mu.Lock()
-	ended := p.ended
-	p.mu.Unlock()
-	before := ended.Load()
-	until(t, func() bool { return ended.Load() >= before+4 })
+	defer p.mu.Unlock()
+	open = slices.DeleteFunc(slices.Clone(p.ended), (*atomic.Bool).Load)
+	return open, len(p.ended) - len(open)
+}
+
+// awaitLogins returns when the canary has finished or canceled a few more logins.
+func (p *proxy) awaitLogins(t *testing.T) {
+	_, before := p.connections()
+	until(t, func() bool {
+		_, closed := p.connections()
+		return closed >= before+4
+	})
+}
+
+// awaitPendingLogins returns when the connections that are open now have ended. On a slow server, the canary cancels
+// several logins in favor of an earlier one, and only that one finds out the server's role.
+func (p *proxy) awaitPendingLogins(t *testing.T) {
+	open, _ := p.connections()
+	for _, ended := range open {
+		until(t, ended.Load)
+	}
 }
 
 // lead closes all connections and sends new ones to a server, or nowhere for nil.
@@ -116,7 +134,7 @@ func (p *proxy) lead(s *dbserver.Server) {
 	for _, conn := range p.conns {
 		conn.Close()
 	}
-	p.conns, p.backend, p.ended = nil, "", new(atomic.Int32)
+	p.conns, p.backend, p.ended = nil, "", nil
 	if s != nil {
 		p.backend = hostPort(s.Address, int32(s.Port))
 	}
@@ -220,6 +238,7 @@ func (p *pair) checkAsynchronousLoss() {
 func (p *pair) visitReplica() *v1alpha1.CanaryStatus {
 	p.front.lead(p.replica)
 	p.front.awaitLogins(p.t)
+	p.front.awaitPendingLogins(p.t)
 	p.front.lead(p.primary)
 	p.endFault()
 	status := p.await(v1alpha1.CanaryCompleted)

@@ -100,12 +100,15 @@ func TestRedisFailoverBySentinel(t *testing.T) {
 	p := redisPair(t)
 	p.replicateRedis(p.primary.Address, p.primary.Port)
 	port, config := strconv.Itoa(int(kerneltest.Port(t))), filepath.Join(t.TempDir(), "sentinel.conf")
+	// A Sentinel abandons a failover if the replica is slow. By default, it tries again only after six minutes.
 	require.NoError(t, os.WriteFile(config, fmt.Appendf(nil, "bind 127.0.0.1\nport %s\nrequirepass word\n"+
-		"sentinel monitor orders %s %d 1\nsentinel down-after-milliseconds orders 2000\n",
+		"sentinel monitor orders %s %d 1\nsentinel down-after-milliseconds orders 2000\n"+
+		"sentinel failover-timeout orders 15000\n",
 		port, p.primary.Address, p.primary.Port), 0o600))
 	sentinel, err := dbserver.Command(t.Context(), "", "", "redis-server", config, "--sentinel")
 	require.NoError(t, err)
 	sentinel.SysProcAttr.Pdeathsig = syscall.SIGKILL
+	sentinel.Stdout = t.Output()
 	require.NoError(t, sentinel.Start())
 	t.Cleanup(func() { _ = sentinel.Wait() }) // killed with the test's context
 	until(t, func() bool {
