@@ -87,6 +87,17 @@ func database(namespace, name, cluster, role, node string) *corev1.Pod {
 	return p
 }
 
+// bystander returns the ith pod that is not a database. Its requests leave capacity for the databases to grow.
+func (c *crowd) bystander(i int) *corev1.Pod {
+	p := database(bystanders, fmt.Sprintf("web-%06d", i), "", "", c.nodes[i%len(c.nodes)].name)
+	p.Labels = map[string]string{"app": "web"}
+	p.Spec.Containers[0].Resources.Requests = corev1.ResourceList{
+		corev1.ResourceCPU:    resource.MustParse("100m"),
+		corev1.ResourceMemory: resource.MustParse("256Mi"),
+	}
+	return p
+}
+
 func agentPod(n *node) *corev1.Pod {
 	return &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: system, Name: "mooring-agent-" + n.name, Labels: map[string]string{"app.kubernetes.io/name": "mooring-agent"}},
@@ -152,9 +163,7 @@ func (c *crowd) settle(ctx context.Context) error {
 		return err
 	}
 	if err := c.write(ctx, c.others*len(c.nodes), func(i int) error {
-		p := database(bystanders, fmt.Sprintf("web-%06d", i), "", "", c.nodes[i%len(c.nodes)].name)
-		p.Labels = map[string]string{"app": "web"}
-		return c.run(ctx, p, podAddress(len(c.databases)+i))
+		return c.run(ctx, c.bystander(i), podAddress(len(c.databases)+i))
 	}); err != nil {
 		return err
 	}

@@ -2,6 +2,8 @@ package main
 
 import (
 	"bytes"
+	"io"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -46,4 +48,25 @@ func TestClustersAreSpreadOverNodes(t *testing.T) {
 		addresses[n.address] = true
 	}
 	require.Len(t, addresses, 20000)
+}
+
+// The controller rejects every resize on a node whose capacity is all requested.
+func TestNodesHaveCapacityForResizes(t *testing.T) {
+	o, err := parse([]string{"--kills", "100"}, io.Discard)
+	require.NoError(t, err)
+	c := newCrowd(o.nodes[0], o.perNode, o.others)
+	pods := slices.Clone(c.databases)
+	for i := range o.others * len(c.nodes) {
+		pods = append(pods, c.bystander(i))
+	}
+	millicores, memory := map[string]int64{}, map[string]int64{}
+	for _, p := range pods {
+		requests := p.Spec.Containers[0].Resources.Requests
+		millicores[p.Spec.NodeName] += requests.Cpu().MilliValue()
+		memory[p.Spec.NodeName] += requests.Memory().Value()
+	}
+	for _, n := range c.nodes {
+		require.Less(t, millicores[n.name], int64(1000*nodeCPUs), n.name)
+		require.Less(t, memory[n.name], int64(nodeMemory), n.name)
+	}
 }

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -120,6 +122,7 @@ func (t *turmoil) judge(ctx context.Context) error {
 	for _, bad := range v.bad {
 		t.say("%s", bad)
 	}
+	t.sayRejections(a.resizes.Items)
 	f := t.figures
 	f.AtLeast("experiments that began", float64(v.began), "", 1)
 	f.Equal("faults still in force", float64(inForce), "", 0)
@@ -218,5 +221,22 @@ func (t *turmoil) sizes(v *verdict, all []v1alpha1.InstanceResize) {
 		if !slices.Equal(got, sizes) {
 			v.wrong(&v.sizes, "the pod of uid %s was asked to have %v and not %v", uid, got, sizes)
 		}
+	}
+}
+
+// sayRejections prints one rejected resize for each reason. Some rejections are expected, because resizes
+// compete with experiments.
+func (t *turmoil) sayRejections(all []v1alpha1.InstanceResize) {
+	counts, examples := map[string]int{}, map[string]string{}
+	for i := range all {
+		z := &all[i]
+		c := meta.FindStatusCondition(z.Status.Conditions, v1alpha1.ResizeAccepted)
+		if z.Status.Phase == v1alpha1.ResizeRefused && c != nil {
+			counts[c.Reason]++
+			examples[c.Reason] = c.Message
+		}
+	}
+	for _, reason := range slices.Sorted(maps.Keys(counts)) {
+		t.say("%d of %d resizes were rejected with %s, for example: %s", counts[reason], len(all), reason, examples[reason])
 	}
 }
