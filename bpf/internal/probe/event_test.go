@@ -170,12 +170,19 @@ func FuzzEvents(f *testing.F) {
 		d, h := newDispatcher()
 		mysqlOptions(first, uint16(len(second)))
 		proxySource(first)
-		d.dispatch(first)
-		d.dispatch(second)
-		for _, x := range h.texts {
-			require.Equal(t, "a", x.ID)
-			require.LessOrEqual(t, len(x.Text), len(e.Text)-8)
-			require.Equal(t, x.Hash, textHash(x.Protocol, first[unsafe.Offsetof(e.Head.Operation)], x.Text, x.Length, shaped))
+		for _, event := range [][]byte{first, second} {
+			seen := len(h.texts)
+			d.dispatch(event)
+			for _, x := range h.texts[seen:] {
+				require.Equal(t, "a", x.ID)
+				if event[unsafe.Offsetof(e.Head.Kind)] == eventBatch {
+					require.Empty(t, x.Text, "a batch has members instead of a text")
+					continue
+				}
+				require.LessOrEqual(t, len(x.Text), len(e.Text)-8)
+				operation := event[unsafe.Offsetof(e.Head.Operation)]
+				require.Equal(t, x.Hash, textHash(x.Protocol, operation, x.Text, x.Length, shaped))
+			}
 		}
 		for _, r := range h.records {
 			require.Equal(t, "a", r.ID)
