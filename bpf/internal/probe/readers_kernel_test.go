@@ -4,14 +4,18 @@ package probe
 
 import (
 	"bytes"
+	"errors"
+	"os"
 	"runtime"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 	"unsafe"
 
 	"github.com/cilium/ebpf"
+	"github.com/cilium/ebpf/ringbuf"
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/bpf/kerneltest/wire"
@@ -122,6 +126,19 @@ func (r *readers) play(p Protocol, packed []byte) queryCoreConnection {
 	return r.state()
 }
 
+// reset restores the budget and empties the ring buffer. A connection's flags record whether either ran out.
+func (r *readers) reset(events *ringbuf.Reader) {
+	r.t.Helper()
+	require.NoError(r.t, r.coll.Maps["traffic"].Put(uint32(1), &queryCoreServerTraffic{}))
+	events.SetDeadline(time.Now()) // most events do not wake the reader
+	var record ringbuf.Record
+	for events.AvailableBytes() > 0 {
+		if err := events.ReadInto(&record); !errors.Is(err, os.ErrDeadlineExceeded) {
+			require.NoError(r.t, err)
+		}
+	}
+}
+
 // FuzzReaders looks for bytes that make a reader fail, or go by what is not of a message.
 func FuzzReaders(f *testing.F) {
 	for _, c := range conversations() {
@@ -130,11 +147,15 @@ func FuzzReaders(f *testing.F) {
 		}
 	}
 	loaded := newReaders(f)
+	events, err := ringbuf.NewReader(loaded.coll.Maps["events"])
+	require.NoError(f, err)
+	f.Cleanup(func() { require.NoError(f, events.Close()) })
 	f.Fuzz(func(t *testing.T, protocol uint8, conversation []byte) {
 		p := ProtocolPostgres + Protocol(protocol-1)%ProtocolMongo
 		var heard [2]queryCoreConnection
 		for i, behind := range []string{strings.Repeat("\x00", 64), strings.Repeat("\xffinsert ", 8)} {
 			r := &readers{t: t, coll: loaded.coll, behind: behind}
+			r.reset(events)
 			heard[i] = r.play(p, conversation)
 		}
 		require.Less(t, int(heard[0].Operation), len(operationNames()))
