@@ -14,6 +14,8 @@ const (
 	afterRelease // or ROLLBACK TO
 	afterDeclare
 	afterFetch // or MOVE
+	// inFetch follows the name or any other token of a FETCH. The kernel's hash still omits a name after FROM or IN.
+	inFetch
 	afterClose
 	afterDeallocate
 )
@@ -34,8 +36,8 @@ func (l *lexer) expected(i int) int {
 			return i
 		}
 		return l.word(i)
-	case (c == '`' || c == '"' && l.names) && before != firstWord && before != afterRollback:
-		l.expect = noName
+	case (c == '`' || c == '"' && l.names) && before != firstWord && before != afterRollback && before != inFetch:
+		l.expect = before.after()
 		e, ok := l.nameEnd(i, c)
 		if !ok || l.pg && c == '`' && wordEnd(l.text, i+1) < e-1 || !l.volatile(before, i+1, e-1, e) {
 			return i
@@ -46,9 +48,17 @@ func (l *lexer) expected(i int) int {
 	h := l.h
 	e := l.token(i)
 	if l.h != h && (before != afterFetch || l.prev != lit) {
-		l.expect = noName
+		l.expect = l.expect.after()
 	}
 	return e
+}
+
+// after returns the state that follows a name or an unexpected token.
+func (e expectation) after() expectation {
+	if e == afterFetch || e == inFetch {
+		return inFetch
+	}
+	return noName
 }
 
 // afterWord returns the parser state after the word text[i:e], and whether that word is a name to
@@ -78,6 +88,11 @@ func (l *lexer) afterWord(i, e int) (next expectation, folds bool) {
 		case "from", "in":
 			return theName, false
 		}
+	case inFetch:
+		if string(w) == "from" || string(w) == "in" {
+			return theName, false
+		}
+		return inFetch, false
 	case afterClose:
 		return noName, string(w) != "all"
 	case afterDeallocate:
@@ -85,7 +100,7 @@ func (l *lexer) afterWord(i, e int) (next expectation, folds bool) {
 			return afterDeallocate, false
 		}
 	}
-	return noName, l.volatile(l.expect, i, e, e)
+	return l.expect.after(), l.volatile(l.expect, i, e, e)
 }
 
 func afterFirstWord(w []byte) expectation {
