@@ -152,9 +152,9 @@ func FuzzNoArgumentSurvives(f *testing.F) {
 			find = doc(str("update", "tab")) + sequence([]string{"updates", string(m[0])}[c.of(2)], statement, statement)
 		}
 		for d, s := range map[Dialect]string{Redis: resp(args...), MongoDB: find} {
-			require.Empty(t, leaked(norm(d, s), "config object hello filter updates createuser", m), "%q", s)
+			require.Empty(t, leaked(norm(d, s), "config object hello evalsha filter updates createuser", m), "%q", s)
 			head := s[:cut%(len(s)+1)]
-			require.Empty(t, leaked(norm(d, head), "config object hello filter updates createuser", m), "%q", head)
+			require.Empty(t, leaked(norm(d, head), "config object hello evalsha filter updates createuser", m), "%q", head)
 		}
 	})
 }
