@@ -224,8 +224,7 @@ func (t *turmoil) sizes(v *verdict, all []v1alpha1.InstanceResize) {
 	}
 }
 
-// sayRejections prints one rejected resize for each reason. Some rejections are expected, because resizes
-// compete with experiments.
+// sayRejections prints one rejected resize for each reason, to explain a run in which none completes.
 func (t *turmoil) sayRejections(all []v1alpha1.InstanceResize) {
 	counts, examples := map[string]int{}, map[string]string{}
 	for i := range all {
