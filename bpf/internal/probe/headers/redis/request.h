@@ -94,7 +94,7 @@ QUERY_FUNCTION __u32 redis_count_starts(__u64 at, __u64 n)
 }
 
 /* redis_commands counts the commands in n bytes at address at: see redis_count_starts. */
-static __always_inline __u32 redis_commands(__u64 at, __u64 n)
+QUERY_FUNCTION __u32 redis_commands(__u64 at, __u64 n)
 {
 	__u32 found = 1;
 
