@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"errors"
 	"os"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,18 +28,23 @@ const phaseReply = 2
 type readers struct {
 	t    testing.TB
 	coll *ebpf.Collection
-	// behind is what stands in memory behind each piece.
-	behind string
+	// memory holds each piece between the bytes before and behind, which must not matter.
+	memory         []byte
+	before, behind string
 }
+
+// readersMemory holds the longest piece that play can unpack.
+const readersMemory = 128 << 10
 
 func newReaders(t testing.TB) *readers {
 	t.Helper()
 	coll := loadProbe(t)
 	slot := uint32(1)
-	rules := queryCoreServerRules{Slot: slot, Budget: textBudget}
+	rules := queryCoreServerRules{Slot: slot, Budget: textBudget, Secret: hashSecret}
 	rules.Shares[tablePrepared].Reserve, rules.Shares[tableLongTexts].Reserve = 1, 1
 	require.NoError(t, coll.Maps["rules"].Put(slot, &rules))
-	return &readers{t: t, coll: coll, behind: "\x10ok\x00\x00\x00\x00\x00 insert"}
+	memory := afterUnreadablePage(t, make([]byte, readersMemory))
+	return &readers{t: t, coll: coll, memory: memory, behind: "\x10ok\x00\x00\x00\x00\x00 insert"}
 }
 
 // begin makes the connection a new one.
@@ -57,15 +61,12 @@ func (r *readers) answer(pieces ...[]byte) uint32 { return r.run("on_reply", pie
 func (r *readers) run(program string, pieces [][]byte) (phase uint32) {
 	r.t.Helper()
 	for _, p := range pieces {
-		// The bytes behind a piece must not matter.
-		memory := append(append([]byte(nil), p...), r.behind...)
-		// A short one would be on the stack, which may move.
-		var pinned runtime.Pinner
-		pinned.Pin(&memory[0])
+		start := copy(r.memory, r.before)
+		require.Equal(r.t, len(p), copy(r.memory[start:], p))
+		copy(r.memory[start+len(p):], r.behind)
 		var err error
-		args := []uint64{uint64(uintptr(unsafe.Pointer(&memory[0]))), uint64(len(p))}
+		args := []uint64{uint64(uintptr(unsafe.Pointer(&r.memory[start]))), uint64(len(p))}
 		phase, err = r.coll.Programs[program].Run(&ebpf.RunOptions{Context: args})
-		pinned.Unpin()
 		require.NoError(r.t, err)
 	}
 	return phase
@@ -126,9 +127,18 @@ func (r *readers) play(p Protocol, packed []byte) queryCoreConnection {
 	return r.state()
 }
 
-// reset restores the budget and empties the ring buffer. A connection's flags record whether either ran out.
+// reset forgets the previous conversation, restores the budget and empties the ring buffer. A connection's
+// flags record whether either ran out.
 func (r *readers) reset(events *ringbuf.Reader) {
 	r.t.Helper()
+	for _, name := range []string{"prepared", "spilled", "cursors", "long_texts", "batches", "requests", "transactions"} {
+		m := r.coll.Maps[name]
+		key, err := m.NextKeyBytes(nil)
+		for ; key != nil; key, err = m.NextKeyBytes(nil) {
+			require.NoError(r.t, m.Delete(key), name)
+		}
+		require.NoError(r.t, err, name)
+	}
 	require.NoError(r.t, r.coll.Maps["traffic"].Put(uint32(1), &queryCoreServerTraffic{}))
 	events.SetDeadline(time.Now()) // most events do not wake the reader
 	var record ringbuf.Record
@@ -139,6 +149,32 @@ func (r *readers) reset(events *ringbuf.Reader) {
 	}
 }
 
+// newBoundsCheck returns a check that the readers use only the bytes of a packed conversation, and none of those
+// around its pieces.
+func newBoundsCheck(t testing.TB) func(t *testing.T, p Protocol, conversation []byte) {
+	loaded := newReaders(t)
+	events, err := ringbuf.NewReader(loaded.coll.Maps["events"])
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, events.Close()) })
+	return func(t *testing.T, p Protocol, conversation []byte) {
+		var heard [2]queryCoreConnection
+		stale := strings.Repeat("\xffinsert ", 8)
+		for i, r := range []readers{{behind: strings.Repeat("\x00", len(stale))}, {before: stale, behind: stale}} {
+			r.t, r.coll, r.memory = t, loaded.coll, loaded.memory
+			r.reset(events)
+			c := r.play(p, conversation)
+			heard[i] = queryCoreConnection{
+				Operation: c.Operation, Text: c.Text, Error: c.Error, Code: c.Code, Rows: c.Rows,
+				Phase: c.Phase, Flags: c.Flags, Statements: c.Statements,
+			}
+			// Go sees only the first member of the union. Each member starts with its flags and a byte count.
+			heard[i].Pg.Flags, heard[i].Pg.Remaining = c.Pg.Flags, c.Pg.Remaining
+		}
+		require.Less(t, int(heard[0].Operation), len(operationNames()))
+		require.Equal(t, heard[0], heard[1], "after %.300q", conversation)
+	}
+}
+
 // FuzzReaders looks for bytes that make a reader fail, or go by what is not of a message.
 func FuzzReaders(f *testing.F) {
 	for _, c := range conversations() {
@@ -146,28 +182,32 @@ func FuzzReaders(f *testing.F) {
 			f.Add(uint8(c.protocol), pack(s.Steps))
 		}
 	}
-	loaded := newReaders(f)
-	events, err := ringbuf.NewReader(loaded.coll.Maps["events"])
-	require.NoError(f, err)
-	f.Cleanup(func() { require.NoError(f, events.Close()) })
+	check := newBoundsCheck(f)
 	f.Fuzz(func(t *testing.T, protocol uint8, conversation []byte) {
-		p := ProtocolPostgres + Protocol(protocol-1)%ProtocolMongo
-		var heard [2]queryCoreConnection
-		for i, behind := range []string{strings.Repeat("\x00", 64), strings.Repeat("\xffinsert ", 8)} {
-			r := &readers{t: t, coll: loaded.coll, behind: behind}
-			r.reset(events)
-			heard[i] = r.play(p, conversation)
-		}
-		require.Less(t, int(heard[0].Operation), len(operationNames()))
-		for i := range heard {
-			c := &heard[i]
-			// Go sees only the first member of the union. Each member starts with its flags and a byte count.
-			parser := c.Pg
-			*c = queryCoreConnection{Operation: c.Operation, Error: c.Error, Phase: c.Phase, Flags: c.Flags, Statements: c.Statements}
-			c.Pg.Flags, c.Pg.Remaining = parser.Flags, parser.Remaining
-		}
-		require.Equal(t, heard[0], heard[1])
+		check(t, ProtocolPostgres+Protocol(protocol-1)%ProtocolMongo, conversation)
 	})
+}
+
+// The fuzzer rarely splits a piece, so this splits every step near its start and its end.
+func TestReadersStayWithinSplitMessages(t *testing.T) {
+	const reach = 40
+	check := newBoundsCheck(t)
+	for _, c := range conversations() {
+		for _, s := range c.scenarios {
+			t.Run(s.Name, func(t *testing.T) {
+				for i, step := range s.Steps {
+					all := slices.Concat(step.Pieces...)
+					for cut := 1; cut < len(all); cut++ {
+						if cut > reach && cut < len(all)-reach {
+							continue
+						}
+						step.Pieces = [][]byte{all[:cut], all[cut:]}
+						check(t, c.protocol, pack(append(slices.Clone(s.Steps[:i]), step)))
+					}
+				}
+			})
+		}
+	}
 }
 
 // However the answers to a batch are cut, each row counts once.
@@ -196,7 +236,6 @@ func TestTheRowsOfABatch(t *testing.T) {
 // A server reuses its buffer, so an earlier request follows the received bytes in memory.
 func TestRedisTextEndsWithTheReceive(t *testing.T) {
 	r := newReaders(t)
-	require.NoError(t, r.coll.Maps["rules"].Put(uint32(1), &queryCoreServerRules{Slot: 1, Secret: hashSecret}))
 	for _, request := range [][]byte{
 		wire.RESP("GET", "k"), wire.RESP("CONFIG", "GET", "k"), wire.RESP(slices.Repeat([]string{"ZRANGEBYSCORE"}, 100)...)[:30],
 		slices.Concat(wire.RESP("GET", "k"), wire.RESP("CONFIG", "GET", "k")), []byte("\r\n*1\r\n$4\r\nINFO\r\n"), []byte("GET k\r\n"),

@@ -103,7 +103,7 @@ func FuzzTheKernelHashesAsTheAgentDoes(f *testing.F) {
 		if len(text) == 0 || len(text) > maxText {
 			return
 		}
-		r := &readers{t: t, coll: loaded.coll, behind: "'1 x"}
+		r := &readers{t: t, coll: loaded.coll, memory: loaded.memory, behind: "'1 x"}
 		for _, protocol := range []Protocol{ProtocolPostgres, ProtocolMySQL, ProtocolMongo} {
 			operation := uint8(slices.Index(operationNames(), "delete"))
 			c := queryCoreConnection{Key: 1, Slot: 1, Protocol: uint8(protocol), Operation: operation}

@@ -95,7 +95,7 @@ func TestMessagesOfOpenGauss(t *testing.T) {
 }
 
 // afterUnreadablePage copies data to the start of a page, before which the probe can read nothing.
-func afterUnreadablePage(t *testing.T, data []byte) []byte {
+func afterUnreadablePage(t testing.TB, data []byte) []byte {
 	page := unix.Getpagesize()
 	memory, err := unix.Mmap(-1, 0, page+len(data), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON)
 	require.NoError(t, err)

@@ -111,4 +111,27 @@ static __always_inline __u64 text_word(__u64 text, __u64 end)
 	return word;
 }
 
+/* word_before returns the eight bytes before end, zero before start. */
+static __always_inline __u64 word_before(__u64 start, __u64 end)
+{
+	__u64 missing = end < start + 8 ? start + 8 - end : 0;
+
+	return text_word(end - 8 + missing, end) << (8 * missing & 63);
+}
+
+/*
+ * read_tail reads the sixteen bytes before end, of which those before start are arbitrary. One read is enough
+ * unless the page before start is absent.
+ */
+static __always_inline int read_tail(__u64 *words, __u64 start, __u64 end)
+{
+	if (query_read(words, 16, end - 16))
+		return 1;
+	if (!query_read(words, 1, end - 1))
+		return 0;
+	words[0] = word_before(start, end - 8);
+	words[1] = word_before(start, end);
+	return 1;
+}
+
 #endif

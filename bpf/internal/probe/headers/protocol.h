@@ -64,7 +64,7 @@ enum protocol_trait {
  *                                   whether it shows that the previous reply was complete.
  *   count_rows(c, at, extent, n)    runs after read_reply, whose stack is then free. It returns
  *                                   whether it has also found the errors.
- *   error_pattern, trailer_size(c, end, n), read_error(c, at, end)  see trailing_error.h.
+ *   error_pattern, trailer_size(c, end, n), read_error(c, start, at, end)  see trailing_error.h.
  *
  * Conditions and events are constants, so a call compiles to the matching cases only.
  * dispatch_among also omits the protocols that have none of the given traits.

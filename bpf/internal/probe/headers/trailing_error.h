@@ -110,7 +110,7 @@ static __always_inline void check_trailing_error(struct connection *c, __u64 at,
 	__u64 found = find_error(c->protocol, at, end - at);
 
 	if (found)
-		dispatch(c->protocol, read_error, c, found, end);
+		dispatch(c->protocol, read_error, c, at, found, end);
 }
 
 #endif

@@ -69,7 +69,7 @@ static __always_inline int mongo_handle(struct connection *c, enum protocol_even
 #define mongo_read_unsolicited(c, at, extent, n, idle) 0
 #define mongo_error_pattern 0
 #define mongo_trailer_size(c, end, n) 0
-#define mongo_read_error(c, at, end) 0
+#define mongo_read_error(c, start, at, end) 0
 
 #define mongo_frames_request(c, at, n) 0 /* mongod decrypts a copy of what it receives */
 

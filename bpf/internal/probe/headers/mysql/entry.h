@@ -189,7 +189,7 @@ static __always_inline int mysql_read_unsolicited(struct connection *c, __u64 at
 #define mysql_error_pattern ERROR_PATTERN(2, 0, 4, 0xff, 7, '#')
 #define mysql_trailer_size(c, end, n) ((c)->mysql.flags & MYSQL_OB20 ? OB20_CHECKSUM : 0)
 
-static __always_inline int mysql_read_error(struct connection *c, __u64 at, __u64 end)
+static __always_inline int mysql_read_error(struct connection *c, __u64 start __maybe_unused, __u64 at, __u64 end)
 {
 	__u8 head[8] = {};
 	__u64 next;

@@ -19,11 +19,12 @@ static __always_inline void mysql_status(struct connection *c, __u8 low)
 
 /*
  * mysql_ok parses the OK packet at address at: affected rows, last insert ID and status. Its first 16
- * bytes are in head, and nearly always contain all three.
+ * bytes are in head, and nearly always contain all three. The send ends at end.
  */
-static __always_inline void mysql_ok(struct connection *c, const __u8 *head, __u64 at)
+static __always_inline void mysql_ok(struct connection *c, const __u8 *head, __u64 at, __u64 end)
 {
 	__u8 status = 0;
+	__u64 rows;
 
 	if (head[5] < 0xfb) {
 		c->rows += head[5];
@@ -37,10 +38,11 @@ static __always_inline void mysql_ok(struct connection *c, const __u8 *head, __u
 			status = head[15];
 	} else {
 		at += 5;
-		c->rows += mysql_number(&at);
+		rows = mysql_number(&at);
 		mysql_number(&at);
-		if (!query_read(&status, 1, at))
+		if (at >= end || !query_read(&status, 1, at))
 			return;
+		c->rows += rows;
 	}
 	mysql_status(c, status);
 }
@@ -254,7 +256,7 @@ static __always_inline int mysql_reply(struct connection *c, __u64 key, __u64 at
 		if (!(c->mysql.flags & MYSQL_PREXECUTES))
 			return 0;
 	} else if (!head[4] && c->operation != QUERY_FETCH) { /* the rows of a cursor also start with 0 */
-		mysql_ok(c, head, at);
+		mysql_ok(c, head, at, at + n);
 		if (n == 4 + (little_endian(head) & MYSQL_MAX_PAYLOAD))
 			return 0;
 	}
@@ -313,7 +315,7 @@ __noinline int mysql_read_prexecuted(connection_arg of, __u64 at, __u64 end)
 	c->status = STATUS_UNKNOWN;
 	at = at < end ? mysql_find_ok(at, end) : 0;
 	if (at && query_read_max(head, 16, end - at, at))
-		mysql_ok(c, head, at);
+		mysql_ok(c, head, at, end);
 	c->mysql.flags &= ~MYSQL_MORE_RESULTS;
 	if (c->operation == QUERY_SELECT)
 		c->rows = 0; /* the number that the client asked to prefetch */

@@ -31,7 +31,7 @@ static __always_inline int pg_read_request(struct connection *c, __u64 at, __u64
 	if (!wanted)
 		return 0;
 	if (unlikely(c->pg.flags & PG_CUT_BIND))
-		pg_resume_bind(connection_to_arg(c), at);
+		pg_resume_bind(connection_to_arg(c), at, at + n);
 	took = pg_seek_message(NULL, c, c->key, &at, &n) ? pg_read_message(connection_to_arg(c), at, n) : 0;
 	if (took && took < n)
 		pg_read_messages(connection_to_arg(c), at + took, n - took);
@@ -142,7 +142,7 @@ static __always_inline int pg_trailer_size(const struct connection *c __maybe_un
 }
 
 /* pg_read_error records the message at address at if it is an error that ends at end. */
-static __always_inline int pg_read_error(struct connection *c, __u64 at, __u64 end)
+static __always_inline int pg_read_error(struct connection *c, __u64 start __maybe_unused, __u64 at, __u64 end)
 {
 	__u8 head[8] = {};
 

@@ -32,7 +32,10 @@ static __always_inline __u64 hash_name(__u64 at, __u64 *next)
 	return name_hash(name);
 }
 
-/* pg_name hashes the name at address at, and sets *next to its end. */
+/*
+ * pg_name hashes the name at address at, and sets *next to its end. If that is beyond the received bytes,
+ * the hash is invalid, because the rest of the buffer holds earlier messages.
+ */
 #ifdef QUERY_LEGACY
 #define pg_name(c, at, next) hash_name(at, next)
 #else
@@ -101,6 +104,12 @@ static __always_inline void pg_candidate(struct connection *c, __u8 operation, _
 	c->pg.flags |= PG_CANDIDATE;
 }
 
+static __always_inline void pg_unresolved(struct connection *c)
+{
+	count_loss(c->slot, LOSS_UNRESOLVED);
+	c->flags |= REQ_UNRESOLVED;
+}
+
 /* pg_resolve looks up a named statement or, with named = 0, the unnamed one. */
 static __always_inline void pg_resolve(struct connection *c, const struct prepared_key *stmt, int named,
 				       struct prepared_value *value)
@@ -115,10 +124,8 @@ static __always_inline void pg_resolve(struct connection *c, const struct prepar
 	known = find_prepared(stmt);
 	value->operation = known ? known->operation : QUERY_OTHER;
 	value->text = known ? known->text : 0;
-	if (!known) {
-		count_loss(c->slot, LOSS_UNRESOLVED);
-		c->flags |= REQ_UNRESOLVED;
-	}
+	if (!known)
+		pg_unresolved(c);
 }
 
 #ifdef QUERY_LEGACY
@@ -160,14 +167,15 @@ __noinline int pg_defer_bind(connection_arg of, __u64 at, __u64 left)
 	return 1;
 }
 
-/* pg_resume_bind completes that Bind with the next received bytes, at address at. */
-__noinline int pg_resume_bind(connection_arg of, __u64 at)
+/* pg_resume_bind completes that Bind with the next received bytes, from address at up to end. */
+__noinline int pg_resume_bind(connection_arg of, __u64 at, __u64 end)
 {
 	struct connection *c = connection_from_arg(of);
 	struct prepared_value value = {};
 	struct prepared_key stmt;
 	struct cut_name *cut;
 	__u8 portal = 0;
+	__s64 size = 0;
 
 	if (!c)
 		return 0;
@@ -176,16 +184,16 @@ __noinline int pg_resume_bind(connection_arg of, __u64 at)
 	cut = bpf_map_lookup_elem(&cut_names, &stmt.connection);
 	if (cut && cut->received == 5)
 		query_read(&portal, 1, at++);
-	if (!cut || portal) {
+	if (cut)
+		size = query_read_string(
+			(__u8 *)cut->name + ((cut->received > 6 ? cut->received - 6 : 0) & (PG_NAME - 1)), PG_NAME, at);
+	if (!cut || portal || at + (size > 0 ? size : 1) > end) {
 		pg_note_name(c, 0);
-		count_loss(c->slot, LOSS_UNRESOLVED);
-		c->flags |= REQ_UNRESOLVED;
+		pg_unresolved(c);
 		c->pg.bound = 0;
 		c->pg.bound_text = 0;
 		return 0;
 	}
-	query_read_string((__u8 *)cut->name + ((cut->received > 6 ? cut->received - 6 : 0) & (PG_NAME - 1)),
-			  PG_NAME, at);
 	((__u8 *)cut->name)[PG_NAME - 1] = 0;
 	stmt.connection = prepared_on(c, c->key);
 	stmt.statement = name_hash(cut->name);
@@ -198,10 +206,10 @@ __noinline int pg_resume_bind(connection_arg of, __u64 at)
 #endif
 
 /*
- * pg_bind resolves the statement of the Bind at address at, and saves it for the portal, which a later
- * request may execute.
+ * pg_bind resolves the statement of the Bind at address at, which has been received up to end. It saves the
+ * statement for the portal, which a later request may execute.
  */
-static __always_inline void pg_bind(struct connection *c, __u64 key, __u64 at, const __u8 *head,
+static __always_inline void pg_bind(struct connection *c, __u64 key, __u64 at, __u64 end, const __u8 *head,
 				    struct prepared_value *value)
 {
 	struct prepared_key stmt = {.connection = prepared_on(c, key)};
@@ -211,11 +219,16 @@ static __always_inline void pg_bind(struct connection *c, __u64 key, __u64 at, c
 		portal = ~pg_name(c, at + 5, &name);
 	if (head[5] || head[6])
 		stmt.statement = pg_name(c, name, &next);
-	pg_resolve(c, &stmt, next != name + 1, value);
+	if (unlikely(next > end)) {
+		pg_note_name(c, 0);
+		pg_unresolved(c);
+	} else {
+		pg_resolve(c, &stmt, next != name + 1, value);
+	}
 	if (portal) {
 		pg_note_name(c, 0);
-		stmt.statement = portal;
-		save_prepared(stmt.connection, stmt.statement, c->slot, value->text, value->operation);
+		if (name <= end)
+			save_prepared(stmt.connection, portal, c->slot, value->text, value->operation);
 		return;
 	}
 	c->pg.bound = value->operation | PG_BOUND;
@@ -227,7 +240,7 @@ static __always_inline void pg_bind(struct connection *c, __u64 key, __u64 at, c
  * It returns 0 if the portal was executed before and only returns more rows, which requires a row
  * limit.
  */
-static __always_inline int pg_execute(struct connection *c, __u64 key, __u64 at, int named,
+static __always_inline int pg_execute(struct connection *c, __u64 key, __u64 at, __u64 end, int named,
 				      struct prepared_value *value)
 {
 	struct prepared_key portal = {.connection = prepared_on(c, key)};
@@ -244,6 +257,10 @@ static __always_inline int pg_execute(struct connection *c, __u64 key, __u64 at,
 	}
 	pg_note_name(c, 0);
 	portal.statement = ~pg_name(c, at + 5, &next);
+	if (unlikely(next > end)) {
+		pg_unresolved(c);
+		return 0;
+	}
 	known = find_prepared(&portal);
 	bound = known != NULL;
 #ifndef QUERY_LEGACY
@@ -264,12 +281,13 @@ static __always_inline int pg_execute(struct connection *c, __u64 key, __u64 at,
 	return 1;
 }
 
-/* pg_close forgets the statement whose name is at address at. */
-static __always_inline void pg_close(struct connection *c, __u64 key, __u64 at)
+/* pg_close forgets the statement whose name is at address at, in a message that ends at end. */
+static __always_inline void pg_close(struct connection *c, __u64 key, __u64 at, __u64 end)
 {
 	__u64 next, name = pg_name(c, at, &next);
 
-	forget_prepared(prepared_on(c, key), name);
+	if (next <= end)
+		forget_prepared(prepared_on(c, key), name);
 }
 
 /*

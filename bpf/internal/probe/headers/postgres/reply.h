@@ -39,7 +39,7 @@ static __always_inline __u64 pg_code(__u64 at, __u64 end)
 		if (marks && !place)
 			place = 8 * i + first_byte(marks) + 2;
 	}
-	if (place)
+	if (place && at + place + 5 <= end)
 		query_read(&code, 5, at + place);
 	return code;
 }
@@ -251,8 +251,7 @@ __noinline __u64 pg_read_result(connection_arg of, __u64 at, __u64 end)
 		return 0;
 	case 'C':
 		/* Read up to the tag's NUL. A space precedes the row count. */
-		if (next <= end && query_read(words, 16, next - 17) &&
-		    last_number(words[0], words[1], &rows))
+		if (next <= end && read_tail(words, at, next - 1) && last_number(words[0], words[1], &rows))
 			c->rows += rows;
 	}
 	return next;

@@ -144,6 +144,10 @@ static __always_inline void pg_text(void *ctx, struct connection *c, __u64 key, 
 		text = at + 6;
 		if (head[5])
 			stmt.statement = pg_name(c, at + 5, &text);
+		if (unlikely(head[5] && text > end)) { /* a later Bind of this statement is unresolved */
+			pg_note_name(c, 0);
+			return;
+		}
 	}
 	/* The text ends in a zero byte; in a Parse, the types of parameters follow. */
 	value->text = capture_text(c, text, end, at + size - text);
@@ -250,6 +254,7 @@ static __always_inline __u64 pg_message(void *ctx, struct connection *c, __u64 k
 	struct prepared_value value = {};
 	__u64 words[3] = {}, size = left;
 	const __u8 *head = (__u8 *)words;
+	__u64 end;
 	int ends, is_candidate = 1;
 	__u8 type;
 
@@ -281,10 +286,11 @@ static __always_inline __u64 pg_message(void *ctx, struct connection *c, __u64 k
 			return 0;
 		}
 	}
+	end = at + (size < left ? size : left);
 	switch (type) {
 	case 'Q':
 	case 'P':
-		pg_text(ctx, c, key, at, at + (size < left ? size : left), size, head, size >= left, &value);
+		pg_text(ctx, c, key, at, end, size, head, size >= left, &value);
 		break;
 	case 'U': /* openGauss: the number of parameter sets, then the fields of a Bind */
 		at += 4;
@@ -296,13 +302,13 @@ static __always_inline __u64 pg_message(void *ctx, struct connection *c, __u64 k
 		is_candidate = size <= left || type != 'B' || head[5] ||
 			       !pg_defer_bind(connection_to_arg(c), at, left);
 		if (is_candidate)
-			pg_bind(c, key, at, head, &value);
+			pg_bind(c, key, at, end, head, &value);
 		break;
 	case 'E':
 #ifndef QUERY_LEGACY
 		c->pg.row_limit = ends || size > left ? 0 : pg_row_limit(words, at + size);
 #endif
-		is_candidate = pg_execute(c, key, at, !ends && head[5], &value);
+		is_candidate = pg_execute(c, key, at, end, !ends && head[5], &value);
 		break;
 	case 'F':
 		c->operation = QUERY_CALL;
@@ -333,7 +339,7 @@ static __always_inline __u64 pg_message(void *ctx, struct connection *c, __u64 k
 	}
 	at = pg_closed_name(head, at, value.operation);
 	if (unlikely(at))
-		pg_close(c, key, at);
+		pg_close(c, key, at, end);
 	return size;
 }
 

@@ -78,12 +78,10 @@ static __always_inline int redis_read_unsolicited(struct connection *c, __u64 at
  * redis_read_error records an error that follows the line end at address at. A value can look the
  * same, but its previous line is a dollar sign and a length.
  */
-static __always_inline int redis_read_error(struct connection *c, __u64 at, __u64 end __maybe_unused)
+static __always_inline int redis_read_error(struct connection *c, __u64 start, __u64 at, __u64 end)
 {
-	__u64 before = 0, word = 0;
+	__u64 before = word_before(start, at + 1), word = text_word(at + 3, end);
 
-	if (!query_read(&before, 8, at - 7) || !query_read(&word, 8, at + 3))
-		return 0;
 	if (before >> 56 != '\r' || (__u8)word < 'A' || (__u8)word > 'Z')
 		return 0;
 #pragma unroll

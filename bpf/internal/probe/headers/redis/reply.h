@@ -96,12 +96,12 @@ static __always_inline int redis_reply_start(struct connection *c, __u64 at, __u
  */
 static __always_inline int redis_ends(__u64 at, __u64 n)
 {
-	__u8 tail[16] = {};
+	__u64 words[2] = {};
+	const __u8 *tail = (__u8 *)words;
 
 	if (n < 2)
 		return 0;
-	/* The page before a short send may not be resident. A failed read leaves zeros. */
-	if (!query_read(tail, sizeof(tail), at + n - sizeof(tail)) && !query_read(tail + 14, 2, at + n - 2))
+	if (!read_tail(words, at, at + n))
 		return 1;
 	if (tail[14] != '\r' || tail[15] != '\n')
 		return 0;
