@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 )
 
 // params parses the parameters of one fault and collects the errors, so that the user sees all of them
@@ -27,6 +28,9 @@ func newParams(k Kind, given map[string]string) *params {
 		known = append(known, d.Name)
 		value, ok := given[d.Name]
 		switch {
+		case !utf8.ValidString(value):
+			// The journal is JSON, which would replace the invalid bytes.
+			p.errs = append(p.errs, fmt.Errorf("parameter %q of %s is %q: expected UTF-8 text", d.Name, k.Name, value))
 		case ok:
 			p.values[d.Name] = value
 		case d.Required:
