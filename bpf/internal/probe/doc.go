@@ -235,9 +235,9 @@
 //     system call mode.
 //   - transaction.h, template.h: transactions and their statements.
 //
-// Two limits shape the code. A chain of global functions shares 512 bytes of stack, and a program of the loop-free
-// build has at most 4,096 instructions (TestStatementObjects). After a change, run TestVerifierHeadroom
-// on each supported kernel.
+// Two limits shape the code. A chain of global functions shares 512 bytes of stack (TestCallChainsFitTheStack), and
+// a program of the loop-free build has at most 4,096 instructions (TestStatementObjects). After a change, run
+// TestVerifierHeadroom on each supported kernel.
 //
 // To add a protocol, write a directory like headers/mongo, and list it in protocol.h, connection.h and parsers.h.
 // In Go, add it to Protocol, claims.check, stepPrograms, dispatchText and names. To add an operation, extend enum

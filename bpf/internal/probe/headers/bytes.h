@@ -112,7 +112,7 @@ static __always_inline __u64 text_word(__u64 text, __u64 end)
 }
 
 /* word_before returns the eight bytes before end, zero before start. */
-static __always_inline __u64 word_before(__u64 start, __u64 end)
+QUERY_FUNCTION __u64 word_before(__u64 start, __u64 end)
 {
 	__u64 missing = end < start + 8 ? start + 8 - end : 0;
 
