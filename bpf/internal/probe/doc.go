@@ -158,6 +158,8 @@
 //   - A request that arrives before the reply to a COPY. Except in system call mode, it counts as a loss.
 //   - The query of a cursor that FETCH or MOVE names without FROM or IN. The fetch has a digest of its own.
 //   - A prepared statement name that is reused between two agents counts as the earlier statement.
+//   - The name of a statement or portal that a receive cuts in two. The statement is unresolved. Except in system
+//     call mode, one cut in a Bind of the unnamed portal is tolerated.
 //
 // MySQL and OceanBase:
 //
