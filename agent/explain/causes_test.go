@@ -234,6 +234,31 @@ func TestTwoCausesAreTwoFindings(t *testing.T) {
 	require.ElementsMatch(t, []string{KindHeavy, KindLock}, kinds(Page{Findings: all}))
 }
 
+func TestALockDoesNotHideAStatementThatLostItsIndex(t *testing.T) {
+	const calls, usual = 150, 60 * time.Millisecond
+	lookups := spending(another, calls, state.TimeSplit{CPU: usual})
+	lock := waiting(commit, "Lock:tuple", "payroll")
+	crowd := spending(commit, 0, state.TimeSplit{Asleep: 30 * step})
+	both, onlyLock := []string{KindLock, KindHeavy}, []string{KindLock}
+	for name, c := range map[string]struct {
+		added state.TimeSplit
+		want  []string
+	}{
+		"a scan":                        {state.TimeSplit{CPU: 24 * usual}, both},
+		"a scan of a smaller table":     {state.TimeSplit{CPU: 12 * usual}, both},
+		"cold caches":                   {state.TimeSplit{CPU: 4 * usual}, onlyLock},
+		"spinning before it is blocked": {state.TimeSplit{CPU: 24 * usual, Asleep: step}, onlyLock},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dearer := spending(another, 0, c.added)
+			few := warnings(calm(120, lookups, lately(lock, dearer)))
+			require.Equal(t, c.want, kinds(Page{Findings: few}), "with two waiting sessions")
+			many := warnings(calm(120, lookups, lately(lock, crowd, dearer)))
+			require.Equal(t, c.want, kinds(Page{Findings: many}), "with many waiting sessions")
+		})
+	}
+}
+
 func TestEarlierContentionDoesNotHideTheCause(t *testing.T) {
 	for kind, work := range map[string]func(*trend.Summary){
 		KindCalls:     spending(orders, 9000, state.TimeSplit{CPU: 9 * seconds}),

@@ -124,7 +124,7 @@ func (e *Entry) weigh(all []Entry) {
 		}
 	}
 	loss := e.Charged
-	if loss.Seconds < min(most, max(threshold.SecondLoad.Value(), threshold.SecondShare.Value()*most)) {
+	if !e.Distinct && loss.Seconds < min(most, max(threshold.SecondLoad.Value(), threshold.SecondShare.Value()*most)) {
 		loss.Seconds = 0
 	}
 	c := e.Comparison

@@ -20,10 +20,13 @@ type Slower struct {
 func FindSlower(v *period.View) *Slower {
 	c := v.Slowdown
 	lost := c.Lost(state.WaitCPU)
-	if !matters(c, lost) {
+	if lost <= 0 {
 		return nil
 	}
 	d := period.Largest(c.Late, func(d *period.Delay) float64 { return d.Lost.CPU.Seconds() })
+	if !matters(c, lost) && !shiftOf(c, d.DigestSummary, false).isDistinct() {
+		return nil
+	}
 	s := Symptom{
 		Comparison: c, Kind: KindSlowDigest, Subject: d.ID, Digest: d.ID, Account: Execution, Vague: true,
 		Loss: period.Loss{Seconds: lost}, Advice: advice.ForSplit(d.Waits()),

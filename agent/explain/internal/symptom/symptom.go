@@ -95,6 +95,8 @@ type Symptom struct {
 	Vague, Usual bool
 	// Excused is true if the policy makes it a notice, so that it must not hide another problem.
 	Excused bool
+	// Distinct is true if it cannot be a side effect of another slowdown, however small it is in comparison.
+	Distinct bool
 }
 
 // Common returns the part that all symptoms have.

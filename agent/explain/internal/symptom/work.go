@@ -23,6 +23,15 @@ type Shift struct {
 // Growth returns the factor by which a call has become more expensive.
 func (s Shift) Growth() float64 { return period.Ratio(s.Now.CPU, s.Usual.CPU) }
 
+// isDistinct reports whether a call has become more expensive than a wait elsewhere can explain. A statement that
+// mostly waits may spin meanwhile, and a mix of statements changes when some of them are blocked.
+func (s Shift) isDistinct() bool {
+	t := s.Waits()
+	works := 2*(t.CPU+t.RunQueue) >= t.Total()
+	grown := s.Growth() >= threshold.ToleratedFactor.Value() && s.Cores >= threshold.WorkLoad.Value()
+	return s.Account == Cost && works && grown && !period.IsMixed(s.ID)
+}
+
 func costOf(s *period.Step, d *trend.DigestSummary) trend.Cost {
 	calls := max(1, d.Calls)
 	return trend.Cost{
@@ -104,8 +113,9 @@ func addedWork(c *period.Comparison) *Work {
 	// Each call also costs CPU time outside the statement, for the network and for TLS.
 	const overhead = 4
 	outside := c.Added(UsedCores) - c.Added(StatementCores)
+	costly := w.Account == Cost && (matters(c, w.Load) || w.Shifts[0].isDistinct())
 	switch {
-	case w.Load > max(0, outside)/overhead && (w.Load+max(0, outside) >= least || w.Account == Cost && matters(c, w.Load)):
+	case w.Load > max(0, outside)/overhead && (w.Load+max(0, outside) >= least || costly):
 		w.describeStatements()
 	case outside >= least:
 		w.Kind, w.Account, w.Holder, w.Advice = KindBackground, Background, byBackground, advice.LimitBackground
@@ -150,6 +160,7 @@ func (w *Work) describeStatements() {
 	}
 	w.findSender(digests...)
 	w.Kind, w.Holder, w.Digest = KindHeavy, byStatement, top.ID
+	w.Distinct = top.isDistinct()
 	w.New, w.Spills = w.View.History.IsNew(top.ID, w.Since), spills(w.Comparison)
 	rows := top.Now.Rows >= threshold.SlowFactor.Value()*max(1, top.Usual.Rows) && !period.IsWrite(top.DigestSummary)
 	w.MoreRows = w.Account == Cost && (rows || HasLargerReplies(w.Comparison))
