@@ -36,8 +36,19 @@ func FindCPUWait(v *period.View) *CPUWait {
 		w.Holder, w.Advice = byLimit, advice.AddServer
 	case s.Now.Interval().Throttled():
 		w.Kind, w.Holder, w.Advice = KindThrottled, byLimit, raiseCPU(s.Now)
+		if hasOnlyBackgroundBursts(s.Now) {
+			w.Loss.Exposed = 0
+		}
 	}
 	return w
+}
+
+// hasOnlyBackgroundBursts reports whether throttling is known to be harmless without a baseline: too few statements
+// run for any to be late, and the other work pauses.
+func hasOnlyBackgroundBursts(s *period.Step) bool {
+	x := s.Interval()
+	return s.Statements && x.Load(s.LoadSplit.Total()) < threshold.AddedLoad.Value() &&
+		x.Load(x.CPU+max(x.ThrottledTime, x.RunDelay)) < threshold.ContinuousDemand.Value()
 }
 
 // raiseCPU adds the throttled demand to the limit. It at most doubles it, because demand drops with the backlog.

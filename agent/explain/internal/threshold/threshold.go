@@ -82,6 +82,8 @@ var (
 		"threads that wake each other queue briefly even on an idle node")
 	_ = define("CPU contention: minimum waiting threads", state.ContendedThreads, "",
 		"less is wake-up overhead")
+	ContinuousDemand = define("CPU throttling without statements: minimum demand in CPUs", 0.8, "",
+		"work that never pauses can be replication")
 	FsyncSlow     = define("slow fsync: mean", 0.01, "s", "a network volume takes 1-5 ms, a disk with a cache less")
 	FsyncCritical = define("slow fsync, critical: mean", 0.1, "s", "limits each session to 10 commits per second")
 	BlockSlow     = define("slow block I/O: mean", 0.02, "s", "twice a disk seek, so requests are queueing")
