@@ -32,13 +32,12 @@ func (tr *tlsReader) sliceTLS(p *tlsProbes, budget tlsBudget) {
 			wait, ok = account.poll(cost(), time.Now())
 			p.update(func() { p.share = account.share })
 		}
+		// The pause is recorded first, because detaching can take longer than a tick.
 		stopped := time.Now()
+		p.update(func() { p.pauses = append(p.pauses[max(0, len(p.pauses)+1-keptPauses):], TLSPause{Since: stopped}) })
 		err := tr.pauseTLS(p)
 		pause := account.end(cost(), stopped, time.Now())
-		p.update(func() {
-			p.share, p.failed = account.share, err
-			p.pauses = append(p.pauses[max(0, len(p.pauses)+1-keptPauses):], TLSPause{Since: stopped})
-		})
+		p.update(func() { p.share, p.failed = account.share, err })
 		for {
 			if !p.sleep(pause) {
 				return

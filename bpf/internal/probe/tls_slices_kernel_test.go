@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/bpf/kerneltest"
@@ -334,6 +335,10 @@ func TestTLSSlicesLeaveOtherServersAlone(t *testing.T) {
 					}
 				}
 			})
+			timer.rulesMu.Lock() // delays detaching, as a busy kernel does
+			paused := func() bool { return len(timer.TLSPauses("busy")) > 0 }
+			assert.Eventually(t, paused, time.Minute, 10*time.Millisecond, "a pause is reported before the probes are detached")
+			timer.rulesMu.Unlock()
 			for len(timer.TLSPauses("busy")) < 3 {
 				require.Less(t, time.Since(began), 5*time.Minute)
 				require.NoError(t, timer.Set(watched))
