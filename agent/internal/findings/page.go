@@ -24,7 +24,9 @@ func WithIncidents(p explain.Page, incidents []Incident, live bool) explain.Page
 	for i := range p.Findings {
 		f := &p.Findings[i]
 		incidents = slices.DeleteFunc(incidents, func(in Incident) bool { return in.isEffectOf(f) })
-		at := slices.IndexFunc(incidents, func(in Incident) bool { return in.matches(f) && !(live && in.hasNewBlocker(f)) })
+		at := slices.IndexFunc(incidents, func(in Incident) bool {
+			return in.matches(f) && !(live && (in.hasNewBlocker(f) || in.isOutlastedBy(f)))
+		})
 		if at < 0 || f.Severity < explain.Warning && f.Until.IsZero() && !f.Silenced { // a notice continues no incident
 			continue
 		}
@@ -55,4 +57,9 @@ func WithIncidents(p explain.Page, incidents []Incident, live bool) explain.Page
 		p.Findings = slices.Insert(p.Findings, at, in.Finding)
 	}
 	return p
+}
+
+// isOutlastedBy reports whether f is a lock wait that goes on after the incident's blocker has ended.
+func (in *Incident) isOutlastedBy(f *explain.Finding) bool {
+	return f.Until.IsZero() && !in.Until.IsZero() && in.Blocking != nil && f.Blocking == nil
 }
