@@ -3,6 +3,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,8 +19,12 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// Each load never changes, and its bursts need much more CPU than its mean. No decrease is followed by growth.
-// Autovacuum first runs after a minute. If a decrease is still in progress and statements wait, its guard undoes it.
+const burstsShrinkAfter = 30 * time.Second
+
+// Each load never changes, and its bursts need much more CPU than its mean. No decrease is followed by growth, with
+// one exception at most, which the server or the kernel must confirm:
+//   - Autovacuum first runs after a minute. If a decrease is still in progress and statements wait, its guard undoes it.
+//   - Statements that arrive at random may never have reached the limit in the short period before the decrease.
 func TestSteadyBurstsSettle(t *testing.T) {
 	const report = "SELECT sum(abalance) FROM pgbench_accounts;\n"
 	const nextBatch = "SELECT (3000 - extract(epoch FROM now()) * 1000 % 3000)::int AS ms \\gset\n\\sleep :ms ms\n"
@@ -37,7 +42,8 @@ func settles(name, script, flags string) func(*testbed.Bed) {
 		db := b.Postgres(name+"-0", testbed.Spec{CPU: "300m", Args: "-c synchronous_commit=off"})
 		require.NoError(b.T, b.Command("pgbench -i -q -h "+db.IP()).Run())
 		load := db.Pgbench(script, "-c 8 "+flags)
-		b.Policy(name, "engine: postgresql, autoscale: {mode: Auto, shrinkAfter: 30s, cpu: {min: 100m, max: 2}}")
+		b.Policy(name, "engine: postgresql, autoscale: {mode: Auto, cpu: {min: 100m, max: 2}, shrinkAfter: "+
+			burstsShrinkAfter.String()+"}")
 		awaitDemand(b, db.Name, "cpu", "Steady")
 		sizes, used := []int64{300}, db.CPUTime()
 		const length = 225 * time.Second
@@ -48,21 +54,47 @@ func settles(name, script, flags string) func(*testbed.Bed) {
 				b.Expect(expect.Result{Pod: db.Name, View: expect.Sizes, Never: "cpu grow", From: decreased})
 			}
 		}()
-		interrupted := 0 // the length of sizes after that rollback
+		throttling := throttleWatch{db: db}
+		unwarned := false // no burst had reached the limit before the latest decrease
+		excused := 0      // the length of sizes after the exception
 		b.Never("a decrease is followed by growth", length, func() bool {
+			previous, calm := sizes[len(sizes)-1], throttling.wasCalm()
 			sizes = slices.Compact(append(sizes, db.Millicores()))
 			n := len(sizes)
-			if decreased.IsZero() && !slices.IsSorted(sizes) {
-				decreased = time.Now()
+			if sizes[n-1] < previous {
+				decreased, unwarned = cmp.Or(decreased, time.Now()), calm
 			}
 			reversed := n >= 3 && sizes[n-2] < min(sizes[n-3], sizes[n-1])
-			if reversed && interrupted == 0 && rolledBackAfterAutovacuum(b, db, name) {
-				interrupted = n
+			if reversed && excused == 0 {
+				excused = n
+				if unwarned && name == "mixed" {
+					decreased = time.Time{} // this growth is expected in a replay too
+					return false
+				}
+				return !rolledBackAfterAutovacuum(b, db, name)
 			}
-			return reversed && n != interrupted
+			return reversed && n != excused
 		})
 		require.NoError(b.T, load.Died())
 	}
+}
+
+// throttleWatch records when the kernel has throttled a database.
+type throttleWatch struct {
+	db      *testbed.Database
+	periods int64
+	times   []time.Time
+}
+
+// wasCalm reports whether nothing was throttled in the period that a decrease at this moment is based on.
+func (w *throttleWatch) wasCalm() bool {
+	const actuation = 3 * time.Second
+	if n := w.db.ThrottledPeriods(); n != w.periods {
+		w.periods, w.times = n, append(w.times, time.Now())
+	}
+	return !slices.ContainsFunc(w.times, func(t time.Time) bool {
+		return time.Since(t) > actuation && time.Since(t) < burstsShrinkAfter
+	})
 }
 
 // rolledBackAfterAutovacuum reports whether throttling has stopped a resize, and the server confirms that autovacuum

@@ -191,6 +191,14 @@ func (p *Pod) CPUTime() time.Duration {
 	return time.Duration(byVersion(c.number("cpuacct.usage", ""), 1000*c.number("cpu.stat", "usage_usec")))
 }
 
+// ThrottledPeriods counts the periods in which the running container or its pod has used up its CPU quota.
+func (p *Pod) ThrottledPeriods() (n int64) {
+	p.visit(func(r *runningPod) {
+		n = r.containers[0].cgroup.number("cpu.stat", "nr_throttled") + r.cgroup.number("cpu.stat", "nr_throttled")
+	})
+	return n
+}
+
 // OOMKills counts the container's OOM kills since the pod was created.
 func (p *Pod) OOMKills() int64 {
 	c := p.container()
