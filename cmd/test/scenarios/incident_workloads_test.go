@@ -60,13 +60,19 @@ func pgbenchLoad(k *ledger) func() {
 	return func() { k.follow("pgbench", "pgbench -n -c8 -P1 -T3600 -R20 -Mprepared") }
 }
 
-func sysbenchLoad(arguments string) workload {
+// sysbench reports one percentile for each second, and no mean.
+func sysbenchLoad(arguments string) workload { return sysbenchAt(50, arguments) }
+
+// sysbenchTail is for an incident that delays only some transactions, which the median does not show.
+func sysbenchTail(arguments string) workload { return sysbenchAt(95, arguments) }
+
+func sysbenchAt(percentile int, arguments string) workload {
 	return func(k *ledger) func() {
 		command := "bash " + workloadsDir + "/sysbench.sh " + arguments
 		k.finish("sysbench", command+" prepare")
 		return func() {
-			k.follow("sysbench", command+" --threads=4 --time=0 --rate=10 --report-interval=1 --percentile=50 "+
-				"--mysql-ignore-errors=all run")
+			k.follow("sysbench", command+" --threads=4 --time=0 --rate=10 --report-interval=1 --mysql-ignore-errors=all "+
+				"--percentile="+strconv.Itoa(percentile)+" run")
 		}
 	}
 }

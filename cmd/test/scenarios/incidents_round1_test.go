@@ -61,7 +61,7 @@ var round1 = map[string]incident{
 	},
 	// microsoft/DLWorkspace#1137: a cleanup without an index locks every row that it reads.
 	"cleanup-locks-all-rows": {
-		engine: "mysql", noLogin: true, empty: true, millicores: 400, load: sysbenchLoad("oltp_write_only --table-size=100000"),
+		engine: "mysql", noLogin: true, empty: true, millicores: 400, load: sysbenchTail("oltp_write_only --table-size=100000"),
 		cause: blames("delete from sbtest. where pad"), misleads: raisesCPU + "|standby",
 		trigger: func(k *ledger) {
 			k.loop("cleanup", 1, 80*time.Millisecond, running("delete from sbtest1 where pad like '%expired%'"))
@@ -70,7 +70,7 @@ var round1 = map[string]incident{
 	// osTicket/osTicket#3797: writes to a MyISAM table wait for each search.
 	"myisam-search": {
 		engine: "mariadb", empty: true, millicores: 400,
-		load:  sysbenchLoad("oltp_update_non_index --mysql-storage-engine=myisam"),
+		load:  sysbenchTail("oltp_update_non_index --mysql-storage-engine=myisam"),
 		cause: blames("select count.* from sbtest"), misleads: "innodb_lock_waits|standby",
 		trigger: func(k *ledger) {
 			k.loop("search", 1, time.Second,
