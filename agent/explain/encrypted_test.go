@@ -109,3 +109,29 @@ func TestALoginStormDoesNotDependOnTheSpeedOfTheCPU(t *testing.T) {
 		assert.Len(t, warnings(h), want, each)
 	}
 }
+
+// The server describes no statement that takes less than a second, but the sampled sessions have names.
+func TestTheSourceOfShortHeavyStatementsInsideUnreadTLS(t *testing.T) {
+	heavy := spending(orders, 60, state.TimeSplit{CPU: 20 * seconds, RunQueue: 20 * seconds})
+	load := func(dimension string, names ...string) func(*trend.Summary) {
+		return func(p *trend.Summary) {
+			for _, name := range names {
+				share := 40 * seconds / time.Duration(len(names))
+				p.NamedLoad = append(p.NamedLoad, state.NamedLoad{Dimension: dimension, Name: name, Time: share})
+			}
+		}
+	}
+	evidence := func(identify bool, changes ...func(*trend.Summary)) string {
+		h := encrypted(state.MongoDB, append(changes, heavy)...)
+		found := Explain(h, Options{Now: now, Since: DefaultSince, Identify: identify}).Findings
+		require.NotEmpty(t, found)
+		require.Equal(t, KindHeavy, found[0].Kind)
+		return fmt.Sprint(found[0].Evidence)
+	}
+	export, client := load("application", "export"), load("client", "10.1.0.7")
+	const source = "of the added load, including waits: "
+	assert.Contains(t, evidence(true, export, client), "100% "+source+`application "export"`)
+	assert.Contains(t, evidence(true, load("application", state.LoadUnknown), client), source+"from 10.1.0.7")
+	assert.NotContains(t, evidence(true, load("application", "export", "web")), source)
+	assert.NotContains(t, evidence(false, export, client), source)
+}

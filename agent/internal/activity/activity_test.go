@@ -140,6 +140,34 @@ func TestTheServerIsQueriedBetweenOldUnreadRequests(t *testing.T) {
 	require.False(t, s.wanted)
 }
 
+func TestShortUnreadRequestsGetAnApplicationWhileTheyAddUp(t *testing.T) {
+	const client = "10.1.0.7:40000"
+	var tr Tracker
+	var load state.TimeSplit
+	s := &server{}
+	tick := func(second int64, work time.Duration, digest string) string {
+		request := state.Session{State: state.SessionUnknown, Age: time.Millisecond, Client: client, Digest: digest}
+		in := sample(second, Session{Session: request, InFlight: true})
+		load.CPU += work
+		in.Load = load
+		return tr.Update(in, s).List[0].Application
+	}
+	tick(1, 0, "")
+	tick(2, 10*time.Millisecond, "")
+	require.False(t, s.wanted, "the load is low")
+	tick(3, 2*time.Second, "d")
+	require.False(t, s.wanted, "the text is known")
+	require.Empty(t, tick(4, 2*time.Second, ""))
+	require.True(t, s.wanted)
+
+	s.graph = waits.NewGraph(time.Unix(4, 0))
+	s.graph.Nodes["1"] = waits.Node{Session: state.Session{State: state.SessionRunning, Client: client, Application: "export"}}
+	require.Equal(t, "export", tick(5, 2*time.Second, ""))
+	s.graph = waits.NewGraph(time.Unix(5, 0))
+	require.Equal(t, "export", tick(6, 2*time.Second, ""), "this answer missed the connection")
+	require.Empty(t, tick(6+int64(applicationLifetime.Seconds()), 0, ""))
+}
+
 func TestShortWaitsAreSampledButHaveNoBlocker(t *testing.T) {
 	var tr Tracker
 	s := &server{graph: waits.NewGraph(time.Unix(1, 0))}

@@ -22,7 +22,7 @@ const (
 	blockingGap = 3 * time.Second
 	// retryPeriod is how long silent sessions alone cause queries that fail.
 	retryPeriod = 5 * time.Minute
-	// unreadGap is how long the server is queried after an old, unread request. The answer takes a tick, so it often
+	// unreadGap is how long the server is queried after an unread request that matters. The answer takes a tick, so it often
 	// describes only the next request of a series.
 	unreadGap = 10 * time.Second
 )
@@ -41,8 +41,8 @@ func (s Session) mayBeBlocked() bool {
 	return s.Class == state.WaitAsleep || s.Class == state.WaitUnattributed
 }
 
-// lacksText reports whether only the server can say what an old request is.
-func (s Session) lacksText() bool { return s.InFlight && s.Age >= WaitingAfter && s.Digest == "" }
+// isUnread reports whether only the server can say what a request is.
+func (s Session) isUnread() bool { return s.InFlight && s.Digest == "" }
 
 // Server provides the lock waits that servers report. See active.Prober.Waits.
 type Server interface {
@@ -71,8 +71,9 @@ func (s *Sample) listed() []Session { return s.Sessions[:min(len(s.Sessions), Ma
 
 // Tracker follows one instance from tick to tick. The zero value is ready for use.
 type Tracker struct {
-	load  loadSampler
-	sleep sleepWatch
+	load         loadSampler
+	sleep, work  surgeWatch
+	applications applications
 	// cleared is true once the server has reported no blocker. Until then, a silent session could be waiting.
 	cleared     bool
 	firstAnswer time.Time
@@ -89,6 +90,7 @@ func (t *Tracker) Update(s Sample, server Server) *state.Sessions {
 	if s.Instance.Engine.Wire() != state.WireRedis && !s.Instance.Engine.Gateway() {
 		out.Blocking, out.Notes = t.blockers(&s, server)
 		t.limitWait(s.Time, out.Blocking)
+		t.applications.complete(s.Time, s.listed())
 	}
 	out.Omitted = total - len(s.listed())
 	for _, x := range s.listed() {
@@ -107,10 +109,12 @@ func (t *Tracker) blockers(s *Sample, server Server) (b *state.Blocking, notes [
 	var reason string
 	suspected := asleep || s.Silent > 0 && !t.cleared
 	if server != nil {
-		if slices.ContainsFunc(s.Sessions, Session.lacksText) {
+		sleep := s.Load.Asleep + s.Load.Unattributed
+		busy := t.work.unusual(s.Time, s.Load.Total()-sleep)
+		if slices.ContainsFunc(s.Sessions, func(x Session) bool { return x.isUnread() && (busy || x.Age >= WaitingAfter) }) {
 			t.lastUnread = s.Time
 		}
-		wanted := t.sleep.unusual(s.Time, s.Load) || suspected || s.Time.Sub(t.lastUnread) < unreadGap
+		wanted := t.sleep.unusual(s.Time, sleep) || suspected || s.Time.Sub(t.lastUnread) < unreadGap
 		answer, reason = server.Waits(s.Instance.ID, wanted)
 	}
 	if t.load.answer = answer; answer != nil {

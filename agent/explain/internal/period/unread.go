@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/explain/internal/threshold"
 	"github.com/mooring-dev/mooring/agent/internal/waits"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/agent/trend"
@@ -99,4 +100,47 @@ func (v *View) addWithheldRollbacks() {
 	for i, n := range trend.WithheldRollbacks(v.Steps) {
 		v.Steps[i].Reported.Count = n
 	}
+}
+
+// UnreadSource returns the application, or else the client address, that has most of the added load, and its share.
+// The share is 0 if there is none, or if less than half of the load is in unread TLS. The load includes waits, so the
+// sessions may be victims.
+func (c *Comparison) UnreadSource() (state.Session, float64) {
+	if 2*Digest(c.Now, state.DigestTLS).Active() < c.Now.Total.Active() {
+		return state.Session{}, 0
+	}
+	if name, share := c.addedLoad("application"); share > 0 {
+		return state.Session{Application: name}, share
+	}
+	name, share := c.addedLoad("client")
+	return state.Session{Client: name}, share
+}
+
+// addedLoad returns the known name in a dimension whose load has grown far more than that of the others.
+func (c *Comparison) addedLoad(dimension string) (name string, share float64) {
+	added := map[string]float64{}
+	count := func(s *Step, weight float64) (sum float64) {
+		for _, l := range s.NamedLoad {
+			if l.Dimension == dimension {
+				added[l.Name] += weight * s.Load(l.Time)
+				sum += s.Load(l.Time)
+			}
+		}
+		return sum
+	}
+	count(c.Now, 1)
+	// Older steps have no names, so their load can have belonged to any.
+	unnamed := max(0, c.Before.Load(c.Before.Total.Active())-count(c.Before, -1))
+	var total float64
+	for _, load := range added {
+		total += max(0, load)
+	}
+	delete(added, state.LoadUnknown)
+	delete(added, state.LoadOther)
+	for name, load := range added {
+		if load-unnamed >= max(threshold.AddedLoad.Value(), threshold.SenderShare.Value()*total) {
+			return name, load / total
+		}
+	}
+	return "", 0
 }

@@ -45,6 +45,10 @@ func Work(t *Text, w *symptom.Work) {
 	}
 	t.digest = w.Digest
 	t.statement(w.Now, top.ID)
+	// The server describes only the unread statements that last for a second.
+	if source, share := w.UnreadSource(); share > 0 && top.ID == state.DigestTLS && t.view.Identify {
+		t.fact("%s of the added load, including waits: %s", Percent(share), t.session(source))
+	}
 	t.fact("%s", shift(top))
 	for _, s := range w.Shifts[1:min(len(w.Shifts), maxItems)] {
 		if share := s.Added / w.Load; share >= threshold.HolderShare.Value() {
