@@ -59,7 +59,7 @@ func WithIncidents(p explain.Page, incidents []Incident, live bool) explain.Page
 	return p
 }
 
-// isOutlastedBy reports whether f is a lock wait that goes on after the incident's blocker has ended.
+// isOutlastedBy reports whether f is a lock wait that continues after the incident's blocker has ended.
 func (in *Incident) isOutlastedBy(f *explain.Finding) bool {
 	return f.Until.IsZero() && !in.Until.IsZero() && in.Blocking != nil && f.Blocking == nil
 }
