@@ -16,7 +16,12 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-const innoDBPolicy = "engine: mariadb, autoscale: {mode: Auto, cache: Follow, memory: {min: 256Mi, max: 384Mi}}, "
+const (
+	innoDBPolicy = "engine: mariadb, autoscale: {mode: Auto, cache: Follow, memory: {min: 256Mi, max: 384Mi}}, "
+	// The host's disk can be so fast that a miss in the buffer pool is no reason to grow.
+	readChannels = 32
+	readTime     = time.Millisecond
+)
 
 // Clients read random rows of a table that exceeds the buffer pool. Growth stays only if it reduces the reads.
 func TestCacheGrowthIsJudgedByItsEffect(t *testing.T) {
@@ -45,9 +50,11 @@ func TestCacheGrowthIsJudgedByItsEffect(t *testing.T) {
 
 func afterCacheGrowth(name string, poolMiB int, check func(*testbed.Bed, *testbed.Database)) func(*testbed.Bed) {
 	return func(b *testbed.Bed) {
+		disk := b.SlowVolume(name + "-0")
 		db := startInnoDB(b, name, poolMiB)
 		db.Query("CREATE DATABASE sbtest; USE sbtest; CREATE TABLE sbtest1 (id INT PRIMARY KEY, c CHAR(1), pad TEXT);" +
 			"INSERT INTO sbtest1 SELECT seq, 'c', REPEAT('x', 3500) FROM seq_1_to_20000")
+		disk.Set(readChannels, readTime)
 		b.Policy(name, innoDBPolicy+b.Probe("root")+", resize: {soak: {duration: 30s, limits: [{maxErrors: 1%}]}}")
 		awaitDemand(b, db.Name, "memory", "Steady") // the guard cannot read a connection that is older than the monitoring
 		load := b.Background("sysbench oltp_point_select run --time=0 --rate=100 --table-size=20000 --rand-type=uniform " +
@@ -62,7 +69,8 @@ func afterCacheGrowth(name string, poolMiB int, check func(*testbed.Bed, *testbe
 
 func startInnoDB(b *testbed.Bed, name string, poolMiB int) *testbed.Database {
 	return b.MariaDB(name+"-0", testbed.Spec{Memory: "256Mi", Args: fmt.Sprintf("--innodb-buffer-pool-size=%dM "+
-		"--innodb-buffer-pool-size-max=256M --innodb-flush-method=O_DIRECT --max-heap-table-size=1G", poolMiB)})
+		"--innodb-buffer-pool-size-max=256M --innodb-flush-method=O_DIRECT --max-heap-table-size=1G "+
+		"--innodb-log-file-size=32M", poolMiB)})
 }
 
 func requireInnoDBSize(b *testbed.Bed, db *testbed.Database, limitMiB int64, poolMiB int) {
