@@ -25,6 +25,10 @@ const (
 	answerWithin = 2 * time.Second
 	// servedWithin is how long after the end of a fault they have their first answer at the latest.
 	servedWithin = 10 * time.Second
+	// maxBacklog is how many abandoned connections they leave to a frozen server: those of the shortest round.
+	// After the thaw, PostgreSQL starts a process for each, within its CPU limit, before it serves a new one.
+	// A slow machine gets longer rounds, so it would otherwise have more connections and less speed for them.
+	maxBacklog = 5
 )
 
 // callers ask orders something all the time, each statement on a connection of its own, and go on
@@ -55,15 +59,22 @@ func startCallers(ctx context.Context, db *bed.Database, rows int) *callers {
 	ctx, c.stop = context.WithCancel(ctx)
 	go func() {
 		defer close(c.done)
+		unanswered := 0
 		for n := 0; ctx.Err() == nil; n++ {
-			c.askOnce(db, n%2 == 1)
+			unanswered++
+			if c.askOnce(db, n%2 == 1) {
+				unanswered = 0
+			}
 			time.Sleep(pace)
+			for unanswered >= maxBacklog && ctx.Err() == nil && db.Frozen() {
+				time.Sleep(pace)
+			}
 		}
 	}()
 	return c
 }
 
-func (c *callers) askOnce(db *bed.Database, write bool) {
+func (c *callers) askOnce(db *bed.Database, write bool) (served bool) {
 	sql := "SELECT abalance FROM pgbench_accounts WHERE aid = 1"
 	c.mu.Lock()
 	if write = write && !c.reading; write {
@@ -76,12 +87,13 @@ func (c *callers) askOnce(db *bed.Database, write bool) {
 	defer c.mu.Unlock()
 	if err != nil {
 		c.failures = append(c.failures, failure{asked, err})
-		return
+		return false
 	}
 	c.answers = append(c.answers, answer{asked, time.Since(asked)})
 	if write {
 		c.rows++
 	}
+	return true
 }
 
 func (c *callers) close() {
